@@ -21,6 +21,8 @@ EXITED = ("exit-code", "start-limit-hit", "protocol", "timeout")
 NOT_LOADED = 127
 """The exit code of a program that lacks a library."""
 VERSION = {"corosync": ("corosync", "-v"), "pacemaker": ("pacemakerd", "--version")}
+MOST = 200
+"""Lines of the journal. Pacemaker logs dozens while it shuts down after an error."""
 LAST_MOMENT = 5.0
 """Seconds before its last line in which a daemon has logged why it gives up."""
 _SETTING = re.compile(r"\s*([A-Z]\w*)\s*=\s*(.*)")
@@ -33,7 +35,7 @@ def with_reasons(world: World, service: Service, requires: list[str]) -> Service
     if service.name not in DAEMONS:
         return service
     service = service._replace(overrides=tuple(_overrides(world, service)))
-    if service.active != "active" and service.result in EXITED:
+    if service.gave_up or (service.active != "active" and service.result in EXITED):
         return service._replace(
             last_lines=_last_lines(world, service), loader_error=_loader_error(world, service)
         )
@@ -77,7 +79,7 @@ def _loader_error(world: World, service: Service) -> str:
 
 def _last_lines(world: World, service: Service) -> tuple[str, ...]:
     run = _properties(world, service, "InvocationID").get("InvocationID")
-    found = journal(world, 0, [f"_SYSTEMD_INVOCATION_ID={run}"], 30) if run else []
+    found = journal(world, 0, [f"_SYSTEMD_INVOCATION_ID={run}"], MOST) if run else []
     if isinstance(found, Unknown) or not found:
         return ()
     end = found[-1][0] or 0.0

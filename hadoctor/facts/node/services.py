@@ -63,6 +63,12 @@ class Service(NamedTuple):
     """The units that it requires and that have failed, if it is inactive."""
 
     @property
+    def gave_up(self) -> bool:
+        """Pacemaker exits with 100 after a fatal error. Its unit calls that a success, so that systemd
+        does not restart it."""
+        return (self.name, self.active, self.status) == ("pacemaker", "inactive", 100)
+
+    @property
     def masked(self) -> bool:
         """Whether somebody has masked it, so that it cannot be started."""
         return self.state.startswith("masked")

@@ -119,6 +119,8 @@ def _failed_before(world: World, units: list[Service]) -> str:
     for unit in units:
         if failed := [name for name in unit.failed_requirements if name not in started]:
             return f"{unit.name} requires {', '.join(failed)}, which failed"
+        if unit.gave_up:
+            return "Pacemaker stays down on purpose after a fatal error"
         # Only with a drop-in: other causes, such as a busy port, can end without a change to any file.
         own = [path for path in unit.drop_ins if path.startswith(("/etc/", "/run/"))]
         if own and unit.active == "failed" and unchanged_since_failed_start(world, unit.name):

@@ -65,6 +65,14 @@ def not_running(
     )
 
 
+def stopped_by_pacemaker(services: Services | Unknown) -> bool:
+    """After a fatal error, Pacemaker also tells corosync to shut down."""
+    if isinstance(services, Unknown):
+        return False
+    pacemaker, corosync = services.get("pacemaker"), services.get("corosync")
+    return bool(pacemaker and pacemaker.gave_up and corosync and corosync.status == 0)
+
+
 def _last_lines(unit: Service) -> Iterator[Note]:
     for line in unit.last_lines:
         yield Note(said(f"journalctl -u {unit.name}", line), "before it exited")
@@ -72,7 +80,12 @@ def _last_lines(unit: Service) -> Iterator[Note]:
 
 def _drop_ins(unit: Service) -> Iterator[Note]:
     """They only matter if it has tried to start."""
-    tried = unit.active != "inactive" or unit.failed_requirements or unit.unmet_condition
+    tried = (
+        unit.active != "inactive"
+        or unit.gave_up
+        or unit.failed_requirements
+        or unit.unmet_condition
+    )
     for path in unit.drop_ins if tried else ():
         if settings := [one.line for one in unit.overrides if one.path == path]:
             yield Note(said(path, "; ".join(settings)), "a drop-in changes its unit")
@@ -91,7 +104,7 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
         return f"correct the cause; then: systemctl reset-failed {name} && systemctl start {start}"
     if unit is not None and unit.failed_requirements:
         name = unit.failed_requirements[0]
-    elif unit is not None and unit.active == "inactive":
+    elif unit is not None and unit.active == "inactive" and not unit.gave_up:
         return f"systemctl start {start}"
     return f"correct the cause (journalctl -u {name} -n 20); then: systemctl start {start}"
 
@@ -104,6 +117,8 @@ def _state(unit: Service) -> str:
         return f": systemd rejects its unit file{changed}"
     if unit.masked:
         return ": its unit is masked"
+    if unit.gave_up:
+        return ": it shut down after a fatal error"
     if unit.loader_error:
         return f": {unit.loader_error}"
     if unit.unmet_condition:

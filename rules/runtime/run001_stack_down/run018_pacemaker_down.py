@@ -33,11 +33,12 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import DAEMONS, Stack
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import daemon
 
-from . import WITHOUT_PACEMAKER, not_running
+from . import WITHOUT_PACEMAKER, not_running, stopped_by_pacemaker
 
 
-@rule("RUN018", severity=Severity.ERROR, when=When.NOW, explains=WITHOUT_PACEMAKER)
+@rule("RUN018", severity=Severity.ERROR, when=When.NOW, explains=("RUN017", *WITHOUT_PACEMAKER))
 def pacemaker_down(stack: Stack, services: Services | Unknown) -> Findings:
     units = Services() if isinstance(services, Unknown) else services
     own, sbd = units.get("pacemaker"), units.get("sbd")
@@ -46,7 +47,12 @@ def pacemaker_down(stack: Stack, services: Services | Unknown) -> Findings:
     installed = stack.pacemaker_installed or (
         own is not None and (own.active == "failed" or bool(own.enabled))
     )
-    if not stack.configured or stack.corosync is None or stack.pacemaker is not None:
+    if not stack.configured or stack.pacemaker is not None:
+        return
+    if stack.corosync is None:
+        if stopped_by_pacemaker(services):
+            found = not_running("pacemaker", services, "it then stops corosync too")
+            yield found._replace(about=(*found.about, daemon("corosync")))
         return
     if installed and stack.pacemaker_used:
         # Its unit requires that of sbd.
