@@ -216,6 +216,11 @@ def _to_start(
         yield f"If they differ, use the one from Proxmox VE: cp {SHARED} {PATH} && {site.start}"
         yield f"If not, correct {site.edited} on a node that has quorum. Then copy it here as above."
         return
+    if not site.every:
+        yield "This file names no node. Copy the file from one where corosync runs, or from a backup:"
+        yield f"  scp -p root@NODE:{PATH} {NEW} && {_taken(context)} && {site.start}"
+        yield "If there is none, write a new one: hadoctor generate"
+        return
     if site.peers:
         yield "If corosync runs on another node, copy the file from there:"
         yield f"$ {fetched(site, PATH, NEW)}"

@@ -114,6 +114,13 @@ CASES = (
         fails=("diff",),
     ),
     Case(
+        "procedures.conf.errors",
+        f"restore a valid {CONF}",
+        f": > {CONF}; {RESTART}",
+        ("scp",),
+        {"NODE": "n2"},
+    ),
+    Case(
         "planners.reload.reload",
         f"decide which is right: {CONF} or the running configuration",
         f"sed -i 's/cluster_name: lab/cluster_name: new/' {CONF}",
