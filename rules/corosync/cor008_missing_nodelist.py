@@ -80,6 +80,8 @@ def missing_nodelist(corosync: Corosync) -> Findings:
 
 
 def _since_3(corosync: Corosync) -> tuple[str, Span]:
+    if not corosync.source.data.strip():
+        return "the file is empty: missing nodelist", corosync.place("totem")
     lists = corosync.sections("nodelist")
     if corosync.nodes:
         return "no node has a name or ring0_addr", corosync.nodes[0].span

@@ -78,7 +78,7 @@ class Part(NamedTuple):
     value: bool = False
 
 
-@rule("COR019", severity=Severity.WARNING)
+@rule("COR019", severity=Severity.WARNING, explains=("COR008", "COR021"))
 def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Findings:
     if isinstance(altered, AlteredConf) and altered.cause == "bytes":
         yield altered.finding
@@ -89,6 +89,9 @@ def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Finding
 
 def _lines(corosync: CorosyncFile) -> Iterator[LineFault]:
     seen = set()
+    # A node's own file is judged as it is, not restored.
+    wide = corosync.source.data.startswith((b"\xff\xfe", b"\xfe\xff"))
+    nul = "the file is saved as UTF-16" if wide else "NUL byte in the line"
     for problem in corosync.document.problems:
         if problem.kind in (Kind.LINE_TOO_LONG, Kind.NUL) and problem.at.start not in seen:
             seen.add(problem.at.start)
@@ -96,7 +99,7 @@ def _lines(corosync: CorosyncFile) -> Iterator[LineFault]:
             long = problem.kind is Kind.LINE_TOO_LONG
             yield LineFault(
                 problem.kind.value,
-                too_long("line", length, "bytes", BUFFER - 1) if long else "NUL byte in the line",
+                too_long("line", length, "bytes", BUFFER - 1) if long else nul,
                 problem.at,
                 severity=Severity.ERROR,
                 blocks=Blocks.LOAD if problem.refused else None,
