@@ -65,6 +65,7 @@ from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.judge import Standing
 from hadoctor.model.firewall.obstacles import Obstacle, obstacles
+from hadoctor.model.firewall.packet import Direction
 from hadoctor.rule import Findings, When, rule
 
 from .._symptoms import CUT_OFF
@@ -104,7 +105,7 @@ def cluster_port_blocked(
                     f"a rule may block {one.what}: {one.why}",
                     at,
                     why=f"{lost}: this may be the cause",
-                    severity=Severity.WARNING,
+                    severity=Severity.ERROR if _unheard(one, running, knet) else Severity.WARNING,
                     about=concerned(one),
                     data=one,
                 )
@@ -129,6 +130,14 @@ def cluster_port_blocked(
                 about=concerned(one),
                 data=one,
             )
+
+
+def _unheard(one: Obstacle, running: RunningMap | Unknown, knet: KnetLinks | Unknown) -> bool:
+    """Whether exactly these packets are lost: those to a node whose own packets still arrive."""
+    if isinstance(running, Unknown) or isinstance(knet, Unknown):
+        return False
+    deaf = {node.name for node in absent(running, knet) if node.one_way}
+    return any(packet.direction is Direction.OUT and packet.peer in deaf for packet in one.packets)
 
 
 def _lost(one: Obstacle, running: RunningMap, knet: KnetLinks | Unknown, log: Log | Unknown) -> str:
