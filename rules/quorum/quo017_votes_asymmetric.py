@@ -57,8 +57,10 @@ from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
+ONE_EACH = Fix("give every node one vote", (), Applicability.GUIDED)
 
-@rule("QUO017", severity=Severity.WARNING)
+
+@rule("QUO017", severity=Severity.WARNING, explains=("RUN002",))
 def votes_asymmetric(corosync: Corosync) -> Findings:
     votes, nodes = corosync.votes, corosync.nodes
     if not votes.counted or not nodes or not corosync.absent("nodelist.node.quorum_votes"):
@@ -79,6 +81,7 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
             at=none[0].span,
             notes=tuple(Note(e.span, "") for e in none[1:4]),
             why="the cluster never becomes quorate",
+            fix=ONE_EACH,
             severity=Severity.ERROR,
         )
     elif none:
@@ -101,5 +104,5 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
                 why="it is quorate alone, and the other nodes never are without it"
                 if alone
                 else "the other nodes are never quorate without it",
-                fix=Fix("give every node one vote", (), Applicability.GUIDED),
+                fix=ONE_EACH,
             )
