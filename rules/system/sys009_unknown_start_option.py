@@ -58,12 +58,12 @@ def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings
     if not found or corosync.target.before("3.0"):
         return
     with_value = "cl" if corosync.target.since("3.1.9") else "c"
-    for letter in _unknown(found[-1][1].split(), with_value):
+    for option in _unknown(found[-1][1].split(), with_value):
         yield Finding(
-            f"unknown option -{letter} for corosync {corosync.target.words} in COROSYNC_OPTIONS",
+            f"unknown option {option} for corosync {corosync.target.words} in COROSYNC_OPTIONS",
             at=defaults.source.span(*found[-1].span(1)),
             why="corosync exits at once, and no log shows why",
-            fix=Fix(f"remove -{letter}", (), Applicability.GUIDED),
+            fix=Fix(f"remove {option}", (), Applicability.GUIDED),
         )
         return
 
@@ -78,4 +78,4 @@ def _unknown(words: list[str], with_value: str) -> Iterator[str]:
                     next(rest, "")
                 break
             if letter not in KNOWN:
-                yield letter
+                yield word if letter == "-" else f"-{letter}"
