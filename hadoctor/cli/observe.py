@@ -98,11 +98,11 @@ class Looker:
 
 
 def _planned(looked: Looked) -> Plan | None:
-    """Not for warnings about the configuration alone, as planning takes time."""
-    from hadoctor.root_cause import current
+    """Not for warnings about choices alone, as planning takes time."""
+    from hadoctor.root_cause import deliberate
 
     problems = [one for one in looked.report.findings if one.severity > Severity.INFO]
-    if not current(problems) and looked.report.count(Severity.ERROR) == 0:
+    if all(map(deliberate, problems)) and looked.report.count(Severity.ERROR) == 0:
         return None
     from hadoctor.probe.machine import Machine
     from hadoctor.repair.failed_before import without_failed
