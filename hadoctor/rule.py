@@ -96,7 +96,7 @@ class Rule(NamedTuple):
     deliberate: bool = False
     """Whether clusters are often set up like this on purpose. `diagnose` puts it after the oversights."""
     noted: bool = False
-    """Whether the board of `diagnose` names even an info finding: a mistake that does no harm yet."""
+    """Whether the board of `diagnose` names even an info finding: it may well be a mistake."""
 
     @property
     def page(self) -> str:

@@ -64,6 +64,7 @@ from ._waits_for import first_stopped
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
+    noted=True,
     advice="see what keeps it from running: crm_simulate --live-check --show-scores",
 )
 def resource_not_started(
@@ -87,7 +88,13 @@ def _stopped(
     doubtful = Severity.INFO if still.proper else Severity.WARNING
     found = Finding(
         f"resource '{copies.id}' is stopped on all nodes"
-        + (f": {told(unfit[0])}" if unfit else ", although it should run"),
+        + (
+            f": {told(unfit[0])}"
+            if unfit
+            else f": {still.doubt}"
+            if still.proper
+            else ", although it should run"
+        ),
         at=shown(f'id="{copies.id}" role="Stopped"'),
         notes=(
             *(
@@ -109,7 +116,13 @@ def _stopped(
                 if n.health in ("red", "yellow")
             ),
         ),
-        why=(meaning(unfit[0]) if unfit else still.doubt)
+        why=(
+            meaning(unfit[0])
+            if unfit
+            else "this may be on purpose"
+            if still.proper
+            else still.doubt
+        )
         or "constraints, fencing or the state of the nodes keep it from starting",
         fix=Fix(
             f"correct that; then: crm_resource --refresh --resource={copies.id}",
