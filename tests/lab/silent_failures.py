@@ -85,6 +85,29 @@ KINDS = (
     ),
 )
 MORE = (
+    Silent("votes-raised", "corosync-quorumtool -e 5", "RUN103", "-e 3", {"nodes": 3}),
+    Silent("utf-16", f"iconv -t utf-16 {CONF} -o /run/c; cp /run/c {CONF}", "COR019", "UTF-16"),
+    Silent(
+        "source-rewritten",
+        f"iptables -t nat -A POSTROUTING -o eth0 -j SNAT --to 10.10.0.77; {RESTART}",
+        "FW001",
+        "RUN029",
+    ),
+    Silent(
+        "pacemaker-gives-up",
+        "systemctl stop pacemaker; echo PCMK_cluster_type=heartbeat > /etc/default/pacemaker;"
+        " systemctl start pacemaker",
+        "RUN018",
+        "'heartbeat'",
+        FULL | PACEMAKER,
+    ),
+    Silent(
+        "pacemaker-stops-corosync",
+        "systemctl stop pacemaker; rm /usr/share/pacemaker/*.rng; systemctl start pacemaker",
+        "RUN018",
+        "RUN017",
+        FULL | PACEMAKER,
+    ),
     Silent(
         "split-brain",
         "",
