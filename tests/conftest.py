@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from hypothesis import settings
+from hypothesis.internal.conjecture import providers
 
 from tests.required import require
 from tests.scheduling import Scheduling
@@ -22,6 +23,9 @@ pytest.register_assert_rewrite("tests.lab.mending", "tests.lab.procedures.case")
 settings.register_profile("ci", derandomize=True, deadline=None)
 if os.environ.get("CI"):
     settings.load_profile("ci")
+    # Hypothesis also draws the constants of all imported modules, which depend on the tests that
+    # this worker happened to run before.
+    providers.is_local_module_file = lambda _: False
 
 # Collecting garbage after every 700 new objects, the default, wastes time on syntax trees.
 gc.set_threshold(50_000, 20, 20)
