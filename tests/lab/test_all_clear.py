@@ -74,11 +74,13 @@ def test_a_discarded_configuration_is_found_and_brought_back(lab: Lab) -> None:
         for node in spoilt.nodes:
             node.start("pacemaker")
         one = spoilt["n1"]
+        first = re.compile(r"^(found|probable cause):\nerror RUN090 ", re.M)
         board = until(
-            lambda: one.hadoctor("diagnose", "--color", "never"), lambda done: "RUN090" in done.out
+            lambda: one.hadoctor("diagnose", "--color", "never"),
+            lambda done: first.search(done.out),
         )
         assert board.code == 1
-        assert re.search(r"^(found|probable cause):\nerror RUN090 ", board.out, re.M), board.out
+        assert first.search(board.out), board.out
         command = re.search(r"= fix: .* (cibadmin .*)", board.out)
         assert command, board.out
         one.sh(command[1], check=True)

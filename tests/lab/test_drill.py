@@ -4,7 +4,6 @@ however it ends, the node is back online and the configuration unchanged."""
 from __future__ import annotations
 
 import json
-import time
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from pathlib import Path
@@ -124,7 +123,7 @@ REFUSED = {
     ),
     "drill": (
         "mkdir -p /var/lib/hadoctor;"
-        " (flock /var/lib/hadoctor/lock sleep 20 >/dev/null 2>&1 & echo $! > /tmp/pid; sleep 0.3)",
+        " (flock /var/lib/hadoctor/lock sleep infinity >/dev/null 2>&1 & echo $! > /tmp/pid; sleep 0.3)",
         "pkill -P $(cat /tmp/pid)",
         "another repair or drill",
     ),
@@ -154,7 +153,7 @@ def test_what_is_allowed_to_be_down(cluster: Cluster) -> None:
     one, two = holder(cluster)
     one.run("crm_resource", "--ban", "--resource", "app", "--node", two.name, check=True)
     try:
-        time.sleep(1)
+        one.run("crm_resource", "--wait", timeout=60)
         done = Drilled(one, "--allow-down", "--ignore", "CON")
         assert done.ran.code == 0, done.ran
         assert [missing["resource"] for missing in done.told["away"]["down"]] == ["app"]
@@ -200,7 +199,7 @@ def test_ended_in_the_middle(cluster: Cluster, name: str) -> None:
     done = one.sh(
         # The previous drill has left the expected text in that file.
         f": >/tmp/out; PYTHONPATH={CHECKOUT} {command} >/tmp/out 2>&1 & pid=$!;"
-        " for i in $(seq 200); do grep -q 'is on standby' /tmp/out && break; sleep 0.05; done;"
+        " until grep -q 'is on standby' /tmp/out; do kill -0 $pid || break; sleep 0.05; done;"
         f" kill -{name} $pid; wait $pid",
         timeout=60,
     )

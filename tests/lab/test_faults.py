@@ -93,7 +93,7 @@ def test_an_agent_of_ones_own_is_no_mistake(cluster: Cluster) -> None:
     try:
         said = Said(cluster["n1"])
     finally:
-        clear = "crm resource stop x; sleep 1; crm -F configure delete x"
+        clear = "crm resource stop x; crm_resource --wait; crm -F configure delete x"
         cluster["n1"].sh(clear, timeout=30)
         for node in cluster.nodes:
             node.sh(f"rm {folder}/dummy")

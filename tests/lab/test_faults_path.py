@@ -59,15 +59,13 @@ class TestKnet:
             assert not said.errors, said.text
 
     def test_packets_come_late(self, cluster: Cluster) -> None:
+        # knet reports an average, which only approaches the delay.
+        late = re.compile(r"round trip to n[123] on link 1 takes 2[4-9]\d ms")
         with cluster.switch.delay("n1", 120, 1):
-            found = told(
-                cluster.nodes[:2], lambda all_: all("on link 1 takes" in s.text for s in all_)
-            )
+            found = told(cluster.nodes[:2], lambda all_: all(late.search(s.text) for s in all_))
         for said in found:
             assert said.first == "RUN005", said.text
-            assert re.search(r"round trip to n[123] on link 1 takes 2[4-9]\d ms", said.text), (
-                said.text
-            )
+            assert late.search(said.text), said.text
             assert not said.errors, said.text
 
 

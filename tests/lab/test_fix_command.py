@@ -57,7 +57,7 @@ def test_killed_and_run_again(cluster: Cluster) -> None:
         command = f"{one.python} -B -m hadoctor diagnose --fix --yes"
         one.sh(
             f"PYTHONPATH={CHECKOUT} {command} >/dev/null 2>&1 & pid=$!;"
-            " for i in $(seq 100); do sleep 0.1;"
+            " while kill -0 $pid; do sleep 0.1;"
             " grep -q applied /var/lib/hadoctor/repairs/*/entry.json && break; done; kill -9 $pid",
             timeout=30,
         )

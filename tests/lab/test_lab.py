@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -75,11 +74,10 @@ class TestLight:
         assert one.run("hostname").out == "n1\n"
         assert two.run("false").code == 1
         assert one.run("cat", stdin="some text").out == "some text"
-        begin = time.monotonic()
         assert one.run("sh", "-c", "sleep 60; :", timeout=0.3).code == 124
         # A daemon that keeps its output open does not block the caller.
-        assert one.sh("sleep 3 &").code == 0
-        assert time.monotonic() - begin < 2
+        daemon = one.sh("sleep 99 & echo $!", check=True).out.strip()
+        assert one.sh(f"kill {daemon}").code == 0
         assert one.sh("ps -o cmd").out.count("sleep 60") == 0
         with pytest.raises(CommandError, match=r"n1: ls /no/such: exit code 2"):
             one.run("ls", "/no/such", check=True)
