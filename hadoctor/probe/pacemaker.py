@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from datetime import datetime
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import (
@@ -12,8 +13,10 @@ from hadoctor.facts.node.cluster import (
     FailCount,
     Failure,
     NodeState,
+    Operation,
     ResourceState,
 )
+from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.node.running import number
 from hadoctor.model.pacemaker.options import spellings
 from hadoctor.probe.gather import Probe
@@ -39,6 +42,13 @@ _STATE = re.compile(r"\bS_[A-Z_]+")
 
 
 def cluster(world: World) -> ClusterState | Unknown:
+    state = _shown(world)
+    if isinstance(state, Unknown):
+        return state
+    return state._replace(at_work=_at_work(world, state), starting=starting(world, state))
+
+
+def _shown(world: World) -> ClusterState | Unknown:
     ran = world.run(*COMMAND, limit=10.0)
     if isinstance(ran, Unknown):
         return ran
@@ -48,10 +58,7 @@ def cluster(world: World) -> ClusterState | Unknown:
         root = None if isinstance(older, Unknown) else reply(" ".join(OLDER), older.out)
     if root is None:
         return refused(world, COMMAND, (ran.err.strip().splitlines() or ["no XML"])[-1])
-    state = read_cluster(root)
-    if state is None:
-        return refused(world, COMMAND, error(root))
-    return state._replace(at_work=_at_work(world, state), starting=starting(world, state))
+    return read_cluster(root) or refused(world, COMMAND, error(root))
 
 
 def dc_state(world: World, cluster: ClusterState) -> str:
@@ -71,9 +78,15 @@ def live_cib(world: World) -> bytes | Unknown:
 
 
 def _at_work(world: World, cluster: ClusterState) -> bool:
-    """Whether the cluster is acting now. Only asked if a resource is stopped."""
-    stopped = any(not one.active for one in cluster.resources)
-    return stopped and dc_state(world, cluster) not in ("", IDLE)
+    """Whether the cluster is acting now. Only asked if a resource may not have its final role."""
+    unpromoted = any(one.unpromoted for one in by_resource(cluster))
+    if not unpromoted and all(one.active and not one.changing for one in cluster.resources):
+        return False
+    if dc_state(world, cluster) not in ("", IDLE):
+        return True
+    # A promotion can be quick enough to end between the two questions.
+    again = _shown(world) if unpromoted else cluster
+    return isinstance(again, ClusterState) and again.resources != cluster.resources
 
 
 def starting(world: World, cluster: ClusterState) -> bool:
@@ -92,6 +105,8 @@ def read_cluster(root: Element) -> ClusterState | None:
     summary = {c.tag: c for c in by_tag["summary"].children} if "summary" in by_tag else {}
     dc, options = summary.get("current_dc"), summary.get("cluster_options")
     present = dc is not None and dc.get("present") == "true"
+    now = summary["last_update"].get("time") if "last_update" in summary else None
+    operations = tuple(dict.fromkeys(_pending(by_tag.get("node_history"), now)))
     return ClusterState(
         (dc.get("name") or "") if dc is not None and present else "",
         quorate=_true(dc, "with_quorum"),
@@ -108,17 +123,29 @@ def read_cluster(root: Element) -> ClusterState | None:
             Ban(e.get("id") or "", e.get("resource") or "", e.get("node") or "")
             for e in _all(by_tag.get("bans"), "ban")
         ),
-        pending=tuple(dict.fromkeys(_pending(by_tag.get("node_history")))),
+        pending=tuple(dict.fromkeys(one.resource for one in operations)),
+        operations=operations,
         unfit=tuple(dict.fromkeys(_unfit(by_tag.get("node_history")))),
     )
 
 
-def _pending(history: Element | None) -> Iterator[str]:
+def _pending(history: Element | None, now: str | None) -> Iterator[Operation]:
     """An operation without a result has the code 193, PCMK_OCF_UNKNOWN."""
     for node in _all(history, "node"):
         for resource in node.all("resource_history"):
-            if any(o.get("rc") == "193" for o in resource.all("operation_history")):
-                yield resource.get("id") or ""
+            for one in resource.all("operation_history"):
+                if one.get("rc") == "193":
+                    task, age = one.get("task") or "", _between(one.get("last-rc-change"), now)
+                    yield Operation(resource.id, task, node.get("name") or "", age)
+
+
+def _between(*times: str | None) -> int:
+    """Seconds between two local times of crm_mon."""
+    try:
+        start, end = (datetime.strptime(one or "", "%a %b %d %H:%M:%S %Y") for one in times)
+    except ValueError:
+        return 0
+    return int((end - start).total_seconds())
 
 
 def _unfit(history: Element | None) -> Iterator[Failure]:

@@ -61,6 +61,10 @@ class ResourceState(NamedTuple):
         return bool(self.nodes)
 
     @property
+    def changing(self) -> bool:
+        return self.role in ("Starting", "Stopping", "Promoting", "Demoting", "Migrating")
+
+    @property
     def copied(self) -> bool:
         """Whether it is an instance of a clone or bundle."""
         return self.around in ("clone", "bundle") or len(self.parents) > 1
@@ -84,6 +88,16 @@ class Failure(NamedTuple):
     """In milliseconds; 0 for an action that does not recur."""
     when: str = ""
     """The time as crm_mon prints it."""
+
+
+class Operation(NamedTuple):
+    """An action that has no result yet."""
+
+    resource: str
+    task: str
+    node: str
+    seconds: int
+    """Since it began; 0 if that is unknown."""
 
 
 class FailCount(NamedTuple):
@@ -129,6 +143,7 @@ class ClusterState(NamedTuple):
     """Whether the designated controller is still acting, so that stopped resources may start next."""
     starting: bool = False
     """Whether there is no designated controller yet because Pacemaker has only just started here."""
+    operations: tuple[Operation, ...] = ()
 
     @property
     def sure(self) -> frozenset[str]:

@@ -38,6 +38,12 @@ class Copies(NamedTuple):
         return tuple(dict.fromkeys(n for one in self.instances for n in one.nodes))
 
     @property
+    def unpromoted(self) -> bool:
+        """Whether it is promotable and runs, but only in the lower role."""
+        roles = {one.role for one in self.instances if one.active}
+        return bool(roles) and roles <= {"Unpromoted", "Slave"}
+
+    @property
     def banned(self) -> tuple[FailCount, ...]:
         """The nodes on which it may not run any more because it failed there too often."""
         return tuple(

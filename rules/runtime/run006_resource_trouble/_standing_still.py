@@ -30,16 +30,24 @@ class Still(NamedTuple):
 
 def standing_still(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Still]:
     """Primitives that are active on no node and have not failed."""
+    found = by_resource(cluster)
+    still = [c for c in found if not (c.failures or c.counts or c.nodes) and c.wanted]
+    return without_excuse(cluster, pacemaker, still)
+
+
+def without_excuse(
+    cluster: ClusterState, pacemaker: Pacemaker, still: list[Copies]
+) -> Iterator[Still]:
+    """Those of `still` that neither the state of the cluster nor another resource holds back."""
     able = any(n.online and not (n.standby or n.maintenance or n.pending) for n in cluster.nodes)
     if cluster.maintenance or cluster.stopped or not cluster.quorate or not able:
         return
     # While a node has to be fenced, the cluster is busy until that has worked.
     if cluster.at_work and not any(n.unclean for n in cluster.nodes):
         return
-    found = by_resource(cluster)
-    still = [c for c in found if not (c.failures or c.counts or c.nodes) and c.wanted]
     if not still:
         return
+    found = by_resource(cluster)
     on_purpose = {copies.id for copies in found if not copies.wanted}
     groups = _Together(pacemaker)
     busy = (plain(name) for name in cluster.pending)

@@ -1,0 +1,94 @@
+"""# RUN104 nothing-promoted
+
+A promotable clone runs, but none of its instances is promoted.
+
+## Why
+
+The status shows no failure, yet there is no primary: nothing can be written, and resources that need the promoted
+instance stay stopped. Pacemaker promotes an instance only if its agent has set a promotion score and no constraint
+forbids it. Agents withhold the score if the data may be outdated, so forcing a promotion can lose data.
+
+## When to ignore it
+
+In the first minutes after a start, while the agents compare their data, or on the standby site of a replication.
+
+## Bad
+
+```crm
+primitive db ocf:pacemaker:Stateful
+clone dbs db meta promotable=true
+```
+```facts two-nodes
+{"ClusterState": {"resources": [
+  {"id": "db", "agent": "ocf:pacemaker:Stateful", "role": "Unpromoted", "nodes": ["node1"], "parents": ["dbs"]}
+]}}
+```
+
+## Good
+
+```crm
+primitive db ocf:pacemaker:Stateful
+clone dbs db meta promotable=true
+```
+```facts two-nodes
+{"ClusterState": {"resources": [
+  {"id": "db", "agent": "ocf:pacemaker:Stateful", "role": "Promoted", "nodes": ["node1"], "parents": ["dbs"]}
+]}}
+```
+
+## Sources
+
+* crm_mon and crm_simulate of 2.1.5
+"""
+
+from hadoctor.defect import KeptFromRunning
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.copies import Copies, by_resource
+from hadoctor.finding import Finding, Severity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import UNPROMOTED
+from hadoctor.phrase import quoted
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import resources
+
+from .._trouble import shown
+from ._standing_still import without_excuse
+from ._waits_for import first_stopped
+
+
+@rule(
+    "RUN104",
+    severity=Severity.ERROR,
+    layer="resources",
+    when=When.NOW,
+    explains=("RUN048",),
+    noted=True,
+    advice="check the replication, and the scores: crm_simulate --live-check --show-scores | grep promotion",
+)
+def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
+    found = by_resource(cluster)
+    demoted = [one for one in found if one.unpromoted and _should_be(one, pacemaker)]
+    for still in without_excuse(cluster, pacemaker, demoted):
+        copies = still.copies
+        names = (copies.id, *copies.first.parents)
+        bans = [*dict.fromkeys(ban.id for ban in cluster.bans if ban.resource in names)]
+        waits = first_stopped(pacemaker, [copies.id, *(one.id for one in found if not one.nodes)])
+        yield Finding(
+            f"no instance of '{copies.id}' is promoted",
+            at=shown(f'id="{copies.id}" role="{copies.first.role}"'),
+            why=still.doubt
+            if still.proper
+            else "its agent has set no promotion score, or a constraint forbids it"
+            + (f": see {quoted(bans)}" if bans else ""),
+            severity=Severity.INFO if still.proper else None,
+            about=resources(*names, *(name for name in waits if waits[name] == copies.id)),
+            data=KeptFromRunning(),
+        )
+
+
+def _should_be(copies: Copies, pacemaker: Pacemaker) -> bool:
+    resource = pacemaker.resources.get(copies.id)
+    if resource is None or not copies.wanted:
+        return False
+    settings = map(resource.meta, ("target-role", "promoted-max", "master-max"))
+    return not any((one.value or "").lower() in ("0", *UNPROMOTED) for one in settings if one)

@@ -1,0 +1,60 @@
+"""# RUN105 operation-takes-long
+
+A resource has been starting, stopping or changing its role for more than 20 seconds.
+
+## Why
+
+Until the agent returns or its timeout has passed, Pacemaker reports no failure and plans nothing new: other
+resources wait too, and so does a shutdown. If a stop times out, the node is fenced by default. That also happens if
+you kill the agent, so look for what it waits for.
+
+## When to ignore it
+
+If the service always needs that long, as large databases and virtual machines do.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {"at_work": true,
+  "operations": [{"resource": "db", "task": "stop", "node": "node1", "seconds": 240}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {"at_work": true,
+  "operations": [{"resource": "db", "task": "stop", "node": "node1", "seconds": 3}]}}
+```
+
+## Sources
+
+* crm_mon of 2.1.5, with the agent Delay
+"""
+
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.copies import plain
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import resources
+
+from ._trouble import shown
+
+LONG = 20
+"""Seconds: Pacemaker's default timeout."""
+
+
+@rule("RUN105", severity=Severity.WARNING, layer="resources", when=When.NOW)
+def operation_takes_long(cluster: ClusterState) -> Findings:
+    for one in cluster.operations if cluster.at_work else ():
+        # The operations of a lost node stay pending until it is fenced.
+        if one.seconds > LONG and one.node in cluster.sure:
+            name = plain(one.resource)
+            step = f"see what it waits for, on {one.node}: ps axf; systemctl list-jobs"
+            yield Finding(
+                f"the {one.task} of '{name}' on {one.node} has not finished after {one.seconds} s",
+                at=shown(f'id="{name}" task="{one.task}" rc="193"'),
+                why="the cluster waits until it ends or times out"
+                + ("; a failed stop can get the node fenced" if one.task == "stop" else ""),
+                fix=Fix(step, (), Applicability.GUIDED),
+                about=resources(name),
+            )
