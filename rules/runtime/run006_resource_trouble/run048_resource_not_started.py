@@ -55,6 +55,7 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
 from .._trouble import shown, with_agent_error
+from ._obstacles import obstacle
 from ._standing_still import Still, standing_still
 from ._waits_for import first_stopped
 
@@ -77,24 +78,27 @@ def resource_not_started(
         found.setdefault(first, []).append(stopped[name])
     for first, waiting in found.items():
         others = [one for one in waiting if one.copies.id != first]
-        yield _stopped(cluster, stopped[first], others, log)
+        yield _stopped(cluster, pacemaker, stopped[first], others, log)
 
 
 def _stopped(
-    cluster: ClusterState, still: Still, others: list[Still], log: Log | Unknown
+    cluster: ClusterState,
+    pacemaker: Pacemaker,
+    still: Still,
+    others: list[Still],
+    log: Log | Unknown,
 ) -> Finding:
     copies = still.copies
     unfit = [one for one in cluster.unfit if plain(one.resource) == copies.id]
     doubtful = Severity.INFO if still.proper else Severity.WARNING
+    if unfit:
+        more, why = f": {told(unfit[0])}", meaning(unfit[0])
+    elif still.proper:
+        more, why = f": {still.doubt}", "this may be on purpose"
+    else:
+        more, why = ", although it should run", obstacle(copies, cluster, pacemaker) or still.doubt
     found = Finding(
-        f"resource '{copies.id}' is stopped on all nodes"
-        + (
-            f": {told(unfit[0])}"
-            if unfit
-            else f": {still.doubt}"
-            if still.proper
-            else ", although it should run"
-        ),
+        f"resource '{copies.id}' is stopped on all nodes{more}",
         at=shown(f'id="{copies.id}" role="Stopped"'),
         notes=(
             *(
@@ -116,14 +120,7 @@ def _stopped(
                 if n.health in ("red", "yellow")
             ),
         ),
-        why=(
-            meaning(unfit[0])
-            if unfit
-            else "this may be on purpose"
-            if still.proper
-            else still.doubt
-        )
-        or "constraints, fencing or the state of the nodes keep it from starting",
+        why=why or "constraints, fencing or the state of the nodes keep it from starting",
         fix=Fix(
             f"correct that; then: crm_resource --refresh --resource={copies.id}",
             (),
