@@ -1,4 +1,4 @@
-"""Units of clustered services that start at boot.
+"""Units of clustered services: which start at boot, and which run.
 
 Only those are asked for that a resource may have: for a list of all units systemd looks at every file, which
 takes it a second on a busy host, and meanwhile it answers nobody else.
@@ -18,6 +18,7 @@ from hadoctor.probe.texts import CIB_PATH
 from hadoctor.probe.world import World
 
 COMMAND = "systemctl list-unit-files --no-legend --no-pager --full".split()
+ACTIVE = "systemctl list-units --no-legend --no-pager --full --plain --state=active".split()
 MOST = 500
 """Maximum number of names from the CIB to check."""
 PRIMITIVE = re.compile(rb"<(?:primitive|template)\b[^<>]*>")
@@ -31,8 +32,9 @@ def unit_files(world: World) -> UnitFiles | Unknown:
         return Unknown("systemd is not running", Missing.NOT_RUNNING)
     names = {name for names in SERVICES.values() for name in names.split()}
     stored = world.read(CIB_PATH)
-    if not isinstance(stored, Unknown):
-        names.update(sorted(set(of_cib(stored)))[:MOST])
+    clustered = [] if isinstance(stored, Unknown) else sorted(set(of_cib(stored)))[:MOST]
+    names.update(clustered)
+    active = _active(world, clustered) if clustered else ()
     stems = sorted({name.removesuffix(".service") for name in names})
     patterns = [f"{stem}.{kind}" for stem in stems for kind in KINDS]
     # Newer releases give exit code 1 if none of them exists.
@@ -41,7 +43,12 @@ def unit_files(world: World) -> UnitFiles | Unknown:
         return ran
     if ran.code and ran.err.strip():
         return Unknown(f"systemctl list-unit-files: {ran.err.strip().splitlines()[-1]}")
-    return read_unit_files(ran.out)
+    return read_unit_files(ran.out)._replace(active=active)
+
+
+def _active(world: World, names: list[str]) -> tuple[str, ...]:
+    ran = ask(world, *ACTIVE, "--", *(f"{name.removesuffix('.service')}.service" for name in names))
+    return () if isinstance(ran, Unknown) else tuple(re.findall(r"^\S+", ran.out, re.MULTILINE))
 
 
 def of_cib(stored: bytes) -> Iterator[str]:

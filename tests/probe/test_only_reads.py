@@ -47,7 +47,8 @@ READS = (
     r"sbd -d \S+ (dump|list)",
     r"ss -H -a -u -n -p",
     r"stonith_admin (--list-registered|-l \S+|--history \*)( --verbose)? --output-as=xml",
-    r"systemctl (show|list-unit-files) --.*",
+    r"systemctl (show|list-unit-files|list-units) --.*",
+    r"tc qdisc show",
     r"systemd-detect-virt",
     r"timedatectl show-timesync --all",
     # In a temporary network namespace, so the rules of the host stay unchanged.

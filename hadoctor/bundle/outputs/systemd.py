@@ -14,7 +14,7 @@ from hadoctor.probe.world import NAME_MAX, ProcessInfo
 class Units:
     def __init__(self, node: Collected) -> None:
         listed = node.output("systemctl_.*list-unit-files", having=".service") or ""
-        (self._files,) = read_unit_files(listed)
+        self._files = read_unit_files(listed).states
         self._loaded = {
             name: block
             for text in node.every("systemctl_show_.*")

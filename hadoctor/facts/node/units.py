@@ -13,6 +13,8 @@ class UnitFiles(NamedTuple):
     systemd: enabled, disabled, static, masked, alias, generated …"""
 
     states: dict[str, str]
+    active: tuple[str, ...] = ()
+    """The services that the CIB names and that are active now."""
 
     def at_boot(self, unit: str) -> tuple[str, ...]:
         """The enabled units that start this one: itself, or the socket, timer or path with its name."""

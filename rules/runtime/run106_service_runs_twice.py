@@ -1,0 +1,67 @@
+"""# RUN106 service-runs-twice
+
+A systemd unit is active on this node, but the cluster runs it on another one.
+
+## Why
+
+Pacemaker monitors a resource only where it has started it. It does not notice a second copy that a person or a
+package upgrade has started, and both may work on the same data.
+
+## When to ignore it
+
+If the service may run on several nodes. A clone says so to the cluster.
+
+## Bad
+
+```facts two-nodes
+{"UnitFiles": {"states": {}, "active": ["shop.service"]},
+ "ClusterState": {"resources": [{"id": "shop", "agent": "systemd:shop", "role": "Started", "nodes": ["node2"]}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"UnitFiles": {"states": {}, "active": ["shop.service"]},
+ "ClusterState": {"resources": [{"id": "shop", "agent": "systemd:shop", "role": "Started", "nodes": ["node1"]}]}}
+```
+
+## Sources
+
+* crm_mon of 2.1.5, after `systemctl start` on the passive node
+"""
+
+import shlex
+
+from hadoctor.facts.node.cluster import ClusterState, ResourceState
+from hadoctor.facts.node.place import said
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.units import UnitFiles
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.model.pacemaker.unit import CLASSES
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import resources
+
+
+@rule("RUN106", severity=Severity.WARNING, layer="resources", when=When.NOW)
+def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: RunningMap) -> Findings:
+    own = cluster.name_of(running.own.nodeid) if running.own else None
+    if own not in cluster.sure or cluster.maintenance or cluster.at_work:
+        return
+    expected = {_unit(one) for one in cluster.resources if own in one.nodes}
+    for one in cluster.resources:
+        unit = _unit(one)
+        elsewhere = one.role == "Started" and one.managed and cluster.sure.intersection(one.nodes)
+        if elsewhere and not one.copied and unit in units.active and unit not in expected:
+            step = f"if nothing here needs it: systemctl stop {shlex.quote(unit)}"
+            yield Finding(
+                f"{unit} is active on this node, but the cluster runs '{one.id}' on {one.nodes[0]}",
+                at=said("systemctl list-units", f"{unit} active"),
+                why="it runs twice, and the cluster does not notice",
+                fix=Fix(step, (), Applicability.GUIDED),
+                about=resources(one.id),
+            )
+
+
+def _unit(resource: ResourceState) -> str:
+    kind, _, name = resource.agent.partition(":")
+    return f"{name.removesuffix('.service')}.service" if kind in CLASSES else ""
