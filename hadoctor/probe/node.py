@@ -16,6 +16,7 @@ MODULES: tuple[str, ...] = (
     "identity",
     "names",
     "routes",
+    "qdiscs",
     "carriers",
     "cpu",
     "sockets",

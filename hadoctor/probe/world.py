@@ -25,8 +25,8 @@ COMMANDS = frozenset(
     " corosync-cmapctl corosync-qdevice-tool corosync-quorumtool crm_mon crm_node crm_simulate"
     " crm_verify crmadmin dpkg-query drbdadm drbdsetup firewall-cmd getenforce hostnamectl ip"
     " ip6tables-legacy-save ip6tables-save iptables-legacy-save iptables-save journalctl nft ntpq"
-    " pacemakerd ping rpm sbd ss stonith_admin systemctl systemd-detect-virt timedatectl ufw uname"
-    " unshare".split()
+    " pacemakerd ping rpm sbd ss stonith_admin systemctl systemd-detect-virt tc timedatectl ufw"
+    " uname unshare".split()
 )
 """Programs that a probe may run, only to read; tests/probe checks their arguments."""
 NAME_MAX = 15

@@ -26,6 +26,7 @@ from hadoctor.facts.node.offset import ClockOffset
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.node.power_key import PowerKey
 from hadoctor.facts.node.qdevice import QdeviceState
+from hadoctor.facts.node.qdiscs import Qdiscs
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.restarts import Restarts
 from hadoctor.facts.node.routes import NetworkRoutes, Routes
@@ -71,6 +72,7 @@ KINDS: tuple[type, ...] = (
     Pings,
     PowerKey,
     QdeviceState,
+    Qdiscs,
     QuorumState,
     Restarts,
     Ring,

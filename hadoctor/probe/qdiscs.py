@@ -1,0 +1,31 @@
+"""Asks the kernel's traffic control what it does to outgoing packets."""
+
+from __future__ import annotations
+
+import re
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.qdiscs import Qdisc, Qdiscs
+from hadoctor.probe.gather import Probe
+from hadoctor.probe.query import ask
+from hadoctor.probe.world import World
+
+_QDISC = re.compile(r"^qdisc (netem|blackhole) \S+ dev (\S+) (root|parent [\da-f:]+)(.*)", re.M)
+_EFFECT = re.compile(r" (?:delay|loss|corrupt|rate) \S+")
+
+
+def qdiscs(world: World) -> Qdiscs | Unknown:
+    ran = ask(world, "tc", "qdisc", "show")
+    return ran if isinstance(ran, Unknown) else read_qdiscs(ran.out)
+
+
+def read_qdiscs(said: str) -> Qdiscs:
+    found = (
+        Qdisc(interface, parent, kind + "".join(_EFFECT.findall(options)))
+        for kind, interface, parent, options in _QDISC.findall(said)
+    )
+    # Without options, netem is an ordinary queue.
+    return Qdiscs(tuple(one for one in found if one.effect != "netem"))
+
+
+PROBES = (Probe(Qdiscs, "traffic control", qdiscs),)

@@ -1,0 +1,70 @@
+"""# NET103 traffic-disturbed
+
+Traffic control delays or drops packets on the interface of a cluster link.
+
+## Why
+
+`tc qdisc add … netem` simulates a bad network. It is easily forgotten after a failover test, and neither the firewall
+nor the routes show it. The finding is an error if that link is down.
+
+## When to ignore it
+
+During such a test, or if filters keep the cluster's packets out of that queue.
+
+## Bad
+
+```facts two-nodes
+{"Routes": {"routes": [{"link": 0, "own": "10.0.0.1", "peer": "10.0.0.2", "interface": "eth1"}]},
+ "Qdiscs": {"disturbing": [{"interface": "eth1", "parent": "root", "effect": "netem loss 30%"}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"Routes": {"routes": [{"link": 0, "own": "10.0.0.1", "peer": "10.0.0.2", "interface": "eth1"}]},
+ "Qdiscs": {"disturbing": [{"interface": "tap7", "parent": "root", "effect": "netem loss 30%"}]}}
+```
+
+## Sources
+
+* tc of iproute2 6.1, on Linux 6.1
+"""
+
+import shlex
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.links import KnetLinks, Ring
+from hadoctor.facts.node.place import said
+from hadoctor.facts.node.qdiscs import Qdiscs
+from hadoctor.facts.node.routes import Routes
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import links
+
+from .._symptoms import CUT_OFF
+from ._dead_routes import dead_routes
+
+
+@rule("NET103", severity=Severity.WARNING, when=When.NOW, explains=(*CUT_OFF, "NET102"))
+def traffic_disturbed(
+    qdiscs: Qdiscs,
+    routes: Routes,
+    running: RunningMap,
+    knet: KnetLinks | Unknown,
+    ring: Ring | Unknown,
+) -> Findings:
+    dead = {route.interface for route, _ in dead_routes(routes, running, knet, ring)}
+    for one in qdiscs.disturbing:
+        if used := sorted({way.link for way in routes.routes if way.interface == one.interface}):
+            place = f"dev {shlex.quote(one.interface)} {one.parent}"
+            # A class needs another queue in its place.
+            change = f"del {place}" if one.parent == "root" else f"replace {place} pfifo"
+            yield Finding(
+                f"traffic control disturbs link {used[0]} on {one.interface}: {one.effect}",
+                at=said("tc qdisc show", f"dev {one.interface} {one.parent}"),
+                why="packets to the other nodes arrive late or not at all",
+                severity=Severity.ERROR if one.interface in dead else None,
+                fix=Fix(f"remove it: tc qdisc {change}", (), Applicability.GUIDED),
+                about=links(*used),
+            )

@@ -1,0 +1,21 @@
+"""Reads the output of tc."""
+
+from hadoctor.probe.qdiscs import read_qdiscs
+
+# Recorded with iproute2 6.1 on Linux 6.1; the lab's kernel may have no netem.
+SHOWN = """\
+qdisc noqueue 0: dev lo root refcnt 2
+qdisc netem 8001: dev eth0 root refcnt 2 limit 1000 delay 200ms  20ms loss 30% 25%
+qdisc prio 1: dev eth1 root refcnt 2 bands 3 priomap 1 2 2 2 1 2 0 0 1 1 1 1 1 1 1 1
+qdisc netem 8002: dev eth1 parent 1:3 limit 1000 corrupt 5% rate 8Kbit
+qdisc netem 8003: dev eth2 root refcnt 2 limit 1000
+qdisc blackhole 8004: dev eth3 root refcnt 2
+"""
+
+
+def test_only_those_that_disturb_are_kept():
+    assert read_qdiscs(SHOWN).disturbing == (
+        ("eth0", "root", "netem delay 200ms loss 30%"),
+        ("eth1", "parent 1:3", "netem corrupt 5% rate 8Kbit"),
+        ("eth3", "root", "blackhole"),
+    )
