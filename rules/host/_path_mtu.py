@@ -15,6 +15,8 @@ from hadoctor.facts.node.running import RunningMap, number
 
 LEAST = 560
 """Bytes of data. As long as knet has found nothing out, it takes a packet of 576 bytes."""
+SMALLEST = 1280
+"""The MTU that IPv6 requires. Clouds and tunnels stay above it."""
 FRAME = 1500
 """Bytes. What udp and udpu send at most, where netmtu is not set."""
 RECENT = 600.0
@@ -81,8 +83,8 @@ def narrow(
 def dropped(
     running: RunningMap, interfaces: Interfaces, carriers: Carriers
 ) -> Iterator[tuple[Interface, int, int]]:
-    """Interfaces with an MTU that is too small for udp and udpu, and that are dropping packets: the largest
-    packet of corosync, and the number of dropped ones."""
+    """Interfaces with an MTU that is too small for udp and udpu, if they drop packets or the MTU is unusual:
+    the largest packet of corosync, and the number of dropped ones."""
     if running.keys.get("totem.transport") not in ("udp", "udpu"):
         return
     longest = number(running.keys.get("totem.netmtu")) or FRAME
@@ -93,7 +95,7 @@ def dropped(
         count = sum(
             new.get(kind, 0) for kind in ("rx_dropped", "rx_length_errors", "rx_over_errors")
         )
-        if 0 < interface.mtu < longest and count:
+        if 0 < interface.mtu < longest and (count or interface.mtu < SMALLEST):
             yield interface, longest, count
 
 

@@ -11,7 +11,7 @@ knet finds out which size arrives and then sends smaller packets, but that can t
 that, so the cluster hangs (RUN013). Other programs in the same network, such as DRBD, NFS or live migration, hang too.
 
 The problem shows on the node with the larger MTU. The node with the smaller one drops the packets; with `udp` and
-`udpu` it is reported there while the interface counts drops.
+`udpu` it is reported there while the interface counts drops, or if its MTU is below 1280.
 
 ## When to ignore it
 
@@ -89,7 +89,8 @@ def path_mtu_small(
         for interface, longest, count in dropped(running, interfaces, carriers):
             yield Finding(
                 f"the MTU of {interface.name} is {interface.mtu}, but corosync sends packets of up to"
-                f" {longest} bytes ({count} dropped within {carriers.seconds:.1f} s)",
+                f" {longest} bytes"
+                + (f" ({count} dropped within {carriers.seconds:.1f} s)" if count else ""),
                 at=said("ip -s link", f"{interface.name}: mtu {interface.mtu}"),
                 why="packets from the other nodes are probably too large for this interface",
                 fix=Fix(FIX, (), Applicability.GUIDED),
