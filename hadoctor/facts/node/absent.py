@@ -19,6 +19,8 @@ class Absent(NamedTuple):
     """Those to it without a router: only they tell whether its host is up."""
     one_way: bool
     """Whether its packets arrive here, but ours do not arrive there."""
+    connected: bool = False
+    """Whether its corosync answers knet's pings."""
 
 
 def absent(
@@ -42,7 +44,8 @@ def absent(
             text += "".join(
                 f"; packets to {r.peer} go through {r.gateway}" for r in ways if r.gateway
             )
-            found.append(Absent(node.name, text, line, direct, _one_way(own) is not None))
+            one_way, connected = _one_way(own) is not None, any(one.connected for one in own)
+            found.append(Absent(node.name, text, line, direct, one_way, connected))
     return tuple(found)
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import product
+from string import hexdigits
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
@@ -44,14 +46,21 @@ def forming(running: RunningMap, log: Log | Unknown) -> Lead | None:
 def lead(gone: Absent, running: RunningMap, hosts: Hosts | Unknown, key: Authkey | Unknown) -> Lead:
     """From the strongest evidence that there is."""
     name = gone.name
+    if gone.connected:
+        return Lead(
+            f"corosync runs on {name}, but the token does not get through: the network loses or delays"
+            " packets, or a node is overloaded",
+            f"test the paths between all nodes: {COMPARE}",
+        )
     if gone.one_way:
         return Lead(
-            f"corosync runs on {name}; its firewall or the network drops our packets, or another"
-            " host has its address",
+            f"corosync runs on {name}; its firewall or the network drops our packets, its nodelist"
+            " differs, or another host has its address",
             f"compare the firewalls and nodelists of the nodes: {COMPARE}",
         )
     if gone.routes and all(route.unanswered for route in gone.routes):
-        return _stale(gone.routes[0], name, hosts) or Lead(
+        doubt = _stale(gone.routes[0], name, hosts) or _contradicted(gone, hosts)
+        return doubt or Lead(
             f"{name} is off, disconnected, or has another address",
             f"check the power and network of {name}; if it is up, compare the addresses: {COMPARE}",
         )
@@ -101,3 +110,24 @@ def _stale(route: Route, name: str, hosts: Hosts | Unknown) -> Lead | None:
         f"compare {route.peer} with the output of 'ip address' on {name}",
         (Note(line.address, f"the address of '{route.written}' comes from here"),),
     )
+
+
+def _contradicted(gone: Absent, hosts: Hosts | Unknown) -> Lead | None:
+    """An address in another network is no contradiction: many clusters have one of their own."""
+    lines = () if isinstance(hosts, Unknown) else hosts.mappings(gone.name)
+    listed = [route.peer for route in gone.routes]
+    for line, peer in product(lines, listed):
+        other = str(line.literal)
+        if other not in listed and _prefix(other) == _prefix(peer):
+            return Lead(
+                f"{gone.name} is {peer} in corosync.conf, where nobody answers, but {other} in the"
+                " hosts file",
+                f"ping {other}; if {gone.name} answers, correct the nodelist on all nodes",
+                (Note(line.address, "the other address"),),
+            )
+    return None
+
+
+def _prefix(address: str) -> str:
+    """Without its last number."""
+    return address.rstrip(hexdigits)
