@@ -52,6 +52,12 @@ def explanations(symptom: Located, found: Sequence[Located]) -> list[int]:
     own = [n for n in symptom.giveaways if found[n].reported.severity >= severity]
     if own:
         return sorted(own, key=lambda n: found[n].reported.finding.blocks is None)
+    if symptom.reported.code == "RUN027":  # the same missing file, as the node itself sees it
+        return [
+            n
+            for n, one in enumerate(found)
+            if one.reported.code == "CLU028" and one.on & symptom.on
+        ]
     if symptom.reported.code == "CLU001":
         options = _names(symptom, Kind.OPTION)
         return [

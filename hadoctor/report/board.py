@@ -279,7 +279,11 @@ def _end(
         more.append("--all (the nodes were not compared)")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
-    unseen = list(sentences(report.unseen))
+    # A node that has lost its corosync.conf is still a cluster node.
+    lost = any(one.code == "RUN027" for one in report.findings)
+    unseen = list(
+        sentences(u for u in report.unseen if not lost or u.part is not Part.CONFIGURATION)
+    )
     counts = (plural(n, word) for n, word in ((errors, "error"), (warnings, "warning")) if n)
     said = ", ".join(counts)
     if said:

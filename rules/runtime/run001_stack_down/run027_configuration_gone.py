@@ -30,6 +30,7 @@ On a node that was taken out of its cluster.
 """
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.place import said
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import CONF, Stack
@@ -39,7 +40,9 @@ from hadoctor.thing import daemon, file
 
 
 @rule("RUN027", severity=Severity.ERROR, layer="corosync", when=When.NOW)
-def configuration_gone(stack: Stack, services: Services | Unknown) -> Findings:
+def configuration_gone(
+    stack: Stack, services: Services | Unknown, key: Authkey | Unknown
+) -> Findings:
     corosync = stack.corosync
     if stack.configured or (corosync is not None and corosync.configuration not in ("", CONF)):
         return
@@ -52,14 +55,19 @@ def configuration_gone(stack: Stack, services: Services | Unknown) -> Findings:
             fix=fix,
             about=(daemon("corosync"), file(CONF)),
         )
-    elif stack.pacemaker_used:
+    elif stack.pacemaker_used or not isinstance(key, Unknown):
+        left = (
+            "Pacemaker has a stored configuration"
+            if stack.pacemaker_used
+            else "there is an authkey"
+        )
         # A node whose daemons are not enabled at boot may have been taken out of its cluster.
         units = () if isinstance(services, Unknown) else services.services
         boots = any(unit.name in ("corosync", "pacemaker") and unit.enabled for unit in units)
         yield Finding(
-            f"corosync cannot start: {CONF} is gone, but Pacemaker has a stored configuration here",
+            f"corosync cannot start: {CONF} is gone, but {left} here",
             at=said(CONF, f"no file {CONF}"),
-            why="this node was in a cluster and cannot rejoin it",
+            why="this node was set up for a cluster and cannot join it",
             severity=None if boots else Severity.WARNING,
             fix=fix,
             about=(daemon("corosync"), file(CONF)),
