@@ -11,7 +11,8 @@ from tests.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import planned
 
-COMPARE = "$ ssh root@beta cat /etc/corosync/corosync.conf | diff /etc/corosync/corosync.conf -"
+PATH = "/etc/corosync/corosync.conf"
+COMPARE = f"$ ssh -o ConnectTimeout=5 root@beta cat {PATH} | diff {PATH} -"
 GONE = RunningMap(
     {
         "nodelist.local_node_pos": "0",
@@ -65,4 +66,5 @@ def test_packets_that_arrive_need_no_test_of_the_network() -> None:
     found = planned(world(), running, log, conf=CONF)
     (procedure,) = [one for one in found.procedures if COMPARE in one.lines]
     assert [cure.code for cure in procedure.cures] == ["RUN010"]
-    assert len(procedure.lines) == 3
+    assert len(procedure.lines) == 4
+    assert procedure.lines[-1].endswith("hadoctor diagnose --all --fix")

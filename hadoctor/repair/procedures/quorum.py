@@ -19,6 +19,9 @@ from hadoctor.thing import node
 _MISSING = ("RUN002", "RUN010", "RUN028", "RUN029")
 _LOCAL = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
+_INSTALL = "hadoctor can choose and copy the right files: hadoctor diagnose --all --fix"
+_SSH = "ssh -o ConnectTimeout=5"
+"""If its packets are lost too, ssh would wait two minutes."""
 
 
 @repairs("RUN002", "RUN004", "RUN010", *_LOCAL)
@@ -43,6 +46,7 @@ def missing_nodes(
             f"use the same key and crypto settings as {' and '.join(site.missing)}",
             "hadoctor cannot know which node has the right ones",
             *(line for name in quoted(site.missing) for line in _compared(name, corosync)),
+            *([] if site.proxmox else [_INSTALL]),
             cures=cures,
         )
         return
@@ -69,15 +73,15 @@ def missing_nodes(
 def _compared(name: str, corosync: Corosync) -> Iterator[str]:
     key = quoted([corosync.text("totem.keyfile") or KEY])[0]
     yield "Compare the files. These commands print nothing if they are the same:"
-    yield f"$ ssh root@{name} cat {PATH} | diff {PATH} -"
+    yield f"$ {_SSH} root@{name} cat {PATH} | diff {PATH} -"
     if corosync.crypto.on:
-        yield f"$ ssh root@{name} cat {key} | cmp {key} -"
+        yield f"$ {_SSH} root@{name} cat {key} | cmp {key} -"
     yield "If they differ, correct the wrong file and restart corosync only on that node."
 
 
 def _look(name: str, corosync: Corosync) -> Iterator[str]:
     yield f"Also run 'hadoctor diagnose --fix' on {name}. Does corosync run there?"
-    yield f"$ ssh root@{name} systemctl --no-pager --lines 5 status corosync"
+    yield f"$ {_SSH} root@{name} systemctl --no-pager --lines 5 status corosync"
     yield from _compared(name, corosync)
     yield "Compare everything else:"
     yield "$ hadoctor diagnose --all"
