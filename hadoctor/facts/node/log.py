@@ -81,6 +81,10 @@ class Log(NamedTuple):
     conf_written: float = 0.0
     """When corosync.conf was last changed, if corosync is not running."""
 
+    def conf_changed_after(self, symptom: Symptom) -> bool:
+        # The time of a log line is cut off after the seconds.
+        return symptom.last is not None and self.conf_written > symptom.last + 1
+
     def down(self, nodeid: int, link: int) -> LinkDowns | None:
         return next((d for d in self.downs if (d.nodeid, d.link) == (nodeid, link)), None)
 

@@ -7,6 +7,7 @@ fences the others: if that is possible, a human gets a procedure instead.
 from collections.abc import Iterator
 
 from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.stack import DAEMONS, Stack
 from hadoctor.finding import Reported, Severity
@@ -16,6 +17,8 @@ from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.failed_before import unchanged_since_failed_start
 from hadoctor.repair.planners.access import executable
 from hadoctor.repair.planners.systemd import UnitState, forget_failure
+from hadoctor.repair.procedures.conf import started_with_a_copy
+from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Disruption, Procedure, Run, Step
 from hadoctor.thing import daemon
 
@@ -47,7 +50,9 @@ _FOREIGN = "corosync was not started by systemd, which would start another one"
 
 
 @repairs("RUN001", *_ERRORS, *_ALONE, *_PEERS)
-def start(context: Context, stack: Stack, services: Services) -> Repairs:
+def start(
+    context: Context, stack: Stack, services: Services, site: Site, log: Log | Unknown
+) -> Repairs:
     down = tuple(r for r in context.found if r.code in _STARTED)
     names = [name for name in _wanted(stack) if _is_down(name, down)]
     if not names:
@@ -57,6 +62,14 @@ def start(context: Context, stack: Stack, services: Services) -> Repairs:
     why = _against(context, stack, services, units) if services.systemd else _UNKNOWN
     if len(units) < len(names) or why:
         yield _by_hand(context, names, units, cures, why or _UNKNOWN)
+        return
+    if stack.corosync is None and site.peers and _outdated(log):
+        yield context.procedure(
+            f"copy the newer {CONF} of the cluster",
+            "corosync exits as long as its config_version is lower than that of another node",
+            *started_with_a_copy(context, site),
+            cures=cures,
+        )
         return
     steps: list[Step] = []
     for unit in units:
@@ -72,6 +85,12 @@ def start(context: Context, stack: Stack, services: Services) -> Repairs:
         risk="the vote of the quorum device counts from then on" if alone else _RISK,
         # The first election alone may take twenty seconds.
         settle=90.0,
+    )
+
+
+def _outdated(log: Log | Unknown) -> bool:
+    return isinstance(log, Log) and any(
+        one.kind == "config-version" and not log.conf_changed_after(one) for one in log.symptoms
     )
 
 

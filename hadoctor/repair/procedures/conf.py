@@ -44,6 +44,7 @@ from hadoctor.repair.procedures.site import Site, all_or_nothing, on_each, own_n
 from hadoctor.repair.step import Procedure, conditional
 
 KEY = "/etc/corosync/authkey"
+_FROM_NODE = f"scp -p root@NODE:{PATH} {NEW}"
 _POSSIBLE = frozenset({Applicability.SAFE, Applicability.UNSAFE})
 
 
@@ -106,12 +107,16 @@ def _while_it_runs(
 
 def _from_another(context: Context, site: Site) -> Iterator[str]:
     if site.proxmox:
-        yield f"If {SHARED} does not have this error, only run: cp {SHARED} {PATH}"
+        yield f"If {SHARED} does not have this error, only run:"
+        yield f"  cp {SHARED} {PATH}"
     elif site.peers:
         yield f"If another node has a {PATH} without this error, copy it from there:"
         yield f"$ {fetched(site, PATH, NEW)}"
         yield f"$ diff {PATH} {NEW}"
         yield f"$ {_taken(context)}"
+    else:
+        yield "If this node belongs to a larger cluster, copy the file of another node and restart:"
+        yield f"  {_FROM_NODE} && {_taken(context)} && systemctl stop corosync && {site.start}"
 
 
 def of_file(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Reported, ...]:
@@ -213,18 +218,17 @@ def _to_start(
     """Corosync rejects this file. If it runs on another node, it accepts the file there."""
     if site.proxmox:
         yield f"$ diff {SHARED} {PATH}"
-        yield f"If they differ, use the one from Proxmox VE: cp {SHARED} {PATH} && {site.start}"
+        yield "If they differ, use the one from Proxmox VE:"
+        yield f"  cp {SHARED} {PATH} && {site.start}"
         yield f"If not, correct {site.edited} on a node that has quorum. Then copy it here as above."
         return
     if not site.every:
         yield "This file names no node. Copy the file from one where corosync runs, or from a backup:"
-        yield f"  scp -p root@NODE:{PATH} {NEW} && {_taken(context)} && {site.start}"
+        yield f"  {_FROM_NODE} && {_taken(context)} && {site.start}"
         yield "If there is none, write a new one: hadoctor generate"
         return
     if site.peers:
-        yield "If corosync runs on another node, copy the file from there:"
-        yield f"$ {fetched(site, PATH, NEW)}"
-        yield f"$ {_taken(context)} && {site.start}"
+        yield from started_with_a_copy(context, site)
     if after.cures(found):
         change = Change(after.old, after.data, Effect.RESTART, context.targets.corosync)
         before, new = (model_of(text, context.targets) for text in (after.old, after.data))
@@ -244,6 +248,12 @@ def _to_start(
     )
     yield "Then copy it to all nodes and start them:"
     yield from spread(site, context.targets.corosync)
+
+
+def started_with_a_copy(context: Context, site: Site) -> Iterator[str]:
+    yield "If corosync runs on another node, copy the file from there:"
+    yield f"$ {fetched(site, PATH, NEW)}"
+    yield f"$ {_taken(context)} && {site.start}"
 
 
 def _taken(context: Context) -> str:

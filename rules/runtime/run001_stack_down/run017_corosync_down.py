@@ -77,8 +77,7 @@ def _refused(log: Log | Unknown) -> Iterator[Note]:
         if kind is not None and kind.stopped:
             told = True
             when = f", {ago(log.now - symptom.last)}" if symptom.last is not None else ""
-            # The time of a log line is cut off after the seconds.
-            if symptom.last is not None and log.conf_written > symptom.last + 1:
+            if log.conf_changed_after(symptom):
                 when += "; corosync.conf has been changed since, so this may be fixed"
             yield Note(said(symptom.origin, symptom.line), f"{kind.meaning}{when}")
     if log.failed_exit and not told:

@@ -114,6 +114,23 @@ CASES = (
         fails=("diff",),
     ),
     Case(
+        "planners.stack.start",
+        "copy the newer",
+        f"sed -i '2a config_version: 4' {CONF};"
+        f" ssh n2 \"sed -i '2a config_version: 5' {CONF}; systemctl restart corosync\"; {RESTART}",
+        clear=f"for n in n1 n2; do ssh $n 'sed -i /config_version/d {CONF}; systemctl stop corosync';"
+        " done; systemctl start corosync; ssh n2 systemctl start corosync",
+    ),
+    Case(
+        "procedures.conf.errors",
+        f"correct {CONF}",
+        "printf 'totem {\nversion: 2\ncluster_name: debian\n}\nquorum {\nprovider: corosync_votequorum\n}\n"
+        "nodelist {\nnode {\nname: node1\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n'"
+        f" > {CONF}; {RESTART}",
+        ("scp",),
+        {"NODE": "n2"},
+    ),
+    Case(
         "procedures.conf.errors",
         f"restore a valid {CONF}",
         f": > {CONF}; {RESTART}",
