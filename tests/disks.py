@@ -49,10 +49,11 @@ def disks(number: int) -> Iterator[tuple[str, ...]]:
 
 
 def show(pids: Iterable[int | None], device: str, path: str) -> None:
-    """Make a disk of this machine available to nodes of the lab, given by their pids, under its own
+    """Make a device of this machine available to nodes of the lab, given by their pids, under its own
     name there. Nodes cannot do this themselves."""
     number = os.stat(device).st_rdev
-    words = ("b", str(os.major(number)), str(os.minor(number)))
+    kind = "c" if Path(device).is_char_device() else "b"
+    words = (kind, str(os.major(number)), str(os.minor(number)))
     for pid in pids:
         enter = ("nsenter", "--target", str(pid), "--mount", "--root")
         subprocess.run([*enter, "mknod", path, *words], check=True)

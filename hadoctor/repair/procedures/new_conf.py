@@ -176,6 +176,9 @@ def restarted(site: Site, copied: list[str], placed: str) -> Iterator[str]:
 
 def _on_proxmox(site: Site, change: Change) -> Iterator[str]:
     new = f"{SHARED}.new"
+    if site.quorum and not site.quorum.quorate:
+        yield "Without quorum, /etc/pve is read-only. Expect only the votes that all nodes have:"
+        yield f"$ {members(site)} && corosync-quorumtool -e {site.quorum.total} && sleep 2"
     yield f"Edit {SHARED}. Proxmox VE copies it to all nodes:"
     yield "$ " + all_or_nothing(
         _FILE,

@@ -14,6 +14,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.proxmox import CONF as SHARED
 from hadoctor.facts.node.proxmox import Proxmox
+from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.facts.node.stack import Stack
@@ -45,6 +46,7 @@ class Site(NamedTuple):
     """Whether the cluster is in maintenance mode. A procedure then leaves it on."""
     unames: tuple[tuple[str, str], ...] = ()
     """Nodes, each with its name in Pacemaker."""
+    quorum: QuorumState | None = None
 
     def uname(self, node: str) -> str:
         """The name for Pacemaker's tools: a nodelist may have only addresses."""
@@ -74,7 +76,7 @@ class Site(NamedTuple):
     @staticmethod
     def derived(facts: Facts) -> Site:
         conf, running, stack = facts.get(Corosync), facts.get(RunningMap), facts.get(Stack)
-        cluster = facts.get(ClusterState)
+        cluster, quorum = facts.get(ClusterState), facts.get(QuorumState)
         listed = () if isinstance(running, Unknown) else running.nodes
         names = [node.name for node in listed]
         own = "" if isinstance(running, Unknown) or not running.own else running.own.name
@@ -104,6 +106,7 @@ class Site(NamedTuple):
             unames=()
             if isinstance(cluster, Unknown)
             else tuple((n.name, cluster.name_of(n.nodeid) or n.name) for n in listed),
+            quorum=None if isinstance(quorum, Unknown) else quorum,
             shell=shell_of(facts.get(Identity)),
         )
 
