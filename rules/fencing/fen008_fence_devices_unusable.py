@@ -102,5 +102,5 @@ def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             if device.targets and len(device.targets) < 5
             else "it cannot fence any node",
             about=(*resources(device.id), *map(node, device.targets or ())),
-            data=KeptFromRunning() if device.disabled else None,
+            data=KeptFromRunning(),
         )
