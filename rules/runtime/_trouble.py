@@ -83,6 +83,8 @@ class Trouble(NamedTuple):
             return (
                 f"correct the cause (on {self.failures[0].node}: journalctl -u {agent[-1]} -n 20)"
             )
+        if self.failures and self.failures[0].status.lower() == "timed out":
+            return f"correct the cause, or raise its {self.failures[0].task} timeout"
         return "correct the cause"
 
 

@@ -71,5 +71,9 @@ def _stopped(daemons: tuple[TimeDaemon, ...]) -> Finding:
         at=said(f"systemctl is-active {names[0]}", "failed" if first.failed else "inactive"),
         notes=(Note(said("chronyd -p", rejected), "error in its configuration"),) * bool(rejected),
         why=WHY,
-        fix=Fix(f"correct that, then {start}" if rejected else start, (), Applicability.GUIDED),
+        fix=Fix(
+            f"correct what chronyd -p reports, then {start}" if rejected else start,
+            (),
+            Applicability.GUIDED,
+        ),
     )
