@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
@@ -44,7 +45,23 @@ def _agent(change: str) -> str:
     return f"sed '{change}' {DUMMY} > {DUMMY}2; chmod 755 {DUMMY}2; {used}"
 
 
+def _configured(*statements: str) -> str:
+    return f"printf '%s\\n' {shlex.join(statements)} | crm -F configure load update -"
+
+
 KINDS = (
+    Silent(
+        "nothing-promoted",
+        _configured(
+            "primitive db ocf:pacemaker:Stateful",
+            "clone dbs db meta promotable=true",
+            "colocation with-db inf: web dbs:Promoted",
+            "location fenced dbs rule role=Promoted -inf: #uname ne n9",
+        ),
+        "RUN104",
+        "RUN048",
+        PACEMAKER,
+    ),
     Silent("no-carrier", "", "NET032", "eth0 has no carrier", switch="ip link set n1e0 down"),
     Silent(
         "stale-hosts",
@@ -85,10 +102,57 @@ KINDS = (
     ),
 )
 MORE = (
+    Silent(
+        "start-hangs",
+        _configured("primitive slow Delay params startdelay=900 mondelay=0 op start timeout=999")
+        + "; sleep 15",
+        "RUN105",
+        "the start of 'slow'",
+        PACEMAKER,
+    ),
+    Silent(
+        "started-by-hand",
+        'for n in n1 n2; do ssh $n \'printf "[Service]\nExecStart=/bin/sleep infinity"'
+        " > /etc/systemd/system/shop.service; systemctl daemon-reload'; done;"
+        + _configured("primitive shop systemd:shop", "location there shop 100: n2")
+        + "; crm_resource --wait; systemctl start shop",
+        "RUN106",
+        "systemctl stop shop.service",
+        FULL | PACEMAKER | {"ssh": True},
+    ),
+    Silent(
+        "kept-apart",
+        _configured("primitive b Dummy", "clone all b", "colocation apart -inf: web all"),
+        "RUN048",
+        "'apart' keeps it apart from 'all'",
+        PACEMAKER,
+    ),
+    Silent(
+        "ping-host-down",
+        _configured(
+            "primitive gateway ocf:pacemaker:ping params host_list=10.10.0.77 attempts=1 timeout=1",
+            "clone gateways gateway",
+            "location connected web rule -inf: not_defined pingd or pingd lte 0",
+        ),
+        "RUN048",
+        "the hosts that 'gateway' pings",
+        PACEMAKER,
+    ),
+    Silent("file-moved", f"mv {CONF} /root; systemctl restart corosync", "RUN027", "authkey", FULL),
+    Silent("qdisc", "tc qdisc add dev eth0 root blackhole", "NET103", "RUN029"),
+    Silent("tiny-mtu", "ip link set eth0 mtu 600", "NET022", "is 600", {"transport": "udpu"}),
+    Silent(
+        "typo-in-the-nodelist",
+        f"sed -i s/10.10.0.2/10.10.0.202/ {CONF}; {RESTART}",
+        "RUN029",
+        "but 10.10.0.2 in the hosts file",
+    ),
     Silent("votes-raised", "corosync-quorumtool -e 5", "RUN103", "-e 3", {"nodes": 3}),
     Silent("utf-16", f"iconv -t utf-16 {CONF} -o /run/c; cp /run/c {CONF}", "COR019", "UTF-16"),
     Silent(
         "source-rewritten",
+        # Replies are not rewritten, so the other node's packets must not open the connection.
+        "nft 'table ip t { chain i { type filter hook prerouting priority raw; notrack; }; }';"
         f"iptables -t nat -A POSTROUTING -o eth0 -j SNAT --to 10.10.0.77; {RESTART}",
         "FW001",
         "RUN029",
