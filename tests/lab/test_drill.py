@@ -198,12 +198,12 @@ def test_ended_in_the_middle(cluster: Cluster, name: str) -> None:
     command = f"{one.python} -B -m hadoctor drill --yes"
     done = one.sh(
         # The previous drill has left the expected text in that file.
-        f": >/tmp/out; PYTHONPATH={CHECKOUT} {command} >/tmp/out 2>&1 & pid=$!;"
-        " until grep -q 'is on standby' /tmp/out; do kill -0 $pid || break; sleep 0.05; done;"
+        f": >/run/drill.out; PYTHONPATH={CHECKOUT} {command} >/run/drill.out 2>&1 & pid=$!;"
+        " until grep -q 'is on standby' /run/drill.out; do kill -0 $pid || break; sleep 0.05; done;"
         f" kill -{name} $pid; wait $pid",
         timeout=60,
     )
-    said = one.read("/tmp/out")
+    said = one.read("/run/drill.out")
     assert "is on standby" in said
     assert "drill passed" not in said
     if name != "KILL":
