@@ -140,7 +140,7 @@ def test_proxmox_gets_no_advice_for_pacemaker(state) -> None:
         ({"absent": [LOCAL]}, f"cp {SHARED} {LOCAL}"),
         ({"files": {LOCAL: CONF + "\n"}}, "will overwrite the local file"),
         ({"files": {LOCAL: CONF.replace("_version: 2", "_version: 7")}}, "config_version 8"),
-        ({"files": {LOCAL: CONF.replace("5000", "5s")}}, f"only run: cp {SHARED} {LOCAL}"),
+        ({"files": {LOCAL: CONF.replace("5000", "5s")}}, f"only run:\n  cp {SHARED} {LOCAL}"),
         (
             {"files": dict.fromkeys((LOCAL, SHARED), CONF.replace("5000", "5s"))},
             f"corosync -t -c {SHARED}.new; mv",
