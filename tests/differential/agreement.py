@@ -13,6 +13,8 @@ from tests.examples import blocks
 HOST = (
     (re.compile(r"The '.*' (user|group) is not found"), "COR033"),
     (re.compile(r"failed to parse (node|bindnet|mcast) address"), "NET009"),
+    # Without a nodeid, udp and udpu also say this about a name that does not resolve.
+    (re.compile(r"An IPV6 network requires .* for address '[^:']*'"), "NET009"),
     (re.compile(r"No valid name found for local host|No interfaces defined"), "NET005"),
     (re.compile(r"Protocol not supported|SCTP transport is deprecated"), "TOT021"),
     (re.compile(r"Can't open logfile"), "COR029"),
@@ -33,8 +35,9 @@ def needs_the_node(report: Report, messages: tuple[str, ...]) -> bool:
     the host."""
     named = {skipped.code for skipped in report.skipped if skipped.at is not None}
     text = " ".join(messages)
-    if WHICH_NODE.search(text):
-        return any("which node of the nodelist" in skipped.why for skipped in report.skipped)
+    unidentified = any("which node of the nodelist" in skipped.why for skipped in report.skipped)
+    if unidentified and WHICH_NODE.search(text):
+        return True
     return any(pattern.search(text) and code in named for pattern, code in HOST)
 
 

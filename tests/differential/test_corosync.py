@@ -82,3 +82,14 @@ def test_the_host_decides_which_node_needs_an_id() -> None:
         started = oracle.start(text, first_local(text))
     assert "explicit nodeid" in " ".join(started.messages)
     assert needs_the_node(check(text), started.messages)
+
+
+def test_the_host_decides_whether_a_name_yields_an_id() -> None:
+    available.require()
+    nodes = b"node {\nring0_addr: 10.0.0.1\n}\nnode {\nring0_addr: nowhere\n}\n"
+    text = b"totem {\nversion: 2\ntransport: udpu\nip_version: ipv4\n}\nnodelist {\n%b}\n" % nodes
+    with Oracle("10.0.0.2 known\n") as oracle:
+        assert oracle.test(text.replace(b"nowhere", b"known"), ["10.0.0.1"]).accepted
+        verdict = oracle.test(text, ["10.0.0.1"])
+    assert "An IPV6 network" in " ".join(verdict.messages)
+    assert needs_the_node(check(text), verdict.messages)
