@@ -2,6 +2,7 @@
 the other nodes."""
 
 from collections.abc import Iterable, Iterator
+from functools import cache
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
@@ -130,6 +131,8 @@ class _Tools:
         self._rules = rules
         self._begins = tag
         self._world = world
+        # firewall-cmd needs up to a second for each answer.
+        self._run = cache(world.run)
         self._comments = {rule.comment for rule in rules.rules}
 
     def stuck(self, packet: Packet) -> Iterator[Stuck]:
@@ -186,15 +189,15 @@ class _Tools:
     def _zone(self, place: Place, gate: Gate) -> str:
         if place.keeper.scope:
             return ""
-        listed = self._world.run("firewall-cmd", "--list-all-zones")
-        default = self._world.run("firewall-cmd", "--get-default-zone")
+        listed = self._run("firewall-cmd", "--list-all-zones")
+        default = self._run("firewall-cmd", "--get-default-zone")
         if isinstance(listed, Unknown) or isinstance(default, Unknown):
             return ""
         found = zone_of(zones(listed.out, default.out.strip()), gate.interface, gate.peer)
         return found.name if found else ""
 
     def _in_force(self, one: Opening) -> bool:
-        ran = self._world.run(*one.done)
+        ran = self._run(*one.done)
         return not isinstance(ran, Unknown) and ran.ok
 
 
