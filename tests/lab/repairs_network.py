@@ -110,11 +110,11 @@ TRANSPORTS = (
 )
 """For udp and udpu, which also send to themselves; the node has been alone for a while."""
 _FIREWALLD = (
-    "systemctl start firewalld; firewall-cmd --permanent --add-service=high-availability;"
+    "systemctl enable --now firewalld; firewall-cmd --permanent --add-service=high-availability;"
     " firewall-cmd --reload"
 )
 _FIREWALLD_OFF = (
-    "systemctl stop firewalld; rm -f /etc/firewalld/zones/* /etc/firewalld/policies/*;"
+    "systemctl disable --now firewalld; rm -f /etc/firewalld/zones/* /etc/firewalld/policies/*;"
     " nft flush ruleset"
 )
 _RULES = (
@@ -177,11 +177,12 @@ FULL_FIREWALL = (
         _FIREWALLD_OFF,
         "FW005",
     ),
+    Mend("firewalld", "systemctl enable --now firewalld", _FIREWALLD_OFF, "FW001"),
     Mend(
-        "firewalld",
-        "systemctl start firewalld; firewall-cmd --zone=public --remove-service=high-availability",
-        "systemctl stop firewalld; rm -f /etc/firewalld/zones/*; nft flush ruleset",
-        "FW001",
+        "firewalld-not-at-boot",
+        f"{_FIREWALLD}; systemctl disable firewalld",
+        _FIREWALLD_OFF,
+        "FW010",
     ),
     Mend(
         "nftables-by-its-service",

@@ -25,7 +25,9 @@ class TestFull:
         return lab.shared(full=True, pacemaker=True, chrony=True)
 
     @pytest.mark.parametrize(
-        "mend", one_of_each_family(FULL + FULL_FIREWALL + HOST, "firewalld"), ids=lambda m: m.name
+        "mend",
+        one_of_each_family(FULL + FULL_FIREWALL + HOST, "firewalld", "firewalld-not-at-boot"),
+        ids=lambda m: m.name,
     )
     def test_mended(self, cluster: Cluster, mend: Mend) -> None:
         mended(cluster, mend)
