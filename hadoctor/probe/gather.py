@@ -9,11 +9,12 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.world import World
 
+T = TypeVar("T")
 WHOLE = 30.0
 """Seconds for all probes together."""
 
@@ -33,6 +34,13 @@ class Gathered(NamedTuple):
     """The duration of each probe, by name."""
 
 
+def attempt(ask: Callable[[], T]) -> T | Unknown:
+    try:
+        return ask()
+    except Exception as error:  # one broken probe must not stop the others
+        return Unknown(f"the probe failed: {type(error).__name__}: {error}")
+
+
 def gather(
     world: World,
     probes: Iterable[Probe],
@@ -47,10 +55,7 @@ def gather(
 
     def work(probe: Probe) -> None:
         start = time.monotonic()
-        try:
-            found = probe.ask(world)
-        except Exception as error:  # one broken probe must not stop the others
-            found = Unknown(f"the probe failed: {type(error).__name__}: {error}")
+        found = attempt(lambda: probe.ask(world))
         with ended:
             facts[probe.kind] = found
             seconds[probe.name] = time.monotonic() - start

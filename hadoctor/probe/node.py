@@ -7,8 +7,10 @@ from importlib import import_module
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.snapshot import NodeSnapshot
-from hadoctor.probe.gather import Probe, gather
+from hadoctor.probe.gather import Probe, attempt, gather
+from hadoctor.probe.pacemaker import confirmed, glance
 from hadoctor.probe.texts import Texts, texts
 from hadoctor.probe.world import World
 
@@ -68,8 +70,11 @@ def ask(
     world: World, progress: Callable[[str], None] = lambda _: None, *, together: bool = False
 ) -> Asked:
     """The current state of the node. `progress` is called with the name of each finished probe."""
+    before = attempt(lambda: glance(world))
     gathered = gather(world, probes(together=together), progress)
     facts = dict(gathered.facts)
+    if isinstance(state := facts.get(ClusterState), ClusterState):
+        facts[ClusterState] = attempt(lambda: confirmed(world, state, before))
     found = facts.pop(Texts)
     by_name = {} if isinstance(found, Unknown) else found.by_name
     return Asked(NodeSnapshot(_name(world), world.now(), by_name, facts), dict(gathered.seconds))

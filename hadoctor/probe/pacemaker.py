@@ -31,6 +31,8 @@ from hadoctor.target import PACEMAKERS
 COMMAND = ("crm_mon", "-1", "-r", "--output-as=xml")
 OLDER = ("crm_mon", "-1", "-r", "--as-xml")
 """The same for releases before 2.0.3."""
+GLANCE = 2.0
+"""Seconds for the look before all probes, which wait for it."""
 UNFIT = (2, 5)
 """Invalid parameter, not installed: after such a probe, the resource silently stays off that node."""
 ELECTION = 30
@@ -48,13 +50,29 @@ def cluster(world: World) -> ClusterState | Unknown:
     return state._replace(at_work=_at_work(world, state), starting=starting(world, state))
 
 
-def _shown(world: World) -> ClusterState | Unknown:
-    ran = world.run(*COMMAND, limit=10.0)
+def glance(world: World) -> ClusterState | Unknown:
+    """The state before any probe runs: see `confirmed`."""
+    return _shown(world, GLANCE)
+
+
+def confirmed(world: World, state: ClusterState, before: ClusterState | Unknown) -> ClusterState:
+    """Looks again after the last probe. Probes read at different moments, so if a resource has moved
+    meanwhile, addresses, units and the CIB may contradict `state` although nothing is wrong."""
+    at_work = state.at_work or any(
+        (one.nodes, one.resources) != (state.nodes, state.resources)
+        for one in (before, _shown(world))
+        if isinstance(one, ClusterState)
+    )
+    return state._replace(at_work=at_work)
+
+
+def _shown(world: World, limit: float = 10.0) -> ClusterState | Unknown:
+    ran = world.run(*COMMAND, limit=limit)
     if isinstance(ran, Unknown):
         return ran
     root = reply(" ".join(COMMAND), ran.out)
     if root is None and not ran.ok:
-        older = world.run(*OLDER, limit=10.0)
+        older = world.run(*OLDER, limit=limit)
         root = None if isinstance(older, Unknown) else reply(" ".join(OLDER), older.out)
     if root is None:
         return refused(world, COMMAND, (ran.err.strip().splitlines() or ["no XML"])[-1])
@@ -80,13 +98,8 @@ def live_cib(world: World) -> bytes | Unknown:
 def _at_work(world: World, cluster: ClusterState) -> bool:
     """Whether the cluster is acting now. Only asked if a resource may not have its final role."""
     unpromoted = any(one.unpromoted for one in by_resource(cluster))
-    if not unpromoted and all(one.active and not one.changing for one in cluster.resources):
-        return False
-    if dc_state(world, cluster) not in ("", IDLE):
-        return True
-    # A promotion can be quick enough to end between the two questions.
-    again = _shown(world) if unpromoted else cluster
-    return isinstance(again, ClusterState) and again.resources != cluster.resources
+    final = all(one.active and not (one.changing or one.orphaned) for one in cluster.resources)
+    return (unpromoted or not final) and dc_state(world, cluster) not in ("", IDLE)
 
 
 def starting(world: World, cluster: ClusterState) -> bool:

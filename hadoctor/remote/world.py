@@ -13,6 +13,7 @@ from hadoctor.facts.node.offset import ClockOffset
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.facts.unreachable import Failure
 from hadoctor.model.symptoms import KNOWN
+from hadoctor.probe.pacemaker import COMMAND, GLANCE
 from hadoctor.probe.texts import CONF_PATH
 from hadoctor.probe.world import LIMIT, SIZE_MAX, FileStat, ProcessInfo, Ran, Space
 from hadoctor.remote.connection import Connection, invalid
@@ -28,10 +29,11 @@ AT_ONCE = 16
 COMMON = (
     ("reads", [CONF_PATH], SIZE_MAX),
     ("reads", ["/proc/sys/kernel/hostname"], 256),
-    ("run", ("ip", "-j", "addr"), LIMIT),
     ("stat", "/run/systemd/system"),
 )
 """The requests that many probes begin with. They are sent once, while the clock is measured."""
+IN_ORDER = (("run", COMMAND, GLANCE), ("run", ("ip", "-j", "addr"), LIMIT))
+"""The same, but the addresses must not be older than the first look at the resources."""
 CLOCK_SAMPLES = 3
 LATEST = 2.0**34
 """Linux cannot set its clock that far, in seconds since the epoch."""
@@ -47,8 +49,9 @@ class Remote:
         words = {"corosync", "pacemaker", *re.findall(r"\w{4,}", f"{patterns} {patterns.lower()}")}
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())
         self.root, self.python = self._needed(started)
-        with ThreadPoolExecutor(len(COMMON)) as pool:
+        with ThreadPoolExecutor(len(COMMON) + 1) as pool:
             # What fails here is asked again when it is needed.
+            pool.submit(self._remember, *IN_ORDER)
             pool.map(self._remember, COMMON)
             self.offset = min(
                 (self._offset() for _ in range(CLOCK_SAMPLES)), key=lambda one: one.error
@@ -110,8 +113,9 @@ class Remote:
         kind: type[T] = get_type_hints(task)["return"]
         return self._ask(kind, "task", task.__name__, arguments)
 
-    def _remember(self, request: tuple[Any, ...]) -> None:
-        self._common[repr(request)] = self.connection.ask(*request)
+    def _remember(self, *requests: tuple[Any, ...]) -> None:
+        for request in requests:
+            self._common[repr(request)] = self.connection.ask(*request)
 
     def _offset(self) -> ClockOffset:
         """The node reads its clock at some moment between the question and the answer."""

@@ -79,6 +79,8 @@ STEADY = ("started", "stopped")
 def duplicate_vip(
     interfaces: Interfaces, cluster: ClusterState, running: RunningMap, pacemaker: Pacemaker
 ) -> Findings:
+    if cluster.at_work:
+        return
     own = cluster.name_of(running.own_id)
     found = {copies.id: copies for copies in by_resource(cluster)}
     for vip in addresses(pacemaker):

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import json
+from itertools import count
 from pathlib import Path
 
 import pytest
 
 from hadoctor.engine import Report, run
 from hadoctor.facts.node.all import KINDS
+from hadoctor.facts.node.unseen import AT_WORK
 from hadoctor.facts.serialize import dump, load
 from hadoctor.facts.snapshot import subjects
 from hadoctor.probe import node
 from hadoctor.probe.frozen import Frozen
+from hadoctor.probe.pacemaker import COMMAND
 from hadoctor.registry import chosen
 from hadoctor.target import DEFAULTS
 
@@ -84,3 +87,19 @@ def test_a_difference_is_shown_where_it_is_written() -> None:
     assert found.at.source.name == "/etc/corosync/corosync.conf"
     assert found.at.text == "9000"
     assert "'5000'" in found.message
+
+
+@pytest.mark.parametrize("moment", [0, 2], ids=["before the probes", "after them"])
+def test_an_address_that_is_moving_is_not_a_duplicate(moment: int, monkeypatch) -> None:
+    """crm_mon and ip answer at different moments."""
+    moving, calls = world("vip"), count()
+    recorded = moving.run
+
+    def answer(*command, **limit):
+        differs = command == COMMAND and next(calls) == moment
+        return (world("sound").run if differs else recorded)(*command, **limit)
+
+    monkeypatch.setattr(moving, "run", answer)
+    found = run(subjects(node.ask(moving).node, DEFAULTS), chosen(), DEFAULTS)
+    assert "RUN007" not in {one.code for one in found.findings}
+    assert AT_WORK in [one.why for one in found.unseen]

@@ -140,7 +140,8 @@ class ClusterState(NamedTuple):
     """Errors from the first probe of an agent on a node. The cluster then does not run the resource
     there, but does not count this as a failure."""
     at_work: bool = False
-    """Whether the designated controller is still acting, so that stopped resources may start next."""
+    """Whether the designated controller is still acting, so that stopped resources may start next; or
+    nodes or resources changed while the probes ran, so that other facts may not match this one."""
     starting: bool = False
     """Whether there is no designated controller yet because Pacemaker has only just started here."""
     operations: tuple[Operation, ...] = ()

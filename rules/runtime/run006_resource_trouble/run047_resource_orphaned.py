@@ -49,6 +49,8 @@ from .._trouble import State, troubles
     advice="configure the resource again, or stop it by hand",
 )
 def resource_orphaned(cluster: ClusterState) -> Findings:
+    if cluster.at_work:
+        return
     found = (troubles(cluster, State.ORPHANED, fencing=kind) for kind in (False, True))
     for one in chain.from_iterable(found):
         yield one.finding(

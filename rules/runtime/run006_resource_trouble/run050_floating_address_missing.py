@@ -84,7 +84,7 @@ def floating_address_missing(
     cluster: ClusterState, interfaces: Interfaces, pacemaker: Pacemaker, running: RunningMap
 ) -> Findings:
     own = cluster.name_of(running.own_id)
-    if own is None or own not in cluster.sure:
+    if own is None or own not in cluster.sure or cluster.at_work:
         return
     found = {copies.id: copies for copies in by_resource(cluster)}
     busy = {plain(name) for name in cluster.pending}
