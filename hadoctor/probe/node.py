@@ -19,6 +19,7 @@ MODULES: tuple[str, ...] = (
     "names",
     "routes",
     "qdiscs",
+    "ipsec",
     "carriers",
     "cpu",
     "sockets",

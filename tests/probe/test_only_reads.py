@@ -37,6 +37,7 @@ READS = (
     r"ip -j (addr|neigh)",
     r"ip -j route get \S+ from \S+",
     r"ip -j (-4 route show scope link|-6 route show)",
+    r"ip -o xfrm policy",
     r"ip6?tables(-legacy)?-save",
     r"journalctl -o json --output-fields=\S+ --no-pager -q -n \d+ --since=@\d+( \w+=\S+| \+)+",
     r"nft -j list ruleset",

@@ -17,6 +17,7 @@ from hadoctor.facts.node.files import Authkey, ClusterFiles
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.firewall_units import FirewallUnits
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.ipsec import Ipsec
 from hadoctor.facts.node.kernel import Confinement, Sysctls
 from hadoctor.facts.node.links import KnetLinks, Ring, RingAddresses
 from hadoctor.facts.node.log import Log, LogStorage
@@ -62,6 +63,7 @@ KINDS: tuple[type, ...] = (
     FirewallUnits,
     Identity,
     InstalledAgents,
+    Ipsec,
     KnetLinks,
     Log,
     LogStorage,

@@ -1,0 +1,95 @@
+"""# NET104 ipsec-drops-packets
+
+An IPsec policy drops the packets between this node and one that it cannot reach.
+
+## Why
+
+A policy either blocks packets, or requires that they are protected. If the tunnel is down or the other node has none,
+the kernel drops them. Neither the firewall nor the routes show that.
+
+## When to ignore it
+
+If the other node is off: its tunnel is then down, too.
+
+## Bad
+
+```facts two-nodes
+{"RunningMap": {"keys": {"runtime.members.2.status": "left"}},
+ "Routes": {"routes": [{"link": 0, "own": "10.0.0.1", "peer": "10.0.0.2"}]},
+ "Ipsec": {"dropping": [{"direction": "out", "source": "10.0.0.0/24", "destination": "10.0.0.0/24"}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"RunningMap": {"keys": {"runtime.members.2.status": "left"}},
+ "Routes": {"routes": [{"link": 0, "own": "10.0.0.1", "peer": "10.0.0.2"}]},
+ "Ipsec": {"dropping": [{"direction": "out", "source": "10.0.0.0/24", "destination": "10.8.0.0/16"}]}}
+```
+
+## Sources
+
+* ip of iproute2 6.1, and the daemons with such policies
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.ipsec import Ipsec, Policy
+from hadoctor.facts.node.links import KnetLinks, Ring
+from hadoctor.facts.node.place import said
+from hadoctor.facts.node.routes import Route, Routes
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.model.address import Literal, parse
+from hadoctor.model.firewall.words import cidr
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import links
+
+from .._symptoms import CUT_OFF
+from ._dead_routes import dead_routes
+
+
+@rule("NET104", severity=Severity.ERROR, when=When.NOW, explains=CUT_OFF)
+def ipsec_drops_packets(
+    ipsec: Ipsec,
+    routes: Routes,
+    running: RunningMap,
+    knet: KnetLinks | Unknown,
+    ring: Ring | Unknown,
+) -> Findings:
+    for route, _ in dead_routes(routes, running, knet, ring):
+        # A tunnel to a host that is off is down as a consequence.
+        those = [
+            p for p in ipsec.dropping if _applies(p, route) and (p.blocks or not route.unanswered)
+        ]
+        for one in those[:1]:
+            packets = f"packets {'to' if one.direction == 'out' else 'from'} {route.peer}"
+            yield Finding(
+                f"an IPsec policy blocks {packets}"
+                if one.blocks
+                else f"a policy requires IPsec for {packets}, but there is no tunnel",
+                at=said(
+                    "ip xfrm policy", f"src {one.source} dst {one.destination} dir {one.direction}"
+                ),
+                why=f"the kernel drops them, so link {route.link} does not work",
+                fix=Fix(
+                    "remove the policy, in the service that has added it: see 'ip xfrm policy'"
+                    if one.blocks
+                    else "start the tunnel on both nodes; 'ip xfrm state count' must be above 0",
+                    (),
+                    Applicability.GUIDED,
+                ),
+                about=links(route.link),
+            )
+
+
+def _applies(policy: Policy, route: Route) -> bool:
+    ends = (route.own, route.peer) if policy.direction == "out" else (route.peer, route.own)
+    return all(map(_within, ends, (policy.source, policy.destination)))
+
+
+def _within(address: str, network: str) -> bool:
+    literal = parse(address)
+    if not isinstance(literal, Literal):
+        return False
+    span = cidr(network, literal.family)
+    return span is not None and span[0] <= literal.value <= span[1]
