@@ -131,7 +131,7 @@ def read_cluster(root: Element) -> ClusterState | None:
         nodes=tuple(_node(e) for e in by_tag["nodes"].all("node")),
         resources=tuple(_resources(by_tag.get("resources"))),
         failures=tuple(_failure(e) for e in _all(by_tag.get("failures"), "failure")),
-        fail_counts=tuple(_counts(by_tag.get("node_history"))),
+        fail_counts=tuple(_counts(by_tag.get("node_history"), now)),
         bans=tuple(
             Ban(e.get("id") or "", e.get("resource") or "", e.get("node") or "")
             for e in _all(by_tag.get("bans"), "ban")
@@ -149,15 +149,15 @@ def _pending(history: Element | None, now: str | None) -> Iterator[Operation]:
             for one in resource.all("operation_history"):
                 if one.get("rc") == "193":
                     task, age = one.get("task") or "", _between(one.get("last-rc-change"), now)
-                    yield Operation(resource.id, task, node.get("name") or "", age)
+                    yield Operation(resource.id, task, node.get("name") or "", age or 0)
 
 
-def _between(*times: str | None) -> int:
+def _between(*times: str | None) -> int | None:
     """Seconds between two local times of crm_mon."""
     try:
         start, end = (datetime.strptime(one or "", "%a %b %d %H:%M:%S %Y") for one in times)
     except ValueError:
-        return 0
+        return None
     return int((end - start).total_seconds())
 
 
@@ -255,7 +255,7 @@ def _failure(element: Element) -> Failure:
     )
 
 
-def _counts(history: Element | None) -> Iterator[FailCount]:
+def _counts(history: Element | None, now: str | None) -> Iterator[FailCount]:
     for node in _all(history, "node"):
         for resource in node.all("resource_history"):
             count = number(resource.get("fail-count"))
@@ -265,6 +265,7 @@ def _counts(history: Element | None) -> Iterator[FailCount]:
                     node.get("name") or "",
                     count,
                     number(resource.get("migration-threshold")),
+                    _between(resource.get("last-failure"), now),
                 )
 
 

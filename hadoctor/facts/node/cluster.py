@@ -108,6 +108,8 @@ class FailCount(NamedTuple):
     failures: int
     threshold: int = 0
     """migration-threshold; 0 if there is none."""
+    age: int | None = None
+    """Seconds since the last failure; None if that is unknown."""
 
 
 class Ban(NamedTuple):

@@ -1,0 +1,67 @@
+"""# RUN107 resource-keeps-failing
+
+A resource has failed at least three times on a node, the last time within five minutes.
+
+## Why
+
+By default the cluster restarts a failed resource on the same node, however often it fails. Between two failures it
+shows as started, but each restart interrupts its clients and restarts the resources that depend on it.
+
+With `migration-threshold` the cluster tries another node instead.
+
+## When to ignore it
+
+If you have just corrected the cause, or the earlier failures were long ago: they count until somebody cleans them up.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {
+  "resources": [{"id": "web", "agent": "ocf:heartbeat:apache", "role": "Started", "nodes": ["node1"]}],
+  "failures": [{"resource": "web", "task": "monitor", "node": "node1", "code": 7, "meaning": "not running"}],
+  "fail_counts": [{"resource": "web", "node": "node1", "failures": 12, "age": 20}]
+}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {
+  "resources": [{"id": "web", "agent": "ocf:heartbeat:apache", "role": "Started", "nodes": ["node1"]}],
+  "failures": [{"resource": "web", "task": "monitor", "node": "node1", "code": 7, "meaning": "not running"}],
+  "fail_counts": [{"resource": "web", "node": "node1", "failures": 12, "age": 86400}]
+}}
+```
+
+## Sources
+
+* crm_mon of 2.1.5 and 3.0.0, with a service that exits soon after each start
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.wording import ago
+from hadoctor.finding import Severity
+from hadoctor.rule import Findings, When, rule
+
+from ._trouble import State, troubles, with_agent_error
+
+OFTEN = 3
+RECENT = 300
+"""Seconds."""
+
+
+@rule("RUN107", severity=Severity.WARNING, layer="resources", when=When.NOW)
+def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Findings:
+    for one in troubles(cluster, State.RECOVERED):
+        for count in one.copies.counts:
+            if count.failures >= OFTEN and count.age is not None and 0 <= count.age <= RECENT:
+                there = tuple(f for f in one.failures if f.node == count.node)
+                copies = one.copies._replace(failures=there, counts=(count,))
+                found = one._replace(copies=copies).finding(
+                    f"resource '{one.copies.id}' has failed {count.failures} times on {count.node},"
+                    f" the last time {ago(count.age)}",
+                    "the cluster restarts it each time, which interrupts the service",
+                )
+                yield with_agent_error(found, there, log)
