@@ -71,7 +71,7 @@ class Switch(NamedTuple):
     """Its id; empty for the defaults of all."""
 
 
-@rule("RES022", severity=Severity.WARNING, when=When.NOW)
+@rule("RES022", severity=Severity.WARNING, when=When.NOW, explains=("RUN108",))
 def left_stopped_or_unmanaged(pacemaker: EachResource) -> Findings:
     for (state, default), found in _switches(pacemaker).items():
         first, *others = found

@@ -53,12 +53,14 @@ class Copies(NamedTuple):
         )
 
     @property
+    def stopped(self) -> bool:
+        """Whether somebody has stopped it, or its group or clone."""
+        return any(one.target_role.lower() == "stopped" or one.disabled for one in self.instances)
+
+    @property
     def wanted(self) -> bool:
         """Whether it should run, according to its own settings."""
-        return not any(
-            one.target_role.lower() == "stopped" or one.disabled or not one.managed or one.orphaned
-            for one in self.instances
-        )
+        return not self.stopped and all(one.managed and not one.orphaned for one in self.instances)
 
 
 @lru_cache(maxsize=4)

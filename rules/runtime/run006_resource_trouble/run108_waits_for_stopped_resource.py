@@ -1,0 +1,75 @@
+"""# RUN108 waits-for-stopped-resource
+
+A resource should run, but depends on one that somebody has stopped.
+
+## Why
+
+Stopping a resource also stops those behind it in its group, and those that a mandatory order or colocation binds to
+it. The cluster reports no failure for them.
+
+## When to ignore it
+
+While all of them should be down.
+
+## Bad
+
+```crm
+primitive data Dummy meta target-role=Stopped
+primitive web Dummy
+order data-first Mandatory: data web
+```
+```facts two-nodes
+{"ClusterState": {"resources": [
+  {"id": "data", "agent": "ocf:heartbeat:Dummy", "role": "Stopped", "target_role": "Stopped"},
+  {"id": "web", "agent": "ocf:heartbeat:Dummy", "role": "Stopped"}
+]}}
+```
+
+## Good
+
+```crm
+primitive data Dummy meta target-role=Stopped
+primitive web Dummy
+order data-first Optional: data web
+```
+```facts two-nodes
+{"ClusterState": {"resources": [
+  {"id": "data", "agent": "ocf:heartbeat:Dummy", "role": "Stopped", "target_role": "Stopped"},
+  {"id": "web", "agent": "ocf:heartbeat:Dummy", "role": "Started", "nodes": ["node1"]}
+]}}
+```
+
+## Sources
+
+* crm_mon of 2.1.5, with such constraints
+"""
+
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.copies import by_resource
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import quoted
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import resources
+
+from .._trouble import shown
+from ._waits_for import first_stopped
+
+
+@rule("RUN108", severity=Severity.WARNING, layer="resources", when=When.NOW)
+def waits_for_stopped_resource(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
+    down = {copies.id: copies for copies in by_resource(cluster) if not copies.nodes}
+    if cluster.at_work or not any(copies.stopped for copies in down.values()):
+        return
+    waiting: dict[str, list[str]] = {}
+    for name, first in first_stopped(pacemaker, down).items():
+        if down[name].wanted and down[first].stopped:
+            waiting.setdefault(first, []).append(name)
+    for first, names in waiting.items():
+        yield Finding(
+            f"{quoted(names)} cannot run while '{first}' is stopped",
+            at=shown(f'id="{names[0]}" role="Stopped"'),
+            why=f"a group or a constraint makes {'them' if names[1:] else 'it'} depend on '{first}'",
+            fix=Fix(f"start '{first}' by removing its target-role", (), Applicability.GUIDED),
+            about=resources(first, *down[first].first.parents),
+        )
