@@ -9,16 +9,23 @@ from hadoctor.facts.node.copies import Copies, plain
 from hadoctor.model.pacemaker.connectivity import writers
 from hadoctor.model.pacemaker.constraints import INFINITY, Colocation
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.values import interval
 from hadoctor.phrase import quoted
+
+LATE = 5000
+"""Milliseconds."""
 
 
 def obstacle(copies: Copies, cluster: ClusterState, pacemaker: Pacemaker) -> str:
-    """Empty unless a single constraint excludes all available nodes."""
+    """Empty unless a single constraint excludes all available nodes, or the cluster reacts late."""
     names = {copies.id, *copies.first.parents}
     available = {n.name for n in cluster.nodes if n.steady and not (n.standby or n.maintenance)}
     for why, nodes in (*_rules(names, cluster, pacemaker), *_apart(names, cluster, pacemaker)):
         if available and available <= nodes:
             return why
+    delay = pacemaker.properties.get("transition-delay")
+    if delay and (interval(delay.value or "", pacemaker.target) or 0) >= LATE:
+        return f"transition-delay is '{delay.value}': the cluster waits that long before it acts"
     return ""
 
 
