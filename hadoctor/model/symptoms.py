@@ -51,6 +51,12 @@ KNOWN = (
         stopped=True,
     ),
     Known(
+        "link-not-set-up",
+        r"knet_link_set_config failed",
+        "corosync could not set up a link",
+        "the settings of the link",
+    ),
+    Known(
         "no-ring",
         r"totem is unable to form a cluster",
         "corosync cannot form a ring",
