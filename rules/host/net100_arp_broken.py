@@ -5,8 +5,8 @@ Another node cannot be reached, and ARP does not work on the interface that lead
 ## Why
 
 The interface is up and has its address and route, but the nodes do not learn each other's hardware addresses. Either
-ARP is switched off, often by settings meant for the virtual address of a load balancer, or the interface became a port
-of a bridge or bond, which now gets the replies.
+ARP is switched off or filtered, often by settings meant for the virtual address of a load balancer, or the interface
+became a port of a bridge or bond, which now gets the replies.
 
 ## When to ignore it
 
@@ -46,6 +46,7 @@ If all nodes have permanent neighbour entries, and the other node is off.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
+from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import said
@@ -53,6 +54,7 @@ from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.address import parse
+from hadoctor.model.firewall.ruleset import Action, Chain, Verb
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
@@ -68,6 +70,7 @@ def arp_broken(
     knet: KnetLinks | Unknown,
     ring: Ring | Unknown,
     sysctls: Sysctls | Unknown,
+    firewall: Firewall | Unknown,
 ) -> Findings:
     by_name = {one.name: one for one in interfaces.interfaces}
     settings = Sysctls({}) if isinstance(sysctls, Unknown) else sysctls
@@ -78,7 +81,9 @@ def arp_broken(
         if local is None or route.interface not in ("", local.interface):
             continue
         own = by_name[local.interface]
-        if found := _defect(route, own, by_name.get(own.master), settings):
+        if found := _defect(route, own, by_name.get(own.master), settings) or _filtered(
+            route, firewall
+        ):
             yield Finding(
                 found[0],
                 at=said(f"ip address show {own.name}"),
@@ -107,3 +112,33 @@ def _defect(
             f"move the address from {name} to {own.master}",
         )
     return None
+
+
+def _filtered(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | None:
+    """The same for nft's family arp, which arptables uses too."""
+    if isinstance(firewall, Unknown) or ":" in route.own or route.neighbour == "PERMANENT":
+        return None
+    tables = (one for one in firewall.rules().tables if one.family == "arp" and not one.dormant)
+    for table in tables:
+        for chain in table.chains.values():
+            if chain.hook and (cause := _dropping(chain, route)):
+                place = f"{table.label} {chain.name}"
+                return (
+                    f"the firewall drops ARP packets in {place}: {cause}",
+                    f"correct that chain: nft -a list chain {place}",
+                )
+    return None
+
+
+def _dropping(chain: Chain, route: Route) -> str:
+    """The rule or policy that drops all ARP packets, or those that name one of the two hosts. Empty
+    if an earlier rule may accept them."""
+    for one in chain.rules:
+        verb = one.action.verb if isinstance(one.action, Action) else Verb.UNKNOWN
+        words = one.text.split()
+        named = "!=" not in words and not {route.own, route.gateway or route.peer}.isdisjoint(words)
+        if verb is Verb.DROP and (named or not one.tests):
+            return one.text
+        if verb not in (Verb.DROP, Verb.NEXT):
+            return ""
+    return "policy drop" if chain.policy is Verb.DROP else ""
