@@ -10,8 +10,10 @@ from hadoctor.probe.gather import Probe
 from hadoctor.probe.query import ask
 from hadoctor.probe.world import World
 
-_QDISC = re.compile(r"^qdisc (netem|blackhole) \S+ dev (\S+) (root|parent [\da-f:]+)(.*)", re.M)
+_QDISC = re.compile(r"^qdisc (netem|blackhole|tbf) \S+ dev (\S+) (root|parent [\da-f:]+)(.*)", re.M)
 _EFFECT = re.compile(r" (?:delay|loss|corrupt|rate) \S+")
+_HARMLESS = re.compile(r"netem|tbf rate (\d+[MGT]|\d{4,}K)bit")
+"""Without options, netem is an ordinary queue. A limit of 1 Mbit/s or more is enough for the token."""
 
 
 def qdiscs(world: World) -> Qdiscs | Unknown:
@@ -24,8 +26,7 @@ def read_qdiscs(said: str) -> Qdiscs:
         Qdisc(interface, parent, kind + "".join(_EFFECT.findall(options)))
         for kind, interface, parent, options in _QDISC.findall(said)
     )
-    # Without options, netem is an ordinary queue.
-    return Qdiscs(tuple(one for one in found if one.effect != "netem"))
+    return Qdiscs(tuple(one for one in found if not _HARMLESS.fullmatch(one.effect)))
 
 
 PROBES = (Probe(Qdiscs, "traffic control", qdiscs),)

@@ -4,8 +4,8 @@ Traffic control delays or drops packets on the interface of a cluster link.
 
 ## Why
 
-`tc qdisc add … netem` simulates a bad network. It is easily forgotten after a failover test, and neither the firewall
-nor the routes show it. The finding is an error if that link is down.
+`tc qdisc add … netem` simulates a bad network, and so does `tbf` with a rate below 1 Mbit/s. They are easily forgotten
+after a failover test, and neither the firewall nor the routes show them. The finding is an error if that link is down.
 
 ## When to ignore it
 
