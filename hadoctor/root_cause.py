@@ -71,11 +71,12 @@ def current(findings: Iterable[Reported]) -> bool:
     return any(one.finding.blocks is not None or when(one) is When.NOW for one in findings)
 
 
-def urgency(cause: Cause) -> tuple[bool, bool, int, bool, tuple[int, int, int, str]]:
+def urgency(cause: Cause) -> tuple[bool, bool, int, int, bool, tuple[int, int, int, str]]:
     one = cause.finding
-    waits = not current((one, *cause.follows))
-    last = waits and (deliberate(one) or when(one) is When.PAST)
-    return waits, last, -one.severity, not cause.follows, _rank(one)
+    # An error in the configuration is only as urgent as what it does now.
+    now = max((r.severity for r in (one, *cause.follows) if current((r,))), default=None)
+    last = now is None and (deliberate(one) or when(one) is When.PAST)
+    return now is None, last, -(now or 0), -one.severity, not cause.follows, _rank(one)
 
 
 def deliberate(reported: Reported) -> bool:

@@ -137,3 +137,9 @@ def test_a_blocked_port_explains_what_needs_it() -> None:
     assert tree(qnetd, device) == [("FW007", ["RUN030"])]
     assert len(tree(pcsd, device)) == 2
     assert len(tree(qnetd, found("RUN029", node("b")))) == 2
+
+
+def test_what_is_down_comes_before_a_setting_that_only_caused_a_warning() -> None:
+    setting, down = found("FEN009", node("r")), found("RUN044", *resources("r"))
+    failed = found("RUN056", node("r"), severity=Severity.WARNING)
+    assert tree(setting, failed, down) == [("RUN044", []), ("FEN009", ["RUN056"])]
