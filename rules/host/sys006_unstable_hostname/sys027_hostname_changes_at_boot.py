@@ -51,5 +51,13 @@ def hostname_changes_at_boot(identity: Identity, corosync: Corosync | Unknown) -
             at=said("/etc/hostname", stored),
             why=why,
             severity=severity,
-            fix=Fix(f"write {own} to /etc/hostname", (), Applicability.GUIDED),
+            fix=Fix(_step(own, stored, corosync), (), Applicability.GUIDED),
         )
+
+
+def _step(own: str, stored: str, corosync: Corosync | Unknown) -> str:
+    """The nodelist tells which name is right."""
+    names = {node.label for node in corosync.nodes} if isinstance(corosync, Corosync) else set()
+    if stored in names and own not in names:
+        return f"with Pacemaker stopped on this node, set its host name back to {stored}"
+    return f"write {own} to /etc/hostname"
