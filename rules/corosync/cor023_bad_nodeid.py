@@ -47,6 +47,7 @@ totem {
 
 from bisect import bisect_left
 from collections.abc import Iterator
+from itertools import count
 
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model import address
@@ -94,6 +95,8 @@ def _out_of_range(corosync: Corosync) -> Iterator[Finding]:
 def _duplicates(corosync: Corosync) -> Iterator[Finding]:
     ids = {node.position: _nodeid(corosync, node) for node in corosync.nodes}
     detected = set(_detected(corosync, ids))
+    taken = set(ids.values())
+    free = (number for number in count(1) if number not in taken)
     same: dict[int, list[Node]] = {}
     for node in sorted(corosync.nodes, key=lambda n: n.position):
         number = ids[node.position]
@@ -115,7 +118,9 @@ def _duplicates(corosync: Corosync) -> Iterator[Finding]:
             if number in detected
             else "corosync does not notice it, but the nodes cannot tell each other apart",
             blocks=Blocks.LOAD if number in detected else None,
-            fix=FIX,
+            fix=FIX
+            if others[1:]
+            else FIX._replace(title=f"give '{last.label}' the nodeid {next(free)}, on all nodes"),
         )
 
 
