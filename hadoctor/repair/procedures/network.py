@@ -68,13 +68,14 @@ def leased_addresses(context: Context) -> Repairs:
 
 
 @repairs("NET019")
-def routes_to_peers(context: Context) -> Repairs:
+def routes_to_peers(context: Context, interfaces: Interfaces | Unknown) -> Repairs:
     for route, cures in context.by_data():
         if isinstance(route, Route):
+            local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
             yield context.procedure(
                 f"route packets to {route.peer} over link {route.link}",
                 _AFAR,
-                *_route(route),
+                *_route(route, local),
                 f"$ ip route get {route.peer} from {route.own}    # must show the right interface",
                 "Make the same change in the network configuration of this host.",
                 _LOOK,
@@ -82,12 +83,25 @@ def routes_to_peers(context: Context) -> Repairs:
             )
 
 
-def _route(route: Route) -> Iterator[str]:
+def _route(route: Route, local: Local | None) -> Iterator[str]:
     six = "-6 " if ":" in route.peer else ""
     yield f"$ ip {six}-brief address"
     yield f"$ ip {six}route show table all"
-    if route.why:
-        yield "The interface of the link must be up, with its address and the right netmask."
+    if route.forbidden:
+        yield f"$ ip {six}rule"
+        yield "Delete the route or rule of type blackhole, prohibit or unreachable that applies:"
+        yield f"  ip {six}route del ROUTE"
+        yield f"  ip {six}rule del priority NUMBER"
+    elif route.why:
+        if local is None:
+            yield "The interface of the link must be up, with its address and the right netmask."
+        else:
+            (device,) = quoted([local.interface])
+            yield f"If /{local.length} is wrong, use the prefix length of the other nodes:"
+            remove = f"ip address del {route.own}/{local.length} dev {device}"
+            add = f"ip address add {route.own}/LENGTH dev {device}"
+            # With IPv4 the address never has to be missing; IPv6 refuses to have it twice.
+            yield f"  {remove} && {add}" if six else f"  {add} && {remove}"
         yield f"If there is a router in between: ip {six}route add {route.peer} via GATEWAY"
     else:
         (device,) = quoted([route.interface])

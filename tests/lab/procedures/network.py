@@ -44,6 +44,22 @@ CASES = (
         fails=_SETTLING,
     ),
     Case(
+        "procedures.network.routes_to_peers",
+        "route packets to 10.10.1.2 over link 1",
+        "ip address del 10.10.1.1/24 dev eth1; ip address add 10.10.1.1/32 dev eth1",
+        ("LENGTH",),
+        {"LENGTH": "24"},
+        fails=_SETTLING,
+    ),
+    Case(
+        "procedures.network.routes_to_peers",
+        "route packets to 10.10.1.2 over link 1",
+        "ip rule add to 10.10.1.2 priority 7 prohibit",
+        ("rule del",),
+        {"NUMBER": "7"},
+        fails=_SETTLING,
+    ),
+    Case(
         "procedures.network.port_of_another",
         "free udp port 5405 for corosync",
         f'systemctl stop corosync; systemd-run -u other /usr/bin/python3 -c "{_LISTEN}"',
