@@ -99,6 +99,9 @@ def run_repairs(options: Options, wanted: Wanted) -> NoReturn:
         looked = session.look_at_rest()
     planned = session.plan(looked)
     session.show(planned)
+    problems = any(one.severity > Severity.INFO for one in looked.report.findings)
+    if session.human and problems and not (planned.repairs or planned.procedures):
+        session.say("--fix has no repair for this: follow the 'fix' lines above")
     why_not = wanted.why_not(root=os.geteuid() == 0)
     if planned.repairs and why_not:
         session.say(f"nothing was changed: {why_not}")
