@@ -57,8 +57,8 @@ STATS = "corosync-cmapctl -m stats"
 )
 def no_ring(running: RunningMap, ring: Ring) -> Findings:
     first = multicast(running) or Lead(
-        "packets of this node, or of another one, do not arrive everywhere",
-        f"compare the firewalls, addresses and files of the nodes: {COMPARE}",
+        "packets of this node, or of another one, are lost or arrive too late",
+        f"test the paths, and compare the firewalls and files of the nodes: {COMPARE}",
     )
     if ring.firewall_suspected:
         often = f": {ring.gather_in_a_row} attempts have failed" if ring.gather_in_a_row else ""
