@@ -100,8 +100,58 @@ KINDS = (
         "ufw, ip filter",
         {**FULL, "firewall": "ufw"},
     ),
+    Silent(
+        "restart-loop",
+        _configured("primitive loop Dummy params state=/run/loop op monitor interval=1s")
+        + "; for n in 1 2 3; do crm_resource --wait; crm_resource --fail -r loop"
+        " -N $(crm_resource -QW -r loop); sleep 1; done",
+        "RUN107",
+        "'loop' has failed",
+        PACEMAKER,
+    ),
 )
 MORE = (
+    Silent(
+        "ipsec-blocks",
+        "ip xfrm policy add src 10.10.0.2 dst 10.10.0.0/24 dir in action block",
+        "NET104",
+        "blocks packets from 10.10.0.2",
+    ),
+    Silent(
+        "tunnel-down",
+        "ip xfrm policy add dst fd00:10::2 proto udp dir out tmpl proto esp mode transport",
+        "NET104",
+        "there is no tunnel",
+        {"ip": 6},
+    ),
+    Silent(
+        "arp-filtered",
+        "nft 'table arp t { chain i { type filter hook input priority 0;"
+        " arp saddr ip 10.10.0.2 drop; }; }'; ip neigh flush all",
+        "NET100",
+        "arp t i",
+    ),
+    Silent(
+        "throttled",
+        "tc qdisc add dev eth0 root tbf rate 1kbit burst 1600 limit 1600",
+        "NET103",
+        "tbf rate 1Kbit",
+    ),
+    Silent(
+        "dependency-stopped",
+        _configured("primitive data Dummy meta target-role=Stopped", "order first data web"),
+        "RES022",
+        "'vip' and 'app' cannot run",
+        PACEMAKER,
+    ),
+    Silent(
+        "reacts-late",
+        "crm_attribute -n transition-delay -v 1h; sleep 2;" + _configured("primitive new Dummy"),
+        "RUN048",
+        "transition-delay is '1h'",
+        PACEMAKER,
+    ),
+    Silent("renamed-host", "hostname web1", "SYS027", "back to n1", FULL),
     Silent(
         "start-hangs",
         _configured("primitive slow Delay params startdelay=900 mondelay=0 op start timeout=999")

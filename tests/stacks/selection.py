@@ -18,6 +18,7 @@ LAB_ON_DEBIAN_13 = {
     "test_repairs_full.py": """
         firewalld no-time-service pacemaker-is-down test_afterwards_it_is_sound
         """,
+    "test_silent_failures.py": "restart-loop",
     "test_generate.py": "knet-nftables-plan0",
     "test_drill.py": "test_there_and_back failure down test_what_the_scheduler_cannot_know",
 }
