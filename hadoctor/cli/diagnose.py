@@ -26,7 +26,7 @@ from hadoctor.cli.options import (
     Select,
     Target,
 )
-from hadoctor.cli.output import say_unseen, write_outputs
+from hadoctor.cli.output import outlast_reader, say_unseen, write_outputs
 from hadoctor.cli.parsed import DEFAULTS, Options
 from hadoctor.cli.run_check import exit_code, outputs
 from hadoctor.repair.step import Disruption
@@ -157,6 +157,7 @@ def diagnose(
 
         look = at_cluster(options, on or []) if all_ or on else at_node(options)
         run_watch(look, options, interval or INTERVAL)
+    outlast_reader()
     if bundles:
         from hadoctor.cli.observe_bundles import run_bundles
 

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import io
 import os
+import stat
 import sys
-from typing import TYPE_CHECKING, TextIO
+from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor.cli.exit import Exit, fail
 
@@ -12,6 +14,26 @@ if TYPE_CHECKING:
     from hadoctor.cli.parsed import Options
     from hadoctor.engine import Report
     from hadoctor.report.json_lines import Writer
+
+
+class _Pipe(io.FileIO):
+    """Discards what its reader no longer wants."""
+
+    def write(self, data: Any) -> int:
+        try:
+            return super().write(data)
+        except BrokenPipeError:
+            return len(data)
+
+
+def outlast_reader() -> None:
+    """`| head` must neither turn findings into exit code 0, nor prevent the other outputs."""
+    out = sys.__stdout__
+    if out is not None and out is sys.stdout and stat.S_ISFIFO(os.fstat(out.fileno()).st_mode):
+        pipe = io.BufferedWriter(_Pipe(out.fileno(), "w", closefd=False))
+        sys.stdout = io.TextIOWrapper(
+            pipe, out.encoding, out.errors, line_buffering=out.line_buffering
+        )
 
 
 def write(report: Report, options: Options, stream: TextIO) -> None:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NoReturn
 
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.ineffective import name_ineffective
-from hadoctor.cli.output import say_the_rest, streaming, write, write_outputs
+from hadoctor.cli.output import outlast_reader, say_the_rest, streaming, write, write_outputs
 from hadoctor.cli.parsed import DEFAULT_PATHS, DEFAULTS, Options
 
 if TYPE_CHECKING:
@@ -49,6 +49,8 @@ def run_check(options: Options) -> NoReturn:
 
             copyfileobj(sys.stdin.buffer, sys.stdout.buffer)
         raise
+    if not options.ask:
+        outlast_reader()
     # All objects so far are needed to the end. How many more there will be depends on the input.
     # Almost nothing that a run builds holds itself in a circle: rarely is often enough.
     gc.freeze()

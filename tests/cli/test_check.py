@@ -128,6 +128,18 @@ def test_a_closed_pipe_is_no_error(tmp_path: Path) -> None:
     assert b"Broken" not in done.stderr
 
 
+@pytest.mark.parametrize("format_", ["human", "json-lines"])
+def test_a_closed_pipe_changes_neither_the_exit_code_nor_other_outputs(format_, tmp_path) -> None:
+    reader, writer = os.pipe()
+    os.close(reader)
+    report = tmp_path / "report.json"
+    command = [sys.executable, "-m", "hadoctor", "check", BAD, "--format", format_]
+    with open(writer) as pipe:
+        done = subprocess.run([*command, "--output", f"json={report}"], stdout=pipe, timeout=120)
+    assert done.returncode == 1
+    assert json.loads(report.read_text())["findings"]
+
+
 def test_names_of_files_may_be_odd(tmp_path: Path) -> None:
     file = tmp_path / "corosync\x1b[2J\udcff.conf"
     try:
