@@ -90,7 +90,7 @@ def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
         facts[Stack] = daemons._replace(pacemaker_used=used) if clustered or used else NOT_COLLECTED
     found = NodeSnapshot(node.name, node.taken, {SBD: NOT_COLLECTED, **texts(world).by_name}, facts)
     if status := _status(found):
-        state = status.cluster()
+        state = status.cluster(node.taken)
         facts[ClusterState] = state._replace(starting=starting(world, state))
         facts[FenceHistory] = history(node, events)
         # Only the designated controller keeps these up to date.

@@ -2,8 +2,10 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -119,7 +121,9 @@ def test_status(change, tmp_path):
     )
     said = subprocess.check_output(COMMAND, env={**os.environ, "CIB_file": str(file)}, text=True)
     real = read_cluster(reply("crm_mon", said))
-    ours = snapshot(node({"cibadmin_-Q": file.read_text()}), ()).facts[ClusterState]
+    now = time.mktime(time.strptime(re.search('last_update time="(.*?)"', said)[1]))
+    collected = node({"cibadmin_-Q": file.read_text()})._replace(taken=now)
+    ours = snapshot(collected, ()).facts[ClusterState]
     assert [one[:6] for one in ours.nodes] == [one[:6] for one in real.nodes]
     assert (ours.dc, ours.resources, ours.fail_counts) == (
         real.dc,

@@ -58,7 +58,7 @@ class Status:
         )
         return Membership(len(self._members), tuple(gone), ORIGIN)
 
-    def cluster(self) -> ClusterState:
+    def cluster(self, now: float) -> ClusterState:
         histories = [
             (key, history)
             for key, some in self._histories.items()
@@ -90,7 +90,7 @@ class Status:
             nodes=nodes,
             resources=resources,
             failures=tuple(one for _, history in histories for one in history.failures),
-            fail_counts=tuple(self._fail_counts()),
+            fail_counts=tuple(self._fail_counts(now)),
             bans=tuple(
                 Ban(one.id, one.get("rsc") or "", node)
                 for one in _at(self._cib, "configuration", "constraints", "rsc_location")
@@ -234,16 +234,21 @@ class Status:
                 agent = ":".join(filter(None, map(element.get, ("class", "provider", "type"))))
                 yield ResourceState(key, agent, history.role, (node.name,), orphaned=True)
 
-    def _fail_counts(self) -> Iterator[FailCount]:
+    def _fail_counts(self, now: float) -> Iterator[FailCount]:
         for node in (name for name, one in self._nodes.items() if one.online):
             counts: Counter[str] = Counter()
+            last: dict[str, int] = {}
             for name, value in self._attributes(node).items():
+                if name.startswith("last-failure-"):
+                    key = name.removeprefix("last-failure-").partition("#")[0]
+                    last[key] = max(last.get(key, 0), number(value))
                 if name.startswith("fail-count-"):
                     counts[name.removeprefix("fail-count-").partition("#")[0]] += score(value) or 0
             for name, count in counts.items():
                 if count and (resource := self._pacemaker.resources.get(_plain(name))):
                     threshold = score(_meta(resource, "migration-threshold") or "INFINITY")
-                    yield FailCount(name, node, min(count, INFINITY), threshold or 0)
+                    age = int(now) - last[name] if last.get(name) else None
+                    yield FailCount(name, node, min(count, INFINITY), threshold or 0, age)
 
 
 def _at(element: Element | None, *path: str) -> list[Element]:
