@@ -139,6 +139,16 @@ LEFTOVERS = (
     Mend("stopped", "crm resource stop app", "crm resource start app", "RES022", "restart"),
     Mend("unmanaged", "crm resource unmanage app", "crm resource manage app", "RES022", "restart"),
     Mend(
+        "standby-after-a-failure",
+        "crm -F configure primitive y Dummy op monitor interval=1s timeout=20s on-fail=standby;"
+        f" {WAIT}; crm resource move y n1; {WAIT}; crm resource clear y; {WAIT};"
+        f" rm /run/resource-agents/Dummy-y.state; sleep 2; {WAIT}",
+        f"crm resource stop y; {WAIT}; crm -F configure delete y",
+        "RUN110",
+        "failover",
+        MARKED,
+    ),
+    Mend(
         "has-failed",
         f"crm_resource --fail {_APP}",
         "crm_resource --cleanup --resource app",

@@ -32,7 +32,7 @@ NOT_EXECUTED = "unable to execute file"
 _RISK = "it fails again unless the cause is fixed; the failure history cannot be restored"
 
 
-@repairs("RUN006", "RUN008", "RES", "OPS", "FEN")
+@repairs("RUN006", "RUN008", "RUN110", "RES", "OPS", "FEN")
 def resources(context: Context, cluster: ClusterState, site: Site) -> Repairs:
     """After that the cluster probes the resource again and may start it. Not planned if another
     finding shows that the error still exists."""
@@ -41,7 +41,7 @@ def resources(context: Context, cluster: ClusterState, site: Site) -> Repairs:
         return
     for copies in by_resource(cluster):
         about = [r for r in context.every if {*things.resources(copies.id)} & {*r.finding.about}]
-        failures = [r for r in about if r.within(("RUN006", "RUN008"))]
+        failures = [r for r in about if r.within(("RUN006", "RUN008", "RUN110"))]
         cures = tuple(r for r in failures if r in context.found)
         errors = [r for r in about if r not in failures and r.severity is Severity.ERROR]
         failed = [f.node for f in copies.failures] + [c.node for c in copies.counts]

@@ -1,0 +1,68 @@
+"""# RUN110 standby-after-failure
+
+The cluster has put a node on standby, because an operation with `on-fail=standby` has failed there.
+
+## Why
+
+All resources have left that node, and none can fail over to it. The configuration shows no standby, so bringing the
+node online has no effect. It ends when the failure is cleaned up.
+
+## When to ignore it
+
+Until the cause on that node is corrected.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {
+  "nodes": [{"name": "node1", "online": true, "standby": true, "on_fail": true}, {"name": "node2", "online": true}],
+  "failures": [{"resource": "web", "task": "monitor", "node": "node1", "code": 7, "meaning": "not running"}]
+}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {
+  "nodes": [{"name": "node1", "online": true}, {"name": "node2", "online": true}],
+  "failures": [{"resource": "web", "task": "monitor", "node": "node1", "code": 7, "meaning": "not running"}]
+}}
+```
+
+## Sources
+
+* crm_mon of 2.1.5, with such an operation
+"""
+
+from hadoctor import thing
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.codes import said as told
+from hadoctor.facts.node.copies import plain
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.rule import Findings, When, rule
+
+from .._trouble import shown
+from . import remaining
+
+
+@rule("RUN110", severity=Severity.WARNING, layer="resources", when=When.NOW, explains=("RUN048",))
+def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
+    left, in_words = remaining(cluster, pacemaker)
+    for node in cluster.nodes:
+        if node.steady and node.on_fail:
+            failures = [one for one in cluster.failures if one.node == node.name]
+            cleanup = f"crm_resource --cleanup --node={node.name}"
+            yield Finding(
+                f"node '{node.name}' is in standby after a failure (on-fail=standby): {in_words}",
+                at=shown(f'name="{node.name}" standby_onfail="true"'),
+                notes=tuple(Note(shown(f'id="{one.resource}"'), told(one)) for one in failures),
+                why="the cluster runs no resources there until the failure is cleaned up",
+                severity=None if left else Severity.ERROR,
+                fix=Fix(f"correct the cause; then: {cleanup}", (), Applicability.GUIDED),
+                about=(
+                    thing.node(node.name),
+                    *thing.resources(*(plain(one.resource) for one in failures)),
+                ),
+            )
