@@ -1,13 +1,13 @@
 """# FEN015 topology-broken
 
-A fencing topology names an unknown device or node, or an invalid level.
+A fencing topology names an unknown or unsuitable device, an unknown node, or an invalid level.
 
 ## Why
 
-The fencer tries the levels of a node in order. A level with a device that does not exist always fails. Levels
-range from 1 to 9; the fencer ignores others, and Pacemaker 3 drops them. No tool reports that. In crm text, a
-topology without targets applies to the nodes that are known when the shell reads it: before any node is
-defined, it creates no level at all.
+The fencer tries the levels of a node in order. A level always fails if one of its devices does not exist, or is
+only for other nodes. Levels range from 1 to 9; the fencer ignores others, and Pacemaker 3 drops them. No tool reports
+that. In crm text, a topology without targets applies to the nodes that are known when the shell reads it: before any
+node is defined, it creates no level at all.
 
 ## When to ignore it
 
@@ -42,19 +42,20 @@ property stonith-enabled=true
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.fence_device import KDUMP
+from hadoctor.model.pacemaker.fence_device import KDUMP, fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.phrase import NOT_USED, did_you_mean
+from hadoctor.phrase import NOT_USED, did_you_mean, quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
+from hadoctor.thing import node
 
 HIGHEST = 9
 
 
-@rule("FEN015", severity=Severity.ERROR)
+@rule("FEN015", severity=Severity.ERROR, explains=("RUN056",))
 def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     said: set[tuple[str, str]] = set()
@@ -62,6 +63,8 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
     for level in pacemaker.fencing_levels:
         yield from _devices(pacemaker, level, said, used)
         target = level.get("target")
+        if target and nodes.has(target):
+            yield from _for_other_nodes(pacemaker, level, target, nodes)
         if target and nodes.complete and not nodes.has(target) and ("target", target) not in said:
             said.add(("target", target))
             near = nodes.near(target)
@@ -123,6 +126,22 @@ def _devices(
                 severity=Severity.INFO,
             )
         before.add(name)
+
+
+def _for_other_nodes(
+    pacemaker: Pacemaker, level: Element, target: str, nodes: NodeNames
+) -> Findings:
+    names = {word.strip() for word in (level.get("devices") or "").split(",")}
+    for device in fence_devices(pacemaker):
+        targets = device.targets if device.id in names else None
+        # A name that is not a node has its own finding.
+        if targets and target.lower() not in targets and all(map(nodes.has, targets)):
+            yield Finding(
+                f"fencing level for '{target}' with '{device.id}', which fences only {quoted(sorted(targets))}",
+                level.place("devices"),
+                why="the level always fails",
+                about=(node(target),),
+            )
 
 
 def _is_kdump(resource: Resource) -> bool:
