@@ -120,11 +120,13 @@ def _state(copies: Copies, cluster: ClusterState) -> State | None:
     # Without quorum the cluster starts nothing.
     quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
     starts = quorate and not cluster.stopped and not cluster.maintenance
-    if any(one.blocked for one in copies.instances):
-        return State.BLOCKED
     # Pacemaker counts a resource as active where its agent cannot tell.
     sure = cluster.sure - {one.node for one in copies.failures if result(one) in UNABLE}
-    if any(_twice(one, sure) for one in copies.instances):
+    twice = any(_twice(one, sure) for one in copies.instances)
+    # multiple-active=block also blocks it.
+    if any(one.blocked for one in copies.instances) and (copies.failures or not twice):
+        return State.BLOCKED
+    if twice:
         return State.TWICE
     if any(one.failed and not one.ignored for one in copies.instances):
         return State.FAILED

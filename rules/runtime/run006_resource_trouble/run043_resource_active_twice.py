@@ -44,7 +44,7 @@ from .._trouble import State, troubles
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
-    advice="stop the copy that the cluster did not start, and disable its start at boot",
+    advice="stop the copy that the cluster did not start, and disable its start at boot; then: crm_resource --refresh",
 )
 def resource_active_twice(cluster: ClusterState) -> Findings:
     for one in troubles(cluster, State.TWICE):
