@@ -232,6 +232,7 @@ def _resource(
         "bundle" if kind == "replica" else kind,
         ids,
         disabled,
+        element.get("locked_to") or "",
     )
 
 

@@ -55,6 +55,8 @@ class ResourceState(NamedTuple):
     """The IDs of everything that contains it, outermost first."""
     disabled: bool = False
     """Whether the configuration stops something that contains it."""
+    locked_to: str = ""
+    """The node for which shutdown-lock reserves it."""
 
     @property
     def active(self) -> bool:

@@ -48,7 +48,7 @@ def without_excuse(
     if not still:
         return
     found = by_resource(cluster)
-    on_purpose = {copies.id for copies in found if not copies.wanted}
+    on_purpose = {c.id for c in found if c.stopped or not all(one.managed for one in c.instances)}
     groups = _Together(pacemaker)
     busy = (plain(name) for name in cluster.pending)
     failed = (c.id for c in found if c.wanted and not c.nodes and (c.failures or c.counts))
