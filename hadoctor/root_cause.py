@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from typing import NamedTuple
 
+from hadoctor.facts.node.copies import FailedOn
 from hadoctor.finding import Reported, Severity
 from hadoctor.registry import rule_of
 from hadoctor.rule import FAMILIES, LAYERS, Rule, When
@@ -71,7 +72,7 @@ def current(findings: Iterable[Reported]) -> bool:
     return any(one.finding.blocks is not None or when(one) is When.NOW for one in findings)
 
 
-def urgency(cause: Cause) -> tuple[bool, bool, int, int, bool, tuple[int, int, int, str]]:
+def urgency(cause: Cause) -> tuple[bool, bool, int, int, bool, tuple[int, int, int, bool, str]]:
     one = cause.finding
     # An error in the configuration is only as urgent as what it does now.
     now = max((r.severity for r in (one, *cause.follows) if current((r,))), default=None)
@@ -117,11 +118,13 @@ def _reads(about: tuple[Thing, ...], source: str) -> bool:
     return any(thing.kind is Kind.FILE and source.endswith(thing.name) for thing in about)
 
 
-def _rank(reported: Reported) -> tuple[int, int, int, str]:
+def _rank(reported: Reported) -> tuple[int, int, int, bool, str]:
     return (
         -reported.severity,
         when(reported).value,
         LAYERS.index(layer_of(reported)),
+        # A failed action says more than the move that revealed it.
+        not isinstance(reported.finding.data, FailedOn),
         reported.code,
     )
 
