@@ -44,7 +44,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("RES161", severity=Severity.ERROR, covers=("CON013",))
+@rule("RES161", severity=Severity.ERROR, explains=("RUN104",), covers=("CON013",))
 def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return

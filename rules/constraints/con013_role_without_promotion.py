@@ -54,9 +54,10 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
+from hadoctor.thing import resources
 
 
-@rule("CON013", severity=Severity.ERROR)
+@rule("CON013", severity=Severity.ERROR, explains=("RUN048",))
 def role_without_promotion(pacemaker: Pacemaker) -> Findings:
     for constraint in pacemaker.constraints:
         for member, word, at in _roles(constraint):
@@ -77,6 +78,7 @@ def role_without_promotion(pacemaker: Pacemaker) -> Findings:
                 why=_why(constraint, member, word),
                 severity=None if _is_mandatory(constraint) else Severity.WARNING,
                 fix=_start(constraint, member) if implied and word == "promote" else None,
+                about=resources(*(one.name for one in constraint.members())),
             )
 
 

@@ -42,7 +42,7 @@ from hadoctor.model.pacemaker.watchdog import watchdog_timeout
 from hadoctor.rule import Findings, rule
 
 
-@rule("FEN002", severity=Severity.ERROR)
+@rule("FEN002", severity=Severity.ERROR, explains=("RUN048", "RUN056", "RUN059"))
 def no_fence_device(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole or pacemaker.fencing is not True or pacemaker.fence_devices:
         return

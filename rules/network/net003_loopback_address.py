@@ -58,8 +58,10 @@ from hadoctor.model.outline import also
 from hadoctor.model.resolved_addresses import uses
 from hadoctor.rule import Findings, rule
 
+from .._symptoms import CUT_OFF
 
-@rule("NET003", severity=Severity.ERROR)
+
+@rule("NET003", severity=Severity.ERROR, explains=(*CUT_OFF, "RUN016"))
 def loopback_address(corosync: Corosync) -> Findings:
     if len(corosync.nodes) == 1:
         return

@@ -66,8 +66,10 @@ from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
+from .._symptoms import CUT_OFF
 
-@rule("NET014", severity=Severity.ERROR)
+
+@rule("NET014", severity=Severity.ERROR, explains=CUT_OFF)
 def address_is_network_or_broadcast(corosync: Corosync, interfaces: Interfaces) -> Findings:
     for node in corosync.nodes:
         for entry in node.addresses.values():

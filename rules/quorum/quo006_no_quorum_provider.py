@@ -49,7 +49,7 @@ from hadoctor.source import Span
 USUAL = PROVIDERS[0]
 
 
-@rule("QUO006", severity=Severity.ERROR)
+@rule("QUO006", severity=Severity.ERROR, explains=("RUN032",))
 def no_quorum_provider(corosync: Corosync, proxmox: Proxmox) -> Findings:
     provider = corosync.entry("quorum.provider")
     if provider is None:

@@ -63,7 +63,7 @@ ANY_CASE = ("tls", "mode", "keep_active_partition_tie_breaker")
 """corosync-qdevice ignores upper and lower case in these values only."""
 
 
-@rule("QUO015", severity=Severity.ERROR)
+@rule("QUO015", severity=Severity.ERROR, explains=("RUN021", "RUN030"))
 def qdevice_net_incomplete(corosync: Corosync) -> Findings:
     model = corosync.entry("quorum.device.model")
     sections = corosync.sections("quorum.device")

@@ -55,7 +55,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("RES008", severity=Severity.ERROR)
+@rule("RES008", severity=Severity.ERROR, explains=("RUN043", "RUN106"))
 def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Findings:
     for resource in pacemaker.services:
         starters = [s for unit in units(resource) for s in unit_files.at_boot(unit)]

@@ -76,7 +76,7 @@ MOVED = {
 """The parameter with the address that an agent moves."""
 
 
-@rule("NET016", severity=Severity.ERROR)
+@rule("NET016", severity=Severity.ERROR, explains=("NET021", "NET031"))
 def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     rings: dict[object, Member] = {
         member.address: member for member in corosync.members if isinstance(member.address, Literal)

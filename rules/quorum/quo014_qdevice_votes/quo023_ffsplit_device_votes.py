@@ -55,7 +55,7 @@ from hadoctor.rule import Findings, rule
 from . import device, one_vote
 
 
-@rule("QUO023", severity=Severity.ERROR)
+@rule("QUO023", severity=Severity.ERROR, explains=("RUN021", "RUN030"))
 def ffsplit_device_votes(corosync: Corosync) -> Findings:
     found = device(corosync)
     if found is None or not found.lets_start or found.algorithm != "ffsplit":
