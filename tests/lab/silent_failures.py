@@ -151,6 +151,105 @@ MORE = (
         "transition-delay is '1h'",
         PACEMAKER,
     ),
+    Silent(
+        "no-fence-device",
+        "crm_attribute -n stonith-enabled -v true; sleep 2;" + _configured("primitive new Dummy"),
+        "FEN002",
+        "RUN048",
+        PACEMAKER | {"fencing": False},
+    ),
+    Silent(
+        "pulled-two-ways",
+        _configured(
+            "primitive a Dummy",
+            "primitive b Dummy",
+            "location not-1 a -inf: n1",
+            "location not-2 b -inf: n2",
+            "colocation both inf: a b",
+        ),
+        "RUN048",
+        "'not-1' bans it from n1; 'both' ties it to 'b', which runs on n1",
+        PACEMAKER,
+    ),
+    Silent(
+        "opt-in-with-a-typo",
+        _configured(
+            "property symmetric-cluster=false",
+            "location home web 100: node1",
+            "location f1 fence-n1 100: n2",
+            "location f2 fence-n2 100: n1",
+        ),
+        "RUN048",
+        "name only 'node1'",
+        PACEMAKER,
+    ),
+    Silent(
+        "clone-without-instances",
+        _configured("primitive a Dummy", "clone c a meta clone-max=0", "colocation x inf: web c"),
+        "RUN048",
+        "clone-max=0",
+        PACEMAKER,
+    ),
+    Silent(
+        "too-few-instances",
+        _configured(
+            "primitive a Dummy", "clone c a meta clone-min=3", "primitive b Dummy", "order x c b"
+        ),
+        "RUN048",
+        "clone-min=3",
+        PACEMAKER,
+    ),
+    Silent(
+        "order-waits-for-promotion",
+        _configured(
+            "primitive a Dummy", "clone c a", "primitive b Dummy", "order x c:promote b:start"
+        ),
+        "CON013",
+        "RUN048",
+        PACEMAKER,
+    ),
+    Silent(
+        "agent-cannot-promote",
+        _configured("primitive a Dummy", "clone c a meta promotable=true"),
+        "RES161",
+        "RUN104",
+        PACEMAKER,
+    ),
+    Silent(
+        "locked-to-a-stopped-node",
+        "crm_resource -M -r web -N n2; crm_resource --wait; crm_resource -U -r web;"
+        " crm_attribute -n shutdown-lock -v true; sleep 2; ssh n2 systemctl stop pacemaker",
+        "RUN048",
+        "shutdown-lock reserves it for n2",
+        FULL | PACEMAKER | {"ssh": True},
+    ),
+    Silent(
+        "enabled-on-both-nodes",
+        "for n in n1 n2; do ssh $n 'printf \"[Service]\nExecStart=/bin/sleep infinity\n[Install]\n"
+        'WantedBy=default.target" > /etc/systemd/system/shop.service;'
+        " systemctl enable --now shop'; done;"
+        + _configured("primitive shop systemd:shop meta multiple-active=block"),
+        "RES008",
+        "RUN043",
+        FULL | PACEMAKER | {"ssh": True},
+    ),
+    Silent(
+        "level-with-the-wrong-device",
+        _configured("fencing_topology n2: fence-n1") + "; sleep 2; stonith_admin --reboot n2",
+        "FEN015",
+        "RUN056",
+        PACEMAKER,
+    ),
+    Silent(
+        "move-that-failed",
+        "crm_resource -M -r web -N n2; crm_resource --wait;"
+        f" sed -i 's/^dummy_start() {{/& return 1;/' {DUMMY}; crm_resource -M -r web -N n1",
+        "RUN045",
+        "may not run on n1",
+        PACEMAKER,
+    ),
+    Silent("broadcast", f"sed -i s/10.10.0.2/10.10.0.255/ {CONF}; {RESTART}", "NET014", "RUN029"),
+    Silent("loopback", f"sed -i s/10.10.0.1/127.0.0.1/ {CONF}; {RESTART}", "NET003", "RUN016"),
     Silent("renamed-host", "hostname web1", "SYS027", "back to n1", FULL),
     Silent(
         "start-hangs",
