@@ -48,7 +48,9 @@ def after_failure(code: int, mode: int = 0o755) -> Plan:
     )
 
 
-@pytest.mark.parametrize(("code", "automatic"), [(1, True), (4, False), (5, False), (6, False)])
+@pytest.mark.parametrize(
+    ("code", "automatic"), [(1, True), (2, False), (4, False), (5, False), (6, False)]
+)
 def test_what_is_not_installed_would_only_fail_again(code: int, automatic: bool) -> None:
     found = after_failure(code)
     titles = [one.title for one in found.repairs], [one.title for one in found.procedures]

@@ -24,9 +24,10 @@ from hadoctor.repair.step import Disruption, Procedure, Run
 
 _CLEANUP = ("crm_resource", "--cleanup", "--force")
 """With --force only the resource itself, without it the whole group or clone."""
-OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED = 4, 5, 6
-LASTING = (OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED)
-"""Exit codes of an agent whose cause somebody must fix first."""
+OCF_ERR_ARGS, OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED = 2, 4, 5, 6
+LASTING = (OCF_ERR_ARGS, OCF_ERR_PERM, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED)
+"""Exit codes of an agent whose cause somebody must fix first. If the probe after a cleanup gives 2 or 5,
+Pacemaker assumes that the resource is stopped there, and may start a second copy."""
 NOT_EXECUTED = "unable to execute file"
 """In the reason that Pacemaker itself gives."""
 _RISK = "it fails again unless the cause is fixed; the failure history cannot be restored"
@@ -72,8 +73,8 @@ def _later(
         f"get '{copies.id}' running again",
         f"it fails again until this is fixed: {why}",
         *first,
-        "When the cause is fixed:",
-        *(f"$ crm_resource --cleanup --resource={copies.id} --node={node}" for node in nodes),
+        "Only when the cause is fixed:",
+        *(f"  crm_resource --cleanup --resource={copies.id} --node={node}" for node in nodes),
         cures=cures,
     )
 

@@ -59,6 +59,7 @@ CASES = (
         "get 'app' running again",
         f"sed -i '1a test $1 = start && exit 5 # lab' {_AGENT}; crm_resource --move -r web -N n1;"
         f" {WAIT}; crm_resource --fail -r app -N n1; sleep 1; {WAIT}; crm_resource --clear -r web",
+        ("--cleanup",),
         told={"cause is fixed": f"sed -i '/# lab$/d' {_AGENT}"},
     ),
     _case(
