@@ -57,6 +57,12 @@ KNOWN = (
         "the settings of the link",
     ),
     Known(
+        "qdevice-unconnected",
+        r"differs in cluster|directory lookup on a network address|can't connect to qnetd host\.",
+        "corosync-qdevice cannot use its server",
+        "the server, and the settings of the quorum device on all nodes",
+    ),
+    Known(
         "no-ring",
         r"totem is unable to form a cluster",
         "corosync cannot form a ring",

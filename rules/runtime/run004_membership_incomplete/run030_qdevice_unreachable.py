@@ -36,11 +36,12 @@ While the server of the quorum device is being restarted.
 """
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import said
 from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap, number
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon, node, port
 
@@ -54,13 +55,21 @@ from hadoctor.thing import daemon, node, port
     advice="on the server, check its firewall and: systemctl status corosync-qnetd",
 )
 def qdevice_unreachable(
-    running: RunningMap, device: QdeviceState | Unknown, quorum: QuorumState | Unknown
+    running: RunningMap,
+    device: QdeviceState | Unknown,
+    quorum: QuorumState | Unknown,
+    log: Log | Unknown,
 ) -> Findings:
     if not isinstance(device, Unknown) and device.out_of_reach:
         server = number(device.host.rpartition(":")[2])
         yield Finding(
             f"the quorum device {device.host} gives no vote: {device.state.lower()}",
             at=said("corosync-qdevice-tool -s", f"State: {device.state}"),
+            notes=tuple(
+                Note(said(one.origin, one.line), "from the log of corosync-qdevice")
+                for one in (() if isinstance(log, Unknown) else log.symptoms)
+                if one.kind == "qdevice-unconnected"
+            ),
             why="the cluster survives fewer failures than planned",
             about=(daemon("corosync-qnetd"), port("tcp", server, out=True)),
         )
