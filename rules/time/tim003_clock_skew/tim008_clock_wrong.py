@@ -56,9 +56,10 @@ def clock_wrong(clock: Clock) -> Findings:
         return
     if abs(state.offset) > TOLERATED:
         direction = "ahead of" if state.offset > 0 else "behind"
+        seconds = f"{abs(state.offset):{'.3g' if abs(state.offset) < 100 else '.0f'}}"
         source = f"its source {state.source}" if state.source else "its source"
         yield Finding(
-            f"the clock is {abs(state.offset):.3g} s {direction} {source}",
+            f"the clock is {seconds} s {direction} {source}",
             # Its line is one for programs, and says no more than the message.
             at=said(state.command),
             why="times from this node and from the others don't match, in logs and for Pacemaker",
