@@ -55,7 +55,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
 
-@rule("COR032", severity=Severity.ERROR)
+@rule("COR032", severity=Severity.ERROR, explains=("PCM030", "PCM031", "PCM032", "FEN009"))
 def packaged_stub_config(corosync: Corosync) -> Findings:
     if len(corosync.nodes) != 1:
         return
