@@ -48,7 +48,10 @@ def _no_node(names: set[str], cluster: ClusterState, pacemaker: Pacemaker) -> st
         if one.nodes & left:
             reasons.append(one.why)
             left = left - one.nodes
-    return "" if left else "; ".join(reasons)
+    if left or not reasons:
+        return ""
+    resting = [f"{node.name} is in standby" for node in cluster.nodes if node.standby]
+    return "; ".join((*reasons, *resting))
 
 
 def _bans(names: set[str], cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Exclusion]:
