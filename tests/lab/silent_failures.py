@@ -250,6 +250,13 @@ MORE = (
     ),
     Silent("broadcast", f"sed -i s/10.10.0.2/10.10.0.255/ {CONF}; {RESTART}", "NET014", "RUN029"),
     Silent("loopback", f"sed -i s/10.10.0.1/127.0.0.1/ {CONF}; {RESTART}", "NET003", "RUN016"),
+    Silent(
+        "switched-off-by-the-cluster",
+        "stonith_admin --fence n2",
+        "RUN029",
+        "the cluster has fenced n2 (off",
+        PACEMAKER,
+    ),
     Silent("renamed-host", "hostname web1", "SYS027", "back to n1", FULL),
     Silent(
         "start-hangs",

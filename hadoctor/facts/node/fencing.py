@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple
 
 
@@ -33,6 +34,23 @@ class FenceEvent(NamedTuple):
     completed: str = ""
     """As stonith_admin prints it; the text sorts by time."""
     reason: str = ""
+
+    @property
+    def took_down(self) -> bool:
+        return self.status == "success" and self.action in ("reboot", "off")
+
+    @property
+    def time(self) -> float | None:
+        """`completed`, such as 2026-11-25 04:33:23Z, in seconds since the epoch."""
+        from datetime import datetime, timezone
+
+        try:
+            # Python 3.10 accepts neither a Z nor a blank before the offset, and only 3 or 6 decimals.
+            plain = re.sub(r"\.\d+| (?=[+-])", "", self.completed.strip().replace("Z", "+00:00"))
+            found = datetime.fromisoformat(plain)
+        except ValueError:
+            return None
+        return (found if found.tzinfo else found.replace(tzinfo=timezone.utc)).timestamp()
 
 
 class FenceHistory(NamedTuple):

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
 from hadoctor.facts.node.absent import Absent
+from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.routes import Route
@@ -16,6 +17,8 @@ from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.finding import Applicability, Fix, Note
 
 COMPARE = "hadoctor diagnose --all"
+NOTICED = 30.0
+"""Seconds within which the links to a node go down when it is fenced."""
 
 
 class Lead(NamedTuple):
@@ -40,6 +43,21 @@ def forming(running: RunningMap, log: Log | Unknown) -> Lead | None:
     return Lead(
         "corosync has only just started here, and its ring may still be forming",
         "wait a few seconds, and diagnose again",
+    )
+
+
+def fenced(gone: Absent, history: FenceHistory | Unknown, log: Log | Unknown) -> Lead | None:
+    """Only within the period of the log, which also shows whether the node was back meanwhile."""
+    if isinstance(history, Unknown) or isinstance(log, Unknown) or gone.connected or gone.one_way:
+        return None
+    last = next((one for one in history.events if one.target == gone.name), None)
+    if last is None or not last.took_down or last.time is None or last.time < log.since:
+        return None
+    if any((one.last or 0) > last.time + NOTICED for one in log.downs):
+        return None
+    return Lead(
+        f"the cluster has fenced {gone.name} ({last.action}, {last.completed})",
+        f"see whether {gone.name} is on and has started corosync; then look for the reason: {COMPARE}",
     )
 
 

@@ -43,6 +43,7 @@ While a node is down on purpose.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
+from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
@@ -53,7 +54,7 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, node
 
 from . import WITHOUT_NODE
-from ._leads import forming, lead
+from ._leads import fenced, forming, lead
 
 
 @rule(
@@ -69,6 +70,7 @@ def node_missing(
     hosts: Hosts | Unknown,
     log: Log | Unknown,
     key: Authkey | Unknown,
+    history: FenceHistory | Unknown,
 ) -> Findings:
     gone = membership.absent
     running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
@@ -76,7 +78,7 @@ def node_missing(
         names = ", ".join(one.name for one in gone)
         are = "is" if len(gone) == 1 else "are"
         early = forming(running, log)
-        first = early or lead(gone[0], running, hosts, key)
+        first = early or fenced(gone[0], history, log) or lead(gone[0], running, hosts, key)
         yield Finding(
             f"{len(gone)} of {membership.configured} nodes {are} missing from the cluster: {names}"
             + (" (not certain yet)" if early else ""),

@@ -68,8 +68,8 @@ def fenced_repeatedly(
 ) -> Findings:
     known = {} if isinstance(cluster, Unknown) else {one.name: one for one in cluster.nodes}
     for target, events in by_target(history).items():
-        downs = [e for e in events if e.status == "success" and e.action in ("reboot", "off")]
-        times = sorted(filter(None, (_seconds(event.completed) for event in downs)))
+        downs = [e for e in events if e.took_down]
+        times = sorted(filter(None, (event.time for event in downs)))
         if len(times) < TIMES or times[-1] - times[-TIMES] > WITHIN:
             continue
         ago = 0.0 if isinstance(log, Unknown) else log.now - times[-1]
@@ -101,17 +101,3 @@ def _logged(log: Log | Unknown, target: str) -> Iterator[Note]:
     for one in () if isinstance(log, Unknown) else log.symptoms:
         if one.kind in REASONS and target in one.line.split():
             yield Note(said(one.origin, one.line), "the reason")
-
-
-def _seconds(text: str) -> float | None:
-    """Seconds since the epoch of a time such as 2026-11-25 04:33:23Z."""
-    import re
-    from datetime import datetime, timezone
-
-    try:
-        # Python 3.10 accepts neither a Z nor a blank before the offset, and only 3 or 6 decimals.
-        plain = re.sub(r"\.\d+| (?=[+-])", "", text.strip().replace("Z", "+00:00"))
-        found = datetime.fromisoformat(plain)
-    except ValueError:
-        return None
-    return (found if found.tzinfo else found.replace(tzinfo=timezone.utc)).timestamp()
