@@ -4,8 +4,8 @@ A rule declares which findings its defect explains (`explains` of @rule), and ea
 is about. A finding explains another one if its rule lists the other's code and both are about the
 same things. Explained findings are listed under their cause. The remaining ones are the causes,
 most likely first: current problems before future risks, oversights before choices, then errors
-before warnings, then lower layers first. A host that drops packets explains a cluster without
-quorum, never the reverse.
+before warnings (by what is wrong now), then lower layers first. A host that drops packets explains a
+cluster without quorum, never the reverse.
 """
 
 from __future__ import annotations

@@ -63,8 +63,6 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
     for level in pacemaker.fencing_levels:
         yield from _devices(pacemaker, level, said, used)
         target = level.get("target")
-        if target and nodes.has(target):
-            yield from _for_other_nodes(pacemaker, level, target, nodes)
         if target and nodes.complete and not nodes.has(target) and ("target", target) not in said:
             said.add(("target", target))
             near = nodes.near(target)
@@ -81,6 +79,7 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
                 level.place("index"),
                 why=NOT_USED,
             )
+    yield from _for_other_nodes(pacemaker, nodes)
     for topology in pacemaker.configuration.all("fencing-topology"):
         written = topology.source.text[topology.start : topology.end].split()
         if pacemaker.notation == "crm" and not topology.children and len(written) > 1:
@@ -98,7 +97,7 @@ def _devices(
     who = "/".join(level.get(n) or "" for n in ("target", "target-attribute", "target-value"))
     who += level.get("target-pattern") or ""
     before = used.setdefault(who, set())
-    for name in (word.strip() for word in (level.get("devices") or "").split(",")):
+    for name in _names(level):
         resource = pacemaker.resources.get(name)
         if not name or ("device", name) in said:
             continue
@@ -128,20 +127,35 @@ def _devices(
         before.add(name)
 
 
-def _for_other_nodes(
-    pacemaker: Pacemaker, level: Element, target: str, nodes: NodeNames
-) -> Findings:
-    names = {word.strip() for word in (level.get("devices") or "").split(",")}
-    for device in fence_devices(pacemaker):
-        targets = device.targets if device.id in names else None
-        # A name that is not a node has its own finding.
-        if targets and target.lower() not in targets and all(map(nodes.has, targets)):
-            yield Finding(
-                f"fencing level for '{target}' with '{device.id}', which fences only {quoted(sorted(targets))}",
-                level.place("devices"),
-                why="the level always fails",
-                about=(node(target),),
-            )
+def _for_other_nodes(pacemaker: Pacemaker, nodes: NodeNames) -> Findings:
+    """Only an error if it leaves a node no level: the fencer goes on to the next one."""
+    # A device that names an unknown node has its own finding.
+    fences = {
+        one.id: targets
+        for one in (fence_devices(pacemaker) if pacemaker.fencing_levels else ())
+        if (targets := one.targets) and all(map(nodes.has, targets))
+    }
+    useless: list[tuple[Element, str, str]] = []
+    usable = set()
+    for level in pacemaker.fencing_levels:
+        target = level.get("target") or ""
+        wrong = [n for n in _names(level) if n in fences and target.lower() not in fences[n]]
+        if wrong and nodes.has(target):
+            useless.append((level, target, wrong[0]))
+        else:
+            usable.add(target)
+    for level, target, name in useless:
+        yield Finding(
+            f"fencing level for '{target}' with '{name}', which fences only {quoted(sorted(fences[name]))}",
+            level.place("devices"),
+            why="the level always fails",
+            severity=Severity.INFO if target in usable else None,
+            about=(node(target),),
+        )
+
+
+def _names(level: Element) -> list[str]:
+    return [word.strip() for word in (level.get("devices") or "").split(",")]
 
 
 def _is_kdump(resource: Resource) -> bool:
