@@ -58,12 +58,12 @@ def glance(world: World) -> ClusterState | Unknown:
 def confirmed(world: World, state: ClusterState, before: ClusterState | Unknown) -> ClusterState:
     """Looks again after the last probe. Probes read at different moments, so if a resource has moved
     meanwhile, addresses, units and the CIB may contradict `state` although nothing is wrong."""
-    at_work = state.at_work or any(
+    changed = any(
         (one.nodes, one.resources) != (state.nodes, state.resources)
         for one in (before, _shown(world))
         if isinstance(one, ClusterState)
     )
-    return state._replace(at_work=at_work)
+    return state._replace(at_work=state.at_work or changed, changed=changed)
 
 
 def _shown(world: World, limit: float = 10.0) -> ClusterState | Unknown:

@@ -145,10 +145,12 @@ class ClusterState(NamedTuple):
     there, but does not count this as a failure."""
     at_work: bool = False
     """Whether the designated controller is still acting, so that stopped resources may start next; or
-    nodes or resources changed while the probes ran, so that other facts may not match this one."""
+    `changed`."""
     starting: bool = False
     """Whether there is no designated controller yet because Pacemaker has only just started here."""
     operations: tuple[Operation, ...] = ()
+    changed: bool = False
+    """Whether nodes or resources changed while the probes ran, so that other facts may not match."""
 
     @property
     def sure(self) -> frozenset[str]:

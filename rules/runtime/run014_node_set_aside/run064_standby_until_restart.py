@@ -54,7 +54,7 @@ from . import remaining
 def standby_until_restart(
     cluster: ClusterState, pacemaker: Pacemaker | Unknown, identity: Identity | Unknown
 ) -> Findings:
-    if cluster.at_work:
+    if cluster.changed:
         return  # The standby may just have been removed from the configuration.
     left, in_words = remaining(cluster, pacemaker)
     for node in cluster.nodes:
