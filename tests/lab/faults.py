@@ -44,11 +44,12 @@ def _property(name: str, pair: str, code: str, *also: str) -> Fault:
 
 
 def _resource(name: str, text: str, code: str, *also: str) -> Fault:
-    """Adds a resource `x`, and removes it again."""
+    """Adds a resource, and removes it again. Each has its own ID, as its history can outlive it."""
     clear = (
-        "crm resource stop x; sleep 1; crm -F configure delete x; crm resource cleanup x || true"
+        f"crm resource stop {name}; sleep 1; crm -F configure delete {name};"
+        f" crm resource cleanup {name} || true"
     )
-    return Fault(name, f"crm -F configure primitive x {text}", clear, code, also)
+    return Fault(name, f"crm -F configure primitive {name} {text}", clear, code, also)
 
 
 FILES = (

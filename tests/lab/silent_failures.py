@@ -248,7 +248,9 @@ MORE = (
         "may not run on n1",
         PACEMAKER,
     ),
-    Silent("broadcast", f"sed -i s/10.10.0.2/10.10.0.255/ {CONF}; {RESTART}", "NET014", "RUN029"),
+    Silent(
+        "broadcast", f"sed -i s/10.10.0.2/10.10.0.255/ {CONF}; {RESTART}", "NET014", "consequences"
+    ),
     Silent("loopback", f"sed -i s/10.10.0.1/127.0.0.1/ {CONF}; {RESTART}", "NET003", "RUN016"),
     Silent(
         "switched-off-by-the-cluster",

@@ -173,6 +173,7 @@ BLAMED = {
     "node-maintenance": "n2",
     "maintenance-until-the-next-start": "n1",
     "could-not-start": "n1",
+    "standby-after-a-failure": "n1",
     "device-has-failed": "n2",
     "fencing-has-failed": "n2",
     "address-holds-another": "n1",
