@@ -185,7 +185,7 @@ def test_without_a_proposal_the_file_is_corrected_here_and_copied() -> None:
         addresses=ADDRESSES,
     )
     (procedure,) = procedures(found)
-    assert any(line.startswith("  line 13: number the nodes") for line in procedure.lines)
+    assert "  line 13: give 'beta' the nodeid 2, on all nodes" in procedure.lines
     assert "scp $f root@$node:$f" in procedure.lines[-1]
 
 
