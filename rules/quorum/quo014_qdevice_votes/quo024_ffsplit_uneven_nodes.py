@@ -75,7 +75,7 @@ from hadoctor.rule import Findings, rule
 from . import device, uneven
 
 
-@rule("QUO024", severity=Severity.ERROR, explains=("RUN021", "RUN030"))
+@rule("QUO024", severity=Severity.ERROR)
 def ffsplit_uneven_nodes(corosync: Corosync) -> Findings:
     found = device(corosync)
     if found is None or found.algorithm != "ffsplit":
