@@ -121,7 +121,7 @@ def _clones(names: set[str], cluster: ClusterState, pacemaker: Pacemaker) -> Ite
             least = _number(member.name, "clone-min", pacemaker) or 0
             active = sum(one.active for one in _instances(member.name, cluster))
             if isinstance(constraint, Order) and active < least:
-                yield f"{waits}, which has clone-min={least}, but runs on only {active}"
+                yield f"{waits}, which has clone-min={least}, but the cluster runs only {active}"
 
 
 def _number(name: str, option: str, pacemaker: Pacemaker) -> int | None:
