@@ -36,23 +36,18 @@ def _drop_in(text: str) -> str:
     )
 
 
-def _resource(agent: str) -> str:
+def resource(agent: str) -> str:
     return f"cibadmin --create --scope resources --xml-text '<primitive id=\"x\" {agent}/>'"
 
 
-def _agent(change: str) -> str:
-    used = _resource('class="ocf" provider="heartbeat" type="Dummy2"')
-    return f"sed '{change}' {DUMMY} > {DUMMY}2; chmod 755 {DUMMY}2; {used}"
-
-
-def _configured(*statements: str) -> str:
+def configured(*statements: str) -> str:
     return f"printf '%s\\n' {shlex.join(statements)} | crm -F configure load update -"
 
 
 KINDS = (
     Silent(
         "nothing-promoted",
-        _configured(
+        configured(
             "primitive db ocf:pacemaker:Stateful",
             "clone dbs db meta promotable=true",
             "colocation with-db inf: web dbs:Promoted",
@@ -102,7 +97,7 @@ KINDS = (
     ),
     Silent(
         "restart-loop",
-        _configured("primitive loop Dummy params state=/run/loop op monitor interval=1s")
+        configured("primitive loop Dummy params state=/run/loop op monitor interval=1s")
         + "; for n in 1 2 3; do crm_resource --wait; crm_resource --fail -r loop"
         " -N $(crm_resource -QW -r loop); sleep 1; done",
         "RUN107",
@@ -138,164 +133,10 @@ MORE = (
         "tbf rate 1Kbit",
     ),
     Silent(
-        "dependency-stopped",
-        _configured("primitive data Dummy meta target-role=Stopped", "order first data web"),
-        "RES022",
-        "'vip' and 'app' cannot run",
-        PACEMAKER,
-    ),
-    Silent(
-        "reacts-late",
-        "crm_attribute -n transition-delay -v 1h; sleep 2;" + _configured("primitive new Dummy"),
-        "RUN048",
-        "transition-delay is '1h'",
-        PACEMAKER,
-    ),
-    Silent(
-        "no-fence-device",
-        "crm_attribute -n stonith-enabled -v true; sleep 2;" + _configured("primitive new Dummy"),
-        "FEN002",
-        "RUN048",
-        PACEMAKER | {"fencing": False},
-    ),
-    Silent(
-        "pulled-two-ways",
-        _configured(
-            "primitive a Dummy",
-            "primitive b Dummy",
-            "location not-1 a -inf: n1",
-            "location not-2 b -inf: n2",
-            "colocation both inf: a b",
-        ),
-        "RUN048",
-        "'not-1' bans it from n1; 'both' ties it to 'b', which runs on n1",
-        PACEMAKER,
-    ),
-    Silent(
-        "opt-in-with-a-typo",
-        _configured(
-            "property symmetric-cluster=false",
-            "location home web 100: node1",
-            "location f1 fence-n1 100: n2",
-            "location f2 fence-n2 100: n1",
-        ),
-        "RUN048",
-        "name only 'node1'",
-        PACEMAKER,
-    ),
-    Silent(
-        "clone-without-instances",
-        _configured("primitive a Dummy", "clone c a meta clone-max=0", "colocation x inf: web c"),
-        "RUN048",
-        "clone-max=0",
-        PACEMAKER,
-    ),
-    Silent(
-        "too-few-instances",
-        _configured(
-            "primitive a Dummy", "clone c a meta clone-min=3", "primitive b Dummy", "order x c b"
-        ),
-        "RUN048",
-        "clone-min=3",
-        PACEMAKER,
-    ),
-    Silent(
-        "order-waits-for-promotion",
-        _configured(
-            "primitive a Dummy", "clone c a", "primitive b Dummy", "order x c:promote b:start"
-        ),
-        "CON013",
-        "RUN048",
-        PACEMAKER,
-    ),
-    Silent(
-        "agent-cannot-promote",
-        _configured("primitive a Dummy", "clone c a meta promotable=true"),
-        "RES161",
-        "RUN104",
-        PACEMAKER,
-    ),
-    Silent(
-        "locked-to-a-stopped-node",
-        "crm_resource -M -r web -N n2; crm_resource --wait; crm_resource -U -r web;"
-        " crm_attribute -n shutdown-lock -v true; sleep 2; ssh n2 systemctl stop pacemaker",
-        "RUN048",
-        "shutdown-lock reserves it for n2",
-        FULL | PACEMAKER | {"ssh": True},
-    ),
-    Silent(
-        "enabled-on-both-nodes",
-        "for n in n1 n2; do ssh $n 'printf \"[Service]\nExecStart=/bin/sleep infinity\n[Install]\n"
-        'WantedBy=default.target" > /etc/systemd/system/shop.service;'
-        " systemctl enable --now shop'; done;"
-        + _configured("primitive shop systemd:shop meta multiple-active=block"),
-        "RES008",
-        "RUN043",
-        FULL | PACEMAKER | {"ssh": True},
-    ),
-    Silent(
-        "level-with-the-wrong-device",
-        _configured("fencing_topology n2: fence-n1") + "; sleep 2; stonith_admin --reboot n2",
-        "FEN015",
-        "RUN056",
-        PACEMAKER,
-    ),
-    Silent(
-        "move-that-failed",
-        "crm_resource -M -r web -N n2; crm_resource --wait;"
-        f" sed -i 's/^dummy_start() {{/& return 1;/' {DUMMY}; crm_resource -M -r web -N n1",
-        "RUN045",
-        "may not run on n1",
-        PACEMAKER,
-    ),
-    Silent(
         "broadcast", f"sed -i s/10.10.0.2/10.10.0.255/ {CONF}; {RESTART}", "NET014", "consequences"
     ),
     Silent("loopback", f"sed -i s/10.10.0.1/127.0.0.1/ {CONF}; {RESTART}", "NET003", "RUN016"),
-    Silent(
-        "switched-off-by-the-cluster",
-        "stonith_admin --fence n2",
-        "RUN029",
-        "the cluster has fenced n2 (off",
-        PACEMAKER,
-    ),
     Silent("renamed-host", "hostname web1", "SYS027", "back to n1", FULL),
-    Silent(
-        "start-hangs",
-        _configured("primitive slow Delay params startdelay=900 mondelay=0 op start timeout=999")
-        + "; sleep 15",
-        "RUN105",
-        "the start of 'slow'",
-        PACEMAKER,
-    ),
-    Silent(
-        "started-by-hand",
-        'for n in n1 n2; do ssh $n \'printf "[Service]\nExecStart=/bin/sleep infinity"'
-        " > /etc/systemd/system/shop.service; systemctl daemon-reload'; done;"
-        + _configured("primitive shop systemd:shop", "location there shop 100: n2")
-        + "; crm_resource --wait; systemctl start shop",
-        "RUN106",
-        "systemctl stop shop.service",
-        FULL | PACEMAKER | {"ssh": True},
-    ),
-    Silent(
-        "kept-apart",
-        _configured("primitive b Dummy", "clone all b", "colocation apart -inf: web all"),
-        "RUN048",
-        "'apart' keeps it apart from 'all'",
-        PACEMAKER,
-    ),
-    Silent(
-        "ping-host-down",
-        _configured(
-            "primitive gateway ocf:pacemaker:ping params host_list=10.10.0.77 attempts=1 timeout=1",
-            "clone gateways gateway",
-            "location connected web rule -inf: not_defined pingd or pingd lte 0",
-        ),
-        "RUN048",
-        "the hosts that 'gateway' pings",
-        PACEMAKER,
-    ),
     Silent("file-moved", f"mv {CONF} /root; systemctl restart corosync", "RUN027", "authkey", FULL),
     Silent("qdisc", "tc qdisc add dev eth0 root blackhole", "NET103", "RUN029"),
     Silent("tiny-mtu", "ip link set eth0 mtu 600", "NET022", "is 600", {"transport": "udpu"}),
@@ -401,13 +242,6 @@ MORE = (
         FULL | PACEMAKER,
     ),
     Silent(
-        "agent-without-library",
-        _agent("s/ocf-shellfuncs/site-funcs/"),
-        "RUN048",
-        "site-funcs",
-        PACEMAKER,
-    ),
-    Silent(
         "another-file",
         f"sed s/aes256/aes128/ {CONF} > /root/t.conf;"
         " echo 'COROSYNC_OPTIONS=\"-c /root/t.conf\"' >> /etc/default/corosync; systemctl restart corosync",
@@ -467,27 +301,5 @@ MORE = (
         "RUN017",
         "requires san.service",
         FULL,
-    ),
-    Silent(
-        "unit-masked",
-        "systemctl mask shop; " + _resource('class="systemd" type="shop"'),
-        "RUN101",
-        "unmask shop.service",
-        FULL | PACEMAKER,
-    ),
-    Silent("agent-from-windows", _agent(r"s/$/\r/"), "RUN100", "line endings", PACEMAKER),
-    Silent(
-        "agent-without-reason",
-        _agent("s|^dummy_start() {|& cat /licence; return 1;|"),
-        "RUN044",
-        "/licence: No such file",
-        PACEMAKER,
-    ),
-    Silent(
-        "stopped-by-default",
-        "crm_attribute -t rsc_defaults -n target-role -v Stopped",
-        "RES022",
-        "rsc_defaults",
-        PACEMAKER,
     ),
 )

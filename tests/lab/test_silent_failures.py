@@ -1,4 +1,4 @@
-"""The first finding names the cause of each fault in `silent_failures`."""
+"""The first finding names the cause of each fault in `silent_failures` and `silent_resources`."""
 
 from __future__ import annotations
 
@@ -9,12 +9,15 @@ from .fixtures import lab
 from .lab import Lab
 from .polling import until
 from .silent_failures import KINDS, MORE, Silent
+from .silent_resources import RESOURCES
 from .test_faults import Said
 
 __all__ = ["lab"]
 
 
-@pytest.mark.parametrize("fault", KINDS + MORE if EVERYTHING else KINDS, ids=lambda one: one.name)
+@pytest.mark.parametrize(
+    "fault", KINDS + MORE + RESOURCES if EVERYTHING else KINDS, ids=lambda one: one.name
+)
 def test_the_cause_is_named_first(lab: Lab, fault: Silent) -> None:
     def named(said: Said) -> bool:
         return said.shown == fault.code and fault.words in said.text.split("\n\n")[1]
