@@ -16,8 +16,8 @@ from hadoctor.facts.node.routes import NetworkRoute, NetworkRoutes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.storage import Memory
 from hadoctor.facts.node.units import UnitFiles
-from hadoctor.facts.saved import dump
-from hadoctor.facts.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, Text
+from hadoctor.inputs.saved import dump
+from hadoctor.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, Text
 
 NODES = 50
 RESOURCES = 1000

@@ -8,7 +8,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
     from hadoctor.engine import Report
-    from hadoctor.facts.folders import Unread
+    from hadoctor.inputs.folders import Unread
 
 __version__ = "0.1.0"
 
@@ -30,9 +30,9 @@ def check(
     unknown release, ValueError for invalid settings.
     """
     from hadoctor.config import config_of
-    from hadoctor.engine import run
-    from hadoctor.facts.files import given, subjects
-    from hadoctor.registry import chosen
+    from hadoctor.engine.registry import chosen
+    from hadoctor.engine.run import run
+    from hadoctor.inputs.files import given, subjects
 
     config = config_of("settings", settings or {})
     targets = config.targets
@@ -57,7 +57,7 @@ def check(
         config.settings(fixes=True),
     )
     if config.baseline:
-        from hadoctor.baseline import load, without_known
+        from hadoctor.engine.baseline import load, without_known
 
         checked = paths if text is None else [*paths, name]
         report = without_known(report, load(config.baseline), config.baseline, checked)

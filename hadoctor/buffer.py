@@ -8,14 +8,14 @@ from __future__ import annotations
 from functools import cache
 from typing import NamedTuple
 
-from hadoctor.cli.target import for_files
 from hadoctor.config import Config, discover
-from hadoctor.engine import Report, Settings, run
-from hadoctor.facts.files import at_path, given
-from hadoctor.facts.language import SIZE_MAX
-from hadoctor.facts.reading import too_many_bytes
+from hadoctor.engine.registry import RuleSet, chosen
+from hadoctor.engine.run import Report, Settings, run
 from hadoctor.facts.subject import Input
-from hadoctor.registry import RuleSet, chosen
+from hadoctor.inputs.files import at_path, given
+from hadoctor.inputs.language import SIZE_MAX
+from hadoctor.inputs.reading import too_many_bytes
+from hadoctor.probe.local_releases import with_installed
 from hadoctor.target import Targets
 
 
@@ -46,7 +46,7 @@ def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
 @cache
 def _with_installed(targets: Targets) -> Targets:
     """Asking the package manager takes too long to repeat it for every keystroke."""
-    return for_files((), targets)
+    return with_installed(targets)
 
 
 def check(name: str, data: bytes, setup: Setup) -> Report:

@@ -16,13 +16,13 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from hadoctor.engine.registry import split_codes
+from hadoctor.engine.settings import Settings
 from hadoctor.finding import Severity
 from hadoctor.phrase import did_you_mean, either
-from hadoctor.record import NamedTuple
-from hadoctor.registry import split_codes
-from hadoctor.settings import Settings
 from hadoctor.source import suggest
 from hadoctor.target import DEFAULTS, PROGRAMS, Targets
+from hadoctor.util.record import NamedTuple
 
 NAMES = ("hadoctor.toml", "pyproject.toml")
 PROFILES = ("lab", "default", "strict")
@@ -94,7 +94,7 @@ def discover(paths: Sequence[str]) -> Config:
     folders = {path if os.path.isdir(path) else os.path.dirname(path) for path in whole}
     others = dict.fromkeys(sorted(filter(None, map(_above_input, folders))), "")
     if others and not used and (shared := _above_input(os.path.commonpath(list(folders)))):
-        from hadoctor.ownership import exposure
+        from hadoctor.util.ownership import exposure
 
         others[shared] = exposure(shared)
         used, origin = None if others[shared] else shared, ABOVE_INPUT
@@ -130,7 +130,7 @@ def find(folder: str) -> str | None:
 
 def load(path: str) -> Config:
     """Raises ConfigError for an unreadable file and for unknown settings."""
-    from hadoctor.compat import tomllib
+    from hadoctor.util.compat import tomllib
 
     try:
         raw = _read(path)

@@ -7,7 +7,7 @@ one.
 
 from __future__ import annotations
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class ForgottenNode(NamedTuple):

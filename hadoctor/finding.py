@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from enum import Enum, IntEnum
 
-from hadoctor.record import NamedTuple
 from hadoctor.source import Span
 from hadoctor.thing import Thing
+from hadoctor.util.record import NamedTuple
 
 
 class Severity(IntEnum):

@@ -16,7 +16,7 @@ from enum import Enum
 from typing import Any
 
 from hadoctor.finding import Finding, Severity, Unchecked
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 Findings = Iterator[Finding | Unchecked]
 Check = Callable[..., Findings]

@@ -10,7 +10,7 @@ from bisect import bisect_right
 from collections.abc import MutableSequence
 from functools import cached_property
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 LARGE = 1_000_000
 """From this size on, saving memory is worth an import."""

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Literal
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 Release = tuple[int, ...]
 Origin = Literal["chosen", "node", "cib", "installed", "default"]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from enum import Enum
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class Kind(Enum):

@@ -13,10 +13,11 @@ from typing import NamedTuple
 
 from markdown_it import MarkdownIt
 
-from hadoctor import __version__, explain, registry
+from hadoctor import __version__, explain
+from hadoctor.engine import registry
+from hadoctor.engine.page import parse
 from hadoctor.model.options import OPTIONS as COROSYNC
 from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER
-from hadoctor.page import parse
 
 ASSETS = Path(__file__).parent / "site"
 MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")

@@ -7,10 +7,10 @@ import json
 import re
 from pathlib import Path
 
-from hadoctor.compat import tomllib
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.world import LIMIT, Ran
+from hadoctor.util.compat import tomllib
 
 FIXTURES = Path(__file__).parents[1] / "fixtures"
 

@@ -15,13 +15,11 @@ ROOT = Path(__file__).parent.parent
 PACKAGE = ROOT / "hadoctor"
 # Who may import whom: a package may only import from those before it.
 ORDER = (
-    "compat shipped record phrase thing defect source secret write ownership finding"
-    " target syntax edit model facts probe remote"
-    " verdict rule rules registry suppress outcome fingerprint baseline profiles settings"
-    " config apply sharing dedupe engine page examples site"
-    " root_cause cluster bundle fix repair distribute drill generate convert explain"
+    "util phrase thing defect source finding target syntax edit model facts inputs probe remote"
+    " verdict rule rules engine config examples site diagnosis bundle repair distribute drill"
+    " generate convert explain buffer"
 ).split()
-UPPER = ["report", "buffer", "lsp", "cli"]
+UPPER = ["report", "lsp", "cli"]
 # Inside the model: modules outside packages, and options/, are about corosync and can be used by
 # all.
 MODEL = "firewall cib pacemaker crm".split()

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.node.place import said
+from hadoctor.diagnosis.root_cause import by_cause, causes
+from hadoctor.engine.registry import rule_of
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Blocks, Finding, Reported, Severity
-from hadoctor.registry import rule_of
-from hadoctor.root_cause import by_cause, causes
 from hadoctor.thing import Thing, daemon, file, links, log, node, port, resources
 
 CONF = "/etc/corosync/corosync.conf"
@@ -21,7 +21,7 @@ def found(
     """A finding of a real rule; its words do not matter."""
     rule = rule_of(code)
     assert rule is not None
-    finding = Finding("", said(at, "x"), blocks=blocks, about=about)
+    finding = Finding("", evidence(at, "x"), blocks=blocks, about=about)
     return Reported(code, rule.name, severity or rule.severity, finding, group=rule.group)
 
 

@@ -10,7 +10,7 @@ import pytest
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.proxmox import CONF as SHARED
 from hadoctor.facts.node.proxmox import LOCAL
-from hadoctor.facts.sbd import SETTINGS
+from hadoctor.inputs.sbd import SETTINGS
 from hadoctor.model import distributions
 from hadoctor.model.firewall import iptables
 from hadoctor.model.firewall.opening import obstacles

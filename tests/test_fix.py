@@ -9,9 +9,9 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from hadoctor.edit import apply
-from hadoctor.engine import Report
+from hadoctor.engine.fix import fix, usable
+from hadoctor.engine.run import Report
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
-from hadoctor.fix import fix, usable
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Rule, rule
 from hadoctor.source import Source, Span
@@ -117,7 +117,7 @@ def broken_rule(text: str, what: Severity, write: str = "") -> Rule:
 
 
 def test_a_fix_that_makes_an_error_is_dropped() -> None:
-    from hadoctor.registry import all_rules
+    from hadoctor.engine.registry import all_rules
 
     rules = (*all_rules(), broken_rule("totem { # x\n}\n", Severity.WARNING))
     data = (CORPUS / "good-knet-3n-01.conf").read_bytes()
@@ -134,7 +134,7 @@ def test_a_fix_that_does_not_help_is_dropped() -> None:
 
 
 def test_bad_fixes_do_not_keep_good_ones_back() -> None:
-    from hadoctor.registry import all_rules
+    from hadoctor.engine.registry import all_rules
 
     rules = (*all_rules(), broken_rule("totem { # x\n}\n", Severity.WARNING))
     quoted = b'totem {\n  version: "2"\n  token: "5000"\n  join: "60"\n}\n'

@@ -8,19 +8,19 @@ from typing import NamedTuple
 from hadoctor.bundle.collected import NOT_COLLECTED
 from hadoctor.bundle.nodes import Capture, chosen, combined
 from hadoctor.bundle.timeline import Event, timeline
-from hadoctor.cluster.diagnosis import Diagnosis, diagnose
-from hadoctor.cluster.members import Member, member
+from hadoctor.diagnosis.diagnosis import Diagnosis, diagnose
+from hadoctor.diagnosis.members import Member, member
+from hadoctor.diagnosis.root_cause import layer
+from hadoctor.engine.outcome import Report, Skipped
+from hadoctor.engine.registry import RuleSet, rule_of
+from hadoctor.engine.settings import Settings
 from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.installed import installed
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import gather
 from hadoctor.facts.subject import Input
+from hadoctor.inputs.installed import installed
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.outcome import Report, Skipped
-from hadoctor.registry import RuleSet, rule_of
-from hadoctor.root_cause import layer
-from hadoctor.settings import Settings
 from hadoctor.target import Targets
 
 

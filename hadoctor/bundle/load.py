@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from hadoctor.bundle import layouts
 from hadoctor.bundle.logs import condensed
 from hadoctor.bundle.tree import LINKS_MAX, File, Tree
-from hadoctor.facts.archive import Budget, Entry, entries, inside, is_archive, tar_entries
-from hadoctor.facts.compression import MIB, TruncatedError, UnpackError, chunks, is_compressed
+from hadoctor.inputs.archive import Budget, Entry, entries, inside, is_archive, tar_entries
+from hadoctor.inputs.compression import MIB, TruncatedError, UnpackError, chunks, is_compressed
 from hadoctor.probe.world import FileStat
 
 FILE_MAX = 64 * MIB

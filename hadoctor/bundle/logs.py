@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.bundle.collected import Collected
 from hadoctor.bundle.times import iso_time
-from hadoctor.facts.compression import MIB
+from hadoctor.inputs.compression import MIB
 from hadoctor.probe.log import TAIL
 from hadoctor.probe.logtimes import in_file
 

@@ -11,16 +11,16 @@ from hadoctor.bundle.load import load
 from hadoctor.bundle.snapshot import snapshot, undecided
 from hadoctor.bundle.timeline import Event, events
 from hadoctor.bundle.tree import Tree
-from hadoctor.facts import saved
-from hadoctor.facts.compression import UnpackError
-from hadoctor.facts.language import SAVED
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.membership import Membership, Quorate
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.serialize import LoadError
-from hadoctor.facts.snapshot import NodeSnapshot
 from hadoctor.facts.subject import Input
+from hadoctor.inputs import saved
+from hadoctor.inputs.compression import UnpackError
+from hadoctor.inputs.language import SAVED
+from hadoctor.inputs.snapshot import NodeSnapshot
 
 Key = TypeVar("Key")
 NO_BUNDLE = (

@@ -16,7 +16,6 @@ from hadoctor.bundle.outputs.status import ORIGIN, Status
 from hadoctor.bundle.timeline import Event
 from hadoctor.bundle.world import BundleWorld
 from hadoctor.facts import Unknown
-from hadoctor.facts.installed import installed
 from hadoctor.facts.node.all import KINDS
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
@@ -27,8 +26,9 @@ from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
-from hadoctor.facts.snapshot import CIB, SBD, NodeSnapshot, Text, subjects
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.installed import installed
+from hadoctor.inputs.snapshot import CIB, SBD, NodeSnapshot, Text, subjects
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.probe import (
     boot_mounts,

@@ -66,7 +66,7 @@ def main(argv: list[str] | None = None) -> None:
         if isinstance(error, MemoryError):
             print("hadoctor: not enough memory for this input", file=sys.stderr)
             sys.exit(Exit.INPUT)
-        from hadoctor.engine import describe
+        from hadoctor.engine.run import describe
 
         print(f"hadoctor: internal error: {describe(error)}", file=sys.stderr)
         print("this is a fault of hadoctor; please report it", file=sys.stderr)

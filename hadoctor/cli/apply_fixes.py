@@ -10,17 +10,17 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import NamedTuple, NoReturn
 
-from hadoctor.engine import Settings
-from hadoctor.facts.files import from_bytes
-from hadoctor.facts.language import CONF
+from hadoctor.engine.fix import checker, fix, without_unused_suppressions
+from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.run import Settings
 from hadoctor.facts.subject import Input, Subject, never
 from hadoctor.finding import Applicability, Reported
-from hadoctor.fix import checker, fix, without_unused_suppressions
-from hadoctor.registry import RuleSet
+from hadoctor.inputs.files import from_bytes
+from hadoctor.inputs.language import CONF
 from hadoctor.report.difference import difference
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
-from hadoctor.write import STOPS, ChangedError, replace, undisturbed
+from hadoctor.util.write import STOPS, ChangedError, replace, undisturbed
 
 
 class Wanted(NamedTuple):

@@ -6,9 +6,9 @@ import os
 import sys
 from collections.abc import Iterable
 
-from hadoctor.baseline import BaselineError, dump, entries_of, load, without_known
 from hadoctor.cli.exit import Exit, fail
-from hadoctor.outcome import Report
+from hadoctor.engine.baseline import BaselineError, dump, entries_of, load, without_known
+from hadoctor.engine.outcome import Report
 from hadoctor.report.text import plural, printable
 
 
@@ -32,7 +32,7 @@ class BaselineFile:
         return without_known(report, self.known, self.path, given)
 
     def _write(self, report: Report) -> None:
-        from hadoctor.write import put
+        from hadoctor.util.write import put
 
         self.known = entries_of(report, self.path)
         try:

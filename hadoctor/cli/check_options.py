@@ -6,8 +6,8 @@ from __future__ import annotations
 from typing import Any
 
 from hadoctor.cli.parsed import DEFAULTS, Options
-from hadoctor.record import NamedTuple
 from hadoctor.report import FORMATS
+from hadoctor.util.record import NamedTuple
 
 
 class Option(NamedTuple):

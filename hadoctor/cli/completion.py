@@ -38,7 +38,7 @@ def one_of(words: Iterable[str]) -> Completer:
 
 def codes(incomplete: str) -> list[str]:
     """The codes of rules and groups; of several with commas the last one is completed."""
-    from hadoctor.registry import files
+    from hadoctor.engine.registry import files
 
     before, comma, last = incomplete.rpartition(",")
     known = {code for file in files() for code in (file.code, file.group and file.group.code)}

@@ -38,7 +38,7 @@ def convert(
     from hadoctor.cli.ineffective import name_ineffective
     from hadoctor.cli.target import for_files
     from hadoctor.convert import convert, forms
-    from hadoctor.facts.reading import read
+    from hadoctor.inputs.reading import read
     from hadoctor.report.text import printable
     from hadoctor.syntax.element import TooLargeError
 

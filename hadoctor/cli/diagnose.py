@@ -32,7 +32,7 @@ from hadoctor.cli.run_check import exit_code, outputs
 from hadoctor.repair.step import Disruption
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
 
 ALLOWED = {one.word: one for one in Disruption if Disruption.NONE < one < Disruption.FENCE_RISK}
 

@@ -330,7 +330,7 @@ def _differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
 
 def _bytes(path: str) -> bytes:
     """The content of a file; nothing if it does not exist."""
-    from hadoctor.facts.reading import read_bytes
+    from hadoctor.inputs.reading import read_bytes
 
     found = read_bytes(path) if os.path.lexists(path) else b""
     if not isinstance(found, bytes):

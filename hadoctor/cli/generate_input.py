@@ -110,15 +110,15 @@ def _noting_unreadable(
 def _subjects(start: str) -> tuple[Iterator[Subject | Input], Targets]:
     """The existing configuration, and the installed releases."""
     if start == NODE:
-        from hadoctor.facts.installed import installed
-        from hadoctor.facts.snapshot import subjects as of_node
+        from hadoctor.inputs.installed import installed
+        from hadoctor.inputs.snapshot import subjects as of_node
         from hadoctor.probe.machine import Machine
         from hadoctor.probe.node import ask
 
         node = ask(Machine()).node
         targets = installed(node)
         return of_node(node, targets), targets
-    from hadoctor.facts.files import subjects
+    from hadoctor.inputs.files import subjects
     from hadoctor.target import DEFAULTS
 
     try:

@@ -120,7 +120,7 @@ def _say(text: str) -> None:
 
 def _read(path: str) -> dict[str, str]:
     """Nothing where the file is damaged: it is only a help."""
-    from hadoctor.compat import tomllib
+    from hadoctor.util.compat import tomllib
 
     try:
         with open(path, "rb") as stream:

@@ -11,9 +11,9 @@ from hadoctor.cli.run_check import rule_set
 from hadoctor.finding import Severity
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
     from hadoctor.facts import Facts
-    from hadoctor.facts.snapshot import NodeSnapshot
+    from hadoctor.inputs.snapshot import NodeSnapshot
     from hadoctor.repair.plan import Plan
     from hadoctor.target import Targets
 
@@ -30,7 +30,7 @@ class Looked(NamedTuple):
     @property
     def told(self) -> Report:
         """The report in the order of all formats: causes before their consequences."""
-        from hadoctor.root_cause import by_cause
+        from hadoctor.diagnosis.root_cause import by_cause
 
         return self.report._replace(findings=tuple(by_cause(self.report.findings)))
 
@@ -46,11 +46,11 @@ class Looker:
     def look(self, *, progress: bool = False) -> Looked:
         """`progress`: show on the terminal how many probes have ended."""
         from hadoctor.cli.target import parse
-        from hadoctor.engine import run
+        from hadoctor.engine.run import run
         from hadoctor.facts import Facts
-        from hadoctor.facts.installed import installed
-        from hadoctor.facts.snapshot import subjects
         from hadoctor.facts.subject import Subject
+        from hadoctor.inputs.installed import installed
+        from hadoctor.inputs.snapshot import subjects
         from hadoctor.probe.machine import Machine
         from hadoctor.probe.node import ask, probes
 
@@ -99,7 +99,7 @@ class Looker:
 
 def _planned(looked: Looked) -> Plan | None:
     """Not for warnings about choices alone, as planning takes time."""
-    from hadoctor.root_cause import deliberate
+    from hadoctor.diagnosis.root_cause import deliberate
 
     problems = [one for one in looked.report.findings if one.severity > Severity.INFO]
     if all(map(deliberate, problems)) and looked.report.count(Severity.ERROR) == 0:

@@ -11,10 +11,10 @@ from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
 from hadoctor.cli.run_check import rule_set
 from hadoctor.cli.target import parse
-from hadoctor.cluster.diagnosis import Diagnosis, diagnose
-from hadoctor.cluster.members import member
-from hadoctor.engine import Report
-from hadoctor.facts.installed import installed
+from hadoctor.diagnosis.diagnosis import Diagnosis, diagnose
+from hadoctor.diagnosis.members import member
+from hadoctor.engine.run import Report
+from hadoctor.inputs.installed import installed
 from hadoctor.remote.survey import Survey
 from hadoctor.report import terminal
 from hadoctor.report.board import COLUMNS

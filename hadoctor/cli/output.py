@@ -12,7 +12,7 @@ from hadoctor.cli.exit import Exit, fail
 
 if TYPE_CHECKING:
     from hadoctor.cli.parsed import Options
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
     from hadoctor.report.json_lines import Writer
 
 
@@ -69,7 +69,7 @@ def write_outputs(report: Report, options: Options, also: list[tuple[str, str]])
         return
     from io import StringIO
 
-    from hadoctor.write import put
+    from hadoctor.util.write import put
 
     for name, file in also:
         text = StringIO()

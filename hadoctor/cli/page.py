@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TextIO
 
 from hadoctor.cli.exit import Exit, fail
-from hadoctor.outcome import Report
+from hadoctor.engine.outcome import Report
 from hadoctor.report.html import render
 from hadoctor.report.html.clusters import clusters
 from hadoctor.verdict.clusters import verdicts

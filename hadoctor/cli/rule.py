@@ -32,8 +32,8 @@ def rule(
     from hadoctor.cli.exit import Exit, fail
     from hadoctor.cli.ineffective import name_ineffective
     from hadoctor.cli.site_rules import run_tests, run_trust, site_rules
+    from hadoctor.engine.registry import all_rules, find, find_group
     from hadoctor.phrase import did_you_mean
-    from hadoctor.registry import all_rules, find, find_group
     from hadoctor.source import suggest
 
     name_ineffective({"CODE with --all": every and code is not None})

@@ -18,10 +18,10 @@ if TYPE_CHECKING:
     from hadoctor.cli.apply_fixes import Fixer
     from hadoctor.cli.baseline import BaselineFile
     from hadoctor.config import Config
-    from hadoctor.engine import Report
-    from hadoctor.facts.folders import Unread
+    from hadoctor.engine.registry import RuleSet
+    from hadoctor.engine.run import Report
     from hadoctor.facts.subject import Input, Subject
-    from hadoctor.registry import RuleSet
+    from hadoctor.inputs.folders import Unread
     from hadoctor.target import Targets
 
 FAIL_ON = ("error", "warning", "info")
@@ -33,7 +33,7 @@ WITH_VERDICT = ("human", "html", "json", "json-lines")
 def run_check(options: Options) -> NoReturn:
     """Checks, prints, and ends the program with the exit code."""
     from hadoctor.cli.target import for_files
-    from hadoctor.engine import run
+    from hadoctor.engine.run import run
     from hadoctor.facts.subject import noted
 
     try:
@@ -149,7 +149,7 @@ def _refuse_clashes(options: Options, also: list[tuple[str, str]]) -> None:
 def rule_set(options: Options) -> tuple[Config, RuleSet]:
     """The settings and the rules of a run; ends the program where they make no sense."""
     from hadoctor.config import ConfigError
-    from hadoctor.registry import UnknownCodeError, chosen
+    from hadoctor.engine.registry import UnknownCodeError, chosen
 
     try:
         config = _config(options)
@@ -193,7 +193,7 @@ def _config(options: Options) -> Config:
         platform_of,
         profile_of,
     )
-    from hadoctor.registry import split_codes
+    from hadoctor.engine.registry import split_codes
     from hadoctor.report.text import printable
 
     config = Config()
@@ -215,8 +215,8 @@ def _config(options: Options) -> Config:
 def _subjects(
     options: Options, targets: Targets, unread: list[Unread], fixer: Fixer | None
 ) -> Iterator[Subject | Input]:
-    from hadoctor.facts.files import is_companion, subjects
     from hadoctor.facts.subject import once_each
+    from hadoctor.inputs.files import is_companion, subjects
 
     seen: set[str] = set()
     for number, path in enumerate(options.paths):
@@ -230,10 +230,10 @@ def _subjects(
 
 
 def _standard_input(name: str, targets: Targets, fixer: Fixer | None) -> Iterator[Subject | Input]:
-    from hadoctor.facts.files import given
-    from hadoctor.facts.language import SIZE_MAX
-    from hadoctor.facts.reading import read_stdin, too_many_bytes
     from hadoctor.facts.subject import Input
+    from hadoctor.inputs.files import given
+    from hadoctor.inputs.language import SIZE_MAX
+    from hadoctor.inputs.reading import read_stdin, too_many_bytes
 
     data = read_stdin()
     too_large = len(data) > SIZE_MAX

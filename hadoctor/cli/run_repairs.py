@@ -18,10 +18,10 @@ from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
 from hadoctor.cli.prompts import still_there, yes_or_no
 from hadoctor.cli.run_check import exit_code, outputs, rule_set
-from hadoctor.engine import run
-from hadoctor.facts.snapshot import subjects
+from hadoctor.engine.run import run
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
+from hadoctor.inputs.snapshot import subjects
 from hadoctor.probe.machine import Machine
 from hadoctor.repair.apply import Applied, apply
 from hadoctor.repair.disk import RefusedError
@@ -37,7 +37,7 @@ from hadoctor.repair.way_back import of_repair
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
     from hadoctor.report.frame import Piece
 
 ROUNDS = 10

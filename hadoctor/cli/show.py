@@ -96,7 +96,7 @@ def _print_config(options: Options) -> None:
 
 def _print_own() -> None:
     from hadoctor.cli.progress import Progress
-    from hadoctor.facts.saved import dump
+    from hadoctor.inputs.saved import dump
     from hadoctor.probe.machine import Machine
     from hadoctor.probe.node import ask, probes
 
@@ -107,7 +107,7 @@ def _print_own() -> None:
 
 def _save_all(on: list[str], folder: str) -> None:
     from hadoctor.cli.all_nodes import ask_all, say_unreachable
-    from hadoctor.facts.saved import dump
+    from hadoctor.inputs.saved import dump
 
     if os.path.exists(folder) and not os.path.isdir(folder):
         fail(f"-o takes a folder, and {folder} is a file", Exit.USAGE)
@@ -129,7 +129,7 @@ def _save_all(on: list[str], folder: str) -> None:
 
 def _write_whole(path: str, text: str) -> None:
     """The file gets its name when it is complete."""
-    from hadoctor.write import put, undisturbed
+    from hadoctor.util.write import put, undisturbed
 
     part = f"{path}.{os.urandom(4).hex()}.part"
     with undisturbed():

@@ -10,12 +10,12 @@ from typing import Any, NoReturn
 
 from hadoctor.cli.exit import Exit
 from hadoctor.config import Config
-from hadoctor.facts.folders import Unread
+from hadoctor.engine.registry import RuleSet
 from hadoctor.facts.subject import SCOPES, Input, Subject
-from hadoctor.registry import RuleSet
+from hadoctor.inputs.folders import Unread
 from hadoctor.report.text import plural, printable
-from hadoctor.shipped import read_text
 from hadoctor.target import Targets
+from hadoctor.util.package_data import read_text
 
 
 def schema_text() -> str:

@@ -15,8 +15,8 @@ from hadoctor.cli.exit import Exit
 from hadoctor.cli.output import write_outputs
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.run_check import exit_code, outputs
+from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
-from hadoctor.outcome import Report
 from hadoctor.report.text import printable
 from hadoctor.report.unseen import by_node
 

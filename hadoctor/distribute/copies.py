@@ -7,18 +7,18 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.distribute.choice import Version
-from hadoctor.engine import run
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
-from hadoctor.facts.corosync import subject
 from hadoctor.facts.node import drift
 from hadoctor.facts.node.files import Authkey, FileState
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.inputs.corosync import subject
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.differences import SHARED, differences
-from hadoctor.registry import chosen
-from hadoctor.remote.far.masking import KEY_MIN
+from hadoctor.remote.agent.masking import KEY_MIN
 from hadoctor.repair.shared_files import CONF
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Target

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from hadoctor.engine import run
-from hadoctor.facts.snapshot import subjects
+from hadoctor.diagnosis.root_cause import by_cause
+from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.run import run
+from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Subject
-from hadoctor.registry import RuleSet
+from hadoctor.inputs.snapshot import subjects
 from hadoctor.remote.connection import LostError, connect
 from hadoctor.remote.survey import Visit
 from hadoctor.remote.world import PROGRAM, Remote
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.repair.urgency import by_urgency
-from hadoctor.root_cause import by_cause
-from hadoctor.settings import Settings
 from hadoctor.target import Targets
 
 

@@ -7,10 +7,10 @@ from collections.abc import Callable
 from hadoctor.distribute.messages import Result, Status
 from hadoctor.distribute.transfer import Transfer
 from hadoctor.facts.serialize import LoadError, dump, load
-from hadoctor.remote.connection import FarError, LostError, connect
+from hadoctor.remote.connection import AgentError, LostError, connect
 from hadoctor.remote.route import Route
 
-PROGRAM = "hadoctor.distribute.far"
+PROGRAM = "hadoctor.distribute.agent"
 LIMIT = 45.0
 """Seconds for the node to fetch, test and install a file."""
 
@@ -25,7 +25,7 @@ def send(route: Route, transfer: Transfer, verify: Callable[[], str]) -> Result:
             if result.status is Status.WAITING:
                 result = _result(node.ask("decide", verify(), limit=LIMIT))
             return result
-    except (LostError, FarError, LoadError) as error:
+    except (LostError, AgentError, LoadError) as error:
         return Result(on_failure, str(error))
 
 

@@ -12,7 +12,7 @@ from hadoctor.facts.node.stack import Stack
 from hadoctor.facts.peers import Peer
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.nodes import Node
-from hadoctor.remote.far.masking import KEY_MIN, Masks
+from hadoctor.remote.agent.masking import KEY_MIN, Masks
 from hadoctor.repair.disk import digest
 from hadoctor.repair.procedures.conf_text import reads_it
 from hadoctor.repair.procedures.new_conf import tested

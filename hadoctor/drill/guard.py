@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from hadoctor.diagnosis.root_cause import layer
 from hadoctor.drill.preview import Preview
 from hadoctor.drill.sight import Sight
 from hadoctor.facts import Unknown
@@ -12,7 +13,6 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.probe.idle import unready
-from hadoctor.root_cause import layer
 
 LAYERS = ("quorum", "pacemaker", "resources", "fencing")
 RUNTIME = "RUN"

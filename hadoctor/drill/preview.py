@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.drill.status import with_standby
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.verdict.moves import moves, without
-from hadoctor.verdict.settle import down, rest
+from hadoctor.verdict.settle import down, settle
 from hadoctor.verdict.simulate import NAME, Scheduler
 from hadoctor.verdict.state import State, read
 from hadoctor.verdict.types import Down, Move
@@ -42,7 +42,7 @@ def preview(cib: bytes, node: str, pacemaker: Pacemaker) -> Preview:
         before = read(scheduler.run(cib).out)
         if before.moving:
             return Preview(program, before, busy=True)
-        after = rest(scheduler, with_standby(cib, node))
+        after = settle(scheduler, with_standby(cib, node))
     return Preview(
         program,
         before,

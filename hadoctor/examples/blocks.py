@@ -29,10 +29,10 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from hadoctor.page import parse
+from hadoctor.engine.page import parse
 from hadoctor.rule import Rule
-from hadoctor.shipped import read_text
 from hadoctor.target import DEFAULTS, Targets
+from hadoctor.util.package_data import read_text
 
 BASES = Path(__file__).parent / "bases"
 NAMES = {"corosync": "corosync.conf", "crm": "example.crm", "cib": "cib.xml"}

@@ -5,17 +5,17 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from hadoctor.engine import Report, run
+from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.run import Report, run
 from hadoctor.examples.blocks import Example
 from hadoctor.facts import Facts
-from hadoctor.facts.files import from_bytes
-from hadoctor.facts.files import given as read_given
-from hadoctor.facts.language import SAVED
 from hadoctor.facts.node.all import KINDS
-from hadoctor.facts.saved import FORMAT
 from hadoctor.facts.serialize import load
 from hadoctor.facts.subject import NODE, Input, Subject
-from hadoctor.registry import RuleSet
+from hadoctor.inputs.files import from_bytes
+from hadoctor.inputs.files import given as read_given
+from hadoctor.inputs.language import SAVED
+from hadoctor.inputs.saved import FORMAT
 from hadoctor.target import DEFAULTS
 
 CONFIGURATIONS = ("corosync.conf", ".crm", "cib.xml")

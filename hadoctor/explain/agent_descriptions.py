@@ -13,8 +13,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from hadoctor.compat import tomllib
-from hadoctor.shipped import list_folder, read_text
+from hadoctor.util.compat import tomllib
+from hadoctor.util.package_data import list_folder, read_text
 
 
 class AgentDescription(NamedTuple):

@@ -1,11 +1,7 @@
 """Facts: what is known about a node or an input. Each kind is a type; its value is either known or `Unknown`,
 with the reason.
 
-* `files` supplies facts from files: `language` identifies an input by its content, `reading` reads it,
-  `packed` unpacks it, `restore` and `altered` undo what copying has done to it, `limits` refuses too much,
-  `companions` finds the files that belong to a corosync.conf.
-* `node` has the kinds that only a node can supply; `snapshot` is everything known about one node, `saved` a
-  node as a file.
+* `node` has the kinds that only a node can supply.
 * `subject` is one input with its facts; `groups` decides which inputs are checked together, `fleet` and
   `peers` are facts about several of them.
 * A kind with a function `derived` is computed from other facts, once for all rules that need it.
@@ -16,7 +12,7 @@ from __future__ import annotations
 from enum import Enum
 from typing import Any, TypeVar
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 T = TypeVar("T")
 

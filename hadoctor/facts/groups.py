@@ -18,7 +18,7 @@ from hadoctor.facts.subject import (
     Input,
     Subject,
 )
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class Group(NamedTuple):

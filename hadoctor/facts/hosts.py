@@ -8,8 +8,8 @@ import re
 from functools import cached_property
 
 from hadoctor.model.address import Literal, parse
-from hadoctor.record import NamedTuple
 from hadoctor.source import Source, Span
+from hadoctor.util.record import NamedTuple
 
 _LINE = rb"[^\n#\0]*"
 _WORD = rb"[^ \t\v\f\r]+"

@@ -12,8 +12,8 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.network import BITS, Network, network
 from hadoctor.model.nodes import Node
-from hadoctor.record import NamedTuple
 from hadoctor.source import Source
+from hadoctor.util.record import NamedTuple
 
 _MAC = r"[0-9a-f]{2}(?::[0-9a-f]{2}){5}"
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hadoctor.record import NamedTuple
 from hadoctor.source import Source
 from hadoctor.syntax.tree import Document
+from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.finding import Finding

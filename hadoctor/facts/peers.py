@@ -14,7 +14,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.offset import ClockOffset
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import number
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Unchecked
@@ -106,9 +106,9 @@ class Peer:
         """A place in its CIB, with the name of this node's file. Nodes with equal CIBs share one."""
         return at._replace(source=at.source.renamed(f"{self.file}:{at.source.name}"))
 
-    def said(self, name: str, text: str = "") -> Span:
+    def evidence(self, name: str, text: str = "") -> Span:
         """A place for a finding: the output of a command on this node."""
-        return said(f"{self.file}:{name}", text)
+        return evidence(f"{self.file}:{name}", text)
 
 
 class Peers:
@@ -166,7 +166,7 @@ class Peers:
         for peer in self.members:
             fact = peer.get(kind)
             if isinstance(fact, Unknown):
-                yield Unchecked(f"{peer.name}: {fact.why}", peer.said(peer.name))
+                yield Unchecked(f"{peer.name}: {fact.why}", peer.evidence(peer.name))
 
 
 def cib_version(file: PacemakerFile | None) -> tuple[int, ...]:

@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterable, Iterator
 
 from hadoctor.facts import Facts
 from hadoctor.finding import Edit
-from hadoctor.record import NamedTuple
 from hadoctor.source import Source
 from hadoctor.syntax.remarks import Remark
 from hadoctor.target import Targets
+from hadoctor.util.record import NamedTuple
 
 # Scopes: what a rule checks. Each folder of rules has one of them.
 COROSYNC = "corosync"

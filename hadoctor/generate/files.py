@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from hadoctor.facts.corosync import subject
 from hadoctor.finding import Reported
 from hadoctor.generate.choices import Choice, choices
 from hadoctor.generate.corosync_conf import corosync_conf
@@ -17,6 +16,7 @@ from hadoctor.generate.install import install
 from hadoctor.generate.loop import judged
 from hadoctor.generate.pcs_commands import pcs_commands
 from hadoctor.generate.readme import readme
+from hadoctor.inputs.corosync import subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 

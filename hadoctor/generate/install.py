@@ -16,7 +16,7 @@ from hadoctor.model.distributions import (
     BootFile,
     settings_files,
 )
-from hadoctor.shipped import read_text
+from hadoctor.util.package_data import read_text
 
 SCRIPT = Path(__file__).with_name("install.sh")
 _PROGRAMS = {

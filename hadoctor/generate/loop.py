@@ -19,9 +19,9 @@ class Judged(NamedTuple):
 def judged(files: Mapping[str, bytes], targets: Targets) -> Judged:
     """What `hadoctor check` reports for the folder. Only comments in the files can suppress
     findings; any hadoctor.toml is ignored."""
-    from hadoctor.engine import run
-    from hadoctor.facts.files import subjects
-    from hadoctor.registry import chosen
+    from hadoctor.engine.registry import chosen
+    from hadoctor.engine.run import run
+    from hadoctor.inputs.files import subjects
 
     with tempfile.TemporaryDirectory(prefix="hadoctor-") as folder:
         for name, data in files.items():

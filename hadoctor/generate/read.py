@@ -45,7 +45,7 @@ CLUSTER = Form(
 
 def read(text: str) -> Description:
     """Raises DescriptionError."""
-    from hadoctor.compat import tomllib
+    from hadoctor.util.compat import tomllib
 
     try:
         data = tomllib.loads(text)

@@ -168,7 +168,7 @@ class Places:
 
 def _unquoted(text: str) -> str:
     """A quoted key; the library decodes the escapes."""
-    from hadoctor.compat import tomllib
+    from hadoctor.util.compat import tomllib
 
     try:
         return str(tomllib.loads(f"k = {text}")["k"])

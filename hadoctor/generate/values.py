@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 from hadoctor.generate.toml_places import Path, Places
 from hadoctor.model.address import Literal, parse
 from hadoctor.phrase import did_you_mean
-from hadoctor.secret import masked
 from hadoctor.source import suggest
+from hadoctor.util.secret import masked
 
 _MEANT = {
     "ip": "addresses",

@@ -18,7 +18,7 @@ def toml(data: Mapping[str, Any]) -> str:
 
 def without_secrets(text: str) -> str:
     """The description with its secrets empty. It is rejected until they are filled in."""
-    from hadoctor.compat import tomllib
+    from hadoctor.util.compat import tomllib
 
     return toml(_emptied(tomllib.loads(text)))
 

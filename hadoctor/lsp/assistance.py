@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from hadoctor import page
-from hadoctor.facts.language import CIB, CONF, CRM, too_large
+from hadoctor.engine import page
+from hadoctor.engine.registry import rule_of
+from hadoctor.inputs.language import CIB, CONF, CRM, too_large
 from hadoctor.lsp.cursor import cib, corosync, crm
 from hadoctor.lsp.cursor.slot import Slot
 from hadoctor.lsp.diagnostics import Diagnostic, setup_of
 from hadoctor.lsp.document import Document
 from hadoctor.lsp.rpc import Json
-from hadoctor.registry import rule_of
 
 _FINDERS = {CONF: corosync.slot_at, CRM: crm.slot_at, CIB: cib.slot_at}
 

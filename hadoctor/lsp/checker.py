@@ -8,7 +8,7 @@ from concurrent.futures import Future
 from threading import Condition, Thread
 from typing import NamedTuple
 
-from hadoctor.engine import describe
+from hadoctor.engine.run import describe
 from hadoctor.lsp.diagnostics import Diagnostic, diagnose, notice
 from hadoctor.lsp.document import Document
 

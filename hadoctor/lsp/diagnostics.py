@@ -7,10 +7,10 @@ from typing import NamedTuple
 
 from hadoctor import buffer
 from hadoctor.edit import apply
+from hadoctor.engine.outcome import Report
 from hadoctor.finding import Applicability, Fix, Reported, Severity
 from hadoctor.lsp.document import Document
 from hadoctor.lsp.rpc import Json
-from hadoctor.outcome import Report
 from hadoctor.report.text import printable
 
 SEVERITIES = {Severity.ERROR: 1, Severity.WARNING: 2, Severity.INFO: 3}

@@ -8,7 +8,7 @@ from bisect import bisect_right
 from functools import cached_property
 from urllib.parse import unquote, urlsplit
 
-from hadoctor.facts.language import CIB, CONF, CRM, CRM_NAMES, recognise
+from hadoctor.inputs.language import CIB, CONF, CRM, CRM_NAMES, recognise
 from hadoctor.lsp.rpc import Json, field
 from hadoctor.source import Source, Span
 

@@ -8,7 +8,7 @@ from contextlib import suppress
 from threading import Lock
 from typing import Any, BinaryIO
 
-from hadoctor.facts.language import SIZE_MAX
+from hadoctor.inputs.language import SIZE_MAX
 
 Json = dict[str, Any]
 

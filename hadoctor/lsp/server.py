@@ -7,7 +7,7 @@ from concurrent.futures import Future
 from typing import NamedTuple
 
 from hadoctor import __version__
-from hadoctor.engine import describe
+from hadoctor.engine.run import describe
 from hadoctor.lsp import assistance, rpc
 from hadoctor.lsp.checker import Checker, Job
 from hadoctor.lsp.diagnostics import Diagnostic, quick_fixes

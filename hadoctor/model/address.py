@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from functools import lru_cache
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class Literal(NamedTuple):

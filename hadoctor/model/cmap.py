@@ -14,10 +14,10 @@ from enum import Enum
 from hadoctor.model.numbers import dscp, strtol
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.schema import Schema, schema
-from hadoctor.record import NamedTuple
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Pair, Section
 from hadoctor.target import Target
+from hadoctor.util.record import NamedTuple
 
 PATH_MAX = 255
 """Corosync rejects paths of this length or more."""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hadoctor.model.cmap import Cmap
 from hadoctor.model.options.crypto import CIPHERS, KNET_CIPHERS
-from hadoctor.record import NamedTuple
 from hadoctor.target import Target
+from hadoctor.util.record import NamedTuple
 
 
 class Crypto(NamedTuple):

@@ -16,7 +16,7 @@ from hadoctor.model.logging import logfiles
 from hadoctor.model.numbers import dscp, strtol
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.stray_text import bare
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 PARSED = (
     "totem.ip_version",

@@ -13,8 +13,8 @@ import re
 from hadoctor.model import address
 from hadoctor.model.cmap import Cmap, Entry
 from hadoctor.model.nodes import LINKS_MAX, Node
-from hadoctor.record import NamedTuple
 from hadoctor.target import Target
+from hadoctor.util.record import NamedTuple
 
 DEFAULT_PORT = 5405
 _PATH = re.compile(r"totem\.interface\.([^.]+)\.(.+)")

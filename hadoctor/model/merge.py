@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
 from hadoctor.model.outline import also
-from hadoctor.record import NamedTuple
 from hadoctor.source import Span
 from hadoctor.thing import Thing
+from hadoctor.util.record import NamedTuple
 
 
 class LineFault(NamedTuple):

@@ -11,9 +11,9 @@ from hadoctor.model.option import Option
 from hadoctor.model.outline import outline
 from hadoctor.model.schema import Schema
 from hadoctor.model.stray_text import illegal
-from hadoctor.record import NamedTuple
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Pair, Section
+from hadoctor.util.record import NamedTuple
 
 
 class BadName(NamedTuple):

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 BITS = {4: 32, 6: 128}
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from enum import Enum
 
-from hadoctor.record import NamedTuple
 from hadoctor.target import Target
+from hadoctor.util.record import NamedTuple
 
 
 class Kind(Enum):

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.finding import Note
 from hadoctor.model.schema import Schema
-from hadoctor.record import NamedTuple
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Junk, Kind, Node, Pair, Section
+from hadoctor.util.record import NamedTuple
 
 RESOURCE = "resources.process."
 """In this section every name is the name of a process."""

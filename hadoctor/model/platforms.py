@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class Platform(NamedTuple):

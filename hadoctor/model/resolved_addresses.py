@@ -9,7 +9,7 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
 from hadoctor.model.nodes import LINKS_MAX, Node
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class Use(NamedTuple):

@@ -9,8 +9,8 @@ import struct
 from collections.abc import Mapping
 
 from hadoctor.model.cmap import Cmap, Entry
-from hadoctor.record import NamedTuple
 from hadoctor.target import Target
+from hadoctor.util.record import NamedTuple
 
 TOKEN_COEFFICIENT = 650
 _32_BITS = 0xFFFFFFFF

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hadoctor.model.cmap import Cmap, Entry
 from hadoctor.model.nodes import Node
-from hadoctor.record import NamedTuple
 from hadoctor.target import DEFAULT, Target
+from hadoctor.util.record import NamedTuple
 
 PROVIDERS = ("corosync_votequorum", "corosync_ykd")
 _UINT32 = 0xFFFFFFFF

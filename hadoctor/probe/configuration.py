@@ -10,8 +10,8 @@ from hadoctor.probe.world import World
 
 def corosync(world: World) -> Corosync | Unknown:
     """Read for the default release: what probes need is the same in all releases."""
-    from hadoctor.facts import corosync as facts
     from hadoctor.facts.subject import Subject
+    from hadoctor.inputs import corosync as facts
     from hadoctor.source import Source
     from hadoctor.target import DEFAULT
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from hadoctor.facts.node.log import AgentError, FailedExit
 from hadoctor.probe.log_links import SHOWN
 from hadoctor.probe.logtimes import Line
-from hadoctor.secret import masked
+from hadoctor.util.secret import masked
 
 LINES = 2
 """The last one is often only a consequence: "Can't initialize TOTEM layer"."""

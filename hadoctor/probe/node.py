@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.snapshot import NodeSnapshot
+from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.probe.gather import Probe, attempt, gather
 from hadoctor.probe.pacemaker import confirmed, glance
 from hadoctor.probe.texts import Texts, texts

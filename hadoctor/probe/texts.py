@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.snapshot import ADDRESSES, CIB, CONF, DEFAULTS, HOSTS, SBD, SERVICES, Text
+from hadoctor.inputs.snapshot import ADDRESSES, CIB, CONF, DEFAULTS, HOSTS, SBD, SERVICES, Text
 from hadoctor.model.distributions import settings_files
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.query import ask
@@ -19,7 +19,7 @@ CIB_PATH = "/var/lib/pacemaker/cib/cib.xml"
 
 
 class Texts(NamedTuple):
-    """By the names in hadoctor.facts.snapshot."""
+    """By the names in hadoctor.inputs.snapshot."""
 
     by_name: dict[str, Text | Unknown]
 

@@ -2,7 +2,7 @@
 
 * `survey` finds the nodes (`nodelist`), connects to them (`reach`) and runs the probes on each.
 * `world` is a node as a `World`. The probes run here; only their questions travel.
-* `connection` starts a far program and calls its functions; `route` is the command line that gets
+* `connection` starts an agent and calls its functions; `route` is the command line that gets
   there, `program` the source that is sent, and `failure` explains what went wrong.
-* `far` is what runs on the node.
+* `agent` is what runs on the node.
 """

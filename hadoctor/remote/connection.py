@@ -1,4 +1,4 @@
-"""One ssh process with a far program behind it. Many threads can ask at once.
+"""One ssh process with an agent behind it. Many threads can ask at once.
 
 The node may be hostile: nothing that it sends is executed, and sizes and waiting times are limited.
 """
@@ -18,12 +18,12 @@ from queue import Empty, SimpleQueue
 from typing import IO, Any
 
 from hadoctor.facts.unreachable import Failure
-from hadoctor.remote.failure import FarError, LateError, LostError, explain, last_line
-from hadoctor.remote.far.wire import HEARTBEAT, LINE_MAX, decode, encode
+from hadoctor.remote.agent.wire import HEARTBEAT, LINE_MAX, decode, encode
+from hadoctor.remote.failure import AgentError, LateError, LostError, explain, last_line
 from hadoctor.remote.program import text
 from hadoctor.remote.route import PROMPT, READY, Route
 
-__all__ = ["Connection", "FarError", "LostError", "connect"]
+__all__ = ["AgentError", "Connection", "LostError", "connect"]
 
 START_LIMIT = 12.0
 """Seconds for the whole login; ssh has no limit for a login shell that hangs."""
@@ -36,7 +36,7 @@ CHATTER_MAX = 256 * 1024
 
 
 def connect(route: Route, program: str) -> Connection:
-    """Starts a far program (see `far.server`) by the name of its module. Raises LostError."""
+    """Starts an agent (see `agent.server`) by the name of its module. Raises LostError."""
     connection = Connection(route, program)
     connection.wait_ready()
     return connection
@@ -83,7 +83,7 @@ class Connection:
             raise self.lost
 
     def ask(self, name: str, *arguments: Any, limit: float = 10.0) -> Any:
-        """The unvalidated result of a far function. Raises LostError or FarError."""
+        """The unvalidated result of an agent's function. Raises LostError or AgentError."""
         answers: SimpleQueue[tuple[bool, Any] | LostError] = SimpleQueue()
         with self._lock:
             if self.lost is not None:
@@ -99,11 +99,11 @@ class Connection:
             raise answer
         succeeded, value = answer
         if not succeeded:
-            raise FarError(last_line(str(value)))
+            raise AgentError(last_line(str(value)))
         return value
 
     def close(self) -> None:
-        """Gives the far program a moment to finish; it does that without ssh as well."""
+        """Gives the agent a moment to finish; it does that without ssh as well."""
         self.end(
             LostError(Failure.LOST, "the connection is closed"),
             1.0 if self._ready.is_set() else 0.0,
@@ -120,7 +120,7 @@ class Connection:
         try:
             self._process.wait(grace)
         except subprocess.TimeoutExpired:
-            # Not SIGKILL: on this machine, the process is the far program itself.
+            # Not SIGKILL: on this machine, the process is the agent itself.
             with suppress(OSError):
                 os.killpg(self._process.pid, signal.SIGTERM)
         for answers in waiting:

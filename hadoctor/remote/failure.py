@@ -23,11 +23,11 @@ class LostError(Exception):
         return Unreachable(name, self.kind, self.why, self.hint)
 
 
-class FarError(Exception):
-    """A function of the far program has failed. The connection still works."""
+class AgentError(Exception):
+    """A function of the agent has failed. The connection still works."""
 
 
-class LateError(FarError):
+class LateError(AgentError):
     """It has not answered in time, and may still be running."""
 
 

@@ -1,4 +1,4 @@
-"""The source that is sent to a node: a far program with all modules that it imports."""
+"""The source that is sent to a node: an agent with all modules that it imports."""
 
 from __future__ import annotations
 
@@ -8,9 +8,11 @@ from functools import cache
 from importlib.util import find_spec
 from typing import Any
 
-LOADER = "hadoctor.remote.far.loader"
-SERVER = "hadoctor.remote.far.server"
-_IMPORT = re.compile(r"^from (hadoctor\.(?!record\b)[\w.]+) import (\([^)]*|.*)", re.MULTILINE)
+LOADER = "hadoctor.remote.agent.loader"
+SERVER = "hadoctor.remote.agent.server"
+_IMPORT = re.compile(
+    r"^from (hadoctor\.(?!util\.record\b)[\w.]+) import (\([^)]*|.*)", re.MULTILINE
+)
 
 
 @cache

@@ -12,8 +12,8 @@ from queue import SimpleQueue
 from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.facts.node.offset import ClockOffset
-from hadoctor.facts.snapshot import NodeSnapshot
 from hadoctor.facts.unreachable import Failure, Unreachable
+from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.probe.node import ask, probes
 from hadoctor.remote.failure import LostError, last_line
 from hadoctor.remote.nodelist import NODES_MAX, Entry, Host, entries, host

@@ -17,11 +17,11 @@ from hadoctor.probe.pacemaker import COMMAND, GLANCE
 from hadoctor.probe.texts import CONF_PATH
 from hadoctor.probe.world import LIMIT, SIZE_MAX, FileStat, ProcessInfo, Ran, Space
 from hadoctor.remote.connection import Connection, invalid
-from hadoctor.remote.failure import FarError, LateError, LostError, last_line
+from hadoctor.remote.failure import AgentError, LateError, LostError, last_line
 
 T = TypeVar("T")
 Item = TypeVar("Item")
-PROGRAM = "hadoctor.remote.far.questions"
+PROGRAM = "hadoctor.remote.agent.questions"
 SLACK = 10.0
 """Seconds for an answer, beyond the limit of its command."""
 AT_ONCE = 16
@@ -40,7 +40,7 @@ LATEST = 2.0**34
 
 
 class Remote:
-    """Raises LostError if the far program does not start. After that, failures are Unknown."""
+    """Raises LostError if the agent does not start. After that, failures are Unknown."""
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
@@ -136,7 +136,7 @@ class Remote:
             return self._reject()
         except LateError as error:
             return Unknown(str(error), Missing.NO_ANSWER)
-        except (LostError, FarError) as error:
+        except (LostError, AgentError) as error:
             return Unknown(str(error))
 
     def _needed(self, found: T | Unknown) -> T:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from importlib import import_module
 from typing import Any, NamedTuple
 
-from hadoctor.engine import Report, describe
+from hadoctor.engine.run import Report, describe
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.proxmox import Proxmox
 from hadoctor.finding import Reported, Severity

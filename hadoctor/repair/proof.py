@@ -6,8 +6,8 @@ import time
 from collections import Counter
 from collections.abc import Callable
 
-from hadoctor.engine import Report
-from hadoctor.fix import new_errors
+from hadoctor.engine.fix import new_errors
+from hadoctor.engine.run import Report
 from hadoctor.repair.step import Repair
 from hadoctor.thing import Thing
 

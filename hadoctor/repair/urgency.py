@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from hadoctor.diagnosis.root_cause import current, deliberate
 from hadoctor.finding import Reported, Severity
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Procedure, Repair, Turn
-from hadoctor.root_cause import current, deliberate
 
 
 class _Rank(NamedTuple):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator
 
-from hadoctor.fix import difference
+from hadoctor.engine.fix import difference
 from hadoctor.repair.planners import cib_elements
 from hadoctor.repair.step import (
     FILE,

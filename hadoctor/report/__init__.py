@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, TextIO
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
 
 FORMATS = {
     "human": "for people: code frames, reasons, a summary",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.outcome import Baselined
+from hadoctor.engine.outcome import Baselined
 from hadoctor.report.text import plural, printable
 
 LISTED = 5

@@ -7,9 +7,10 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
+from hadoctor.diagnosis.root_cause import current, layer, layer_of, when
+from hadoctor.engine.registry import rule_of
 from hadoctor.facts.node.unseen import Part
 from hadoctor.finding import Reported, Severity
-from hadoctor.registry import rule_of
 from hadoctor.report import human
 from hadoctor.report.entry import on_a_line
 from hadoctor.report.fold import Shown, covers, fold
@@ -18,11 +19,10 @@ from hadoctor.report.offer import offer, with_next_step
 from hadoctor.report.terminal import columns_of, write
 from hadoctor.report.text import plural, printable, shortened
 from hadoctor.report.unseen import reason, sentences
-from hadoctor.root_cause import current, layer, layer_of, when
 from hadoctor.rule import LAYERS, When
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
     from hadoctor.repair.plan import Plan
 
 Lines = Iterator[list[Piece]]

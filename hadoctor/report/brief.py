@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, TextIO
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
 
 
 def render(report: Report, stream: TextIO) -> None:

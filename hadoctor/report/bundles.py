@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from hadoctor.bundle.collected import NOT_COLLECTED
 from hadoctor.bundle.layouts import TOGETHER
-from hadoctor.cluster.across import INFERRED, LINK_DOWN, MISSING
+from hadoctor.diagnosis.across import INFERRED, LINK_DOWN, MISSING
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.wording import listed
 from hadoctor.report.board import Lines

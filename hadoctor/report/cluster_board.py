@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.diagnosis.root_cause import current, layer_of
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Reported, Severity
 from hadoctor.report.board import SIGNS, UNKNOWN, Lines, Node, body, unknown
@@ -16,14 +17,13 @@ from hadoctor.report.state import state, unused
 from hadoctor.report.summary import judged_for
 from hadoctor.report.text import plural, printable
 from hadoctor.report.unseen import sentences
-from hadoctor.root_cause import current, layer_of
 from hadoctor.rule import LAYERS
 from hadoctor.thing import node
 
 if TYPE_CHECKING:
-    from hadoctor.cluster.diagnosis import Diagnosis
-    from hadoctor.cluster.members import Member
-    from hadoctor.outcome import Report
+    from hadoctor.diagnosis.diagnosis import Diagnosis
+    from hadoctor.diagnosis.members import Member
+    from hadoctor.engine.outcome import Report
 
 AFFECTED = ("warning", "~")
 UNREACHABLE = ("error", "?")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor import fix
+from hadoctor.engine import fix
 from hadoctor.report.text import printable
 
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.defect import Obsolete
+from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Finding, Fix, Reported
-from hadoctor.record import NamedTuple
-from hadoctor.registry import rule_of
 from hadoctor.target import release
 from hadoctor.thing import Kind, Thing
+from hadoctor.util.record import NamedTuple
 
 _ANYTHING = Thing(Kind.OPTION, "")
 """Stands for the things of a finding that names none."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hadoctor.record import NamedTuple
 from hadoctor.report.text import printable, width
-from hadoctor.secret import masked
 from hadoctor.source import Source, Span, shown
+from hadoctor.util.record import NamedTuple
+from hadoctor.util.secret import masked
 
 TAB = "    "
 LONGEST = 160

@@ -8,7 +8,7 @@ from hadoctor.finding import Severity
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
 
 LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "notice"}
 

@@ -8,9 +8,9 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple, TextIO
 
+from hadoctor.engine.fingerprint import digest, fingerprint
+from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
-from hadoctor.fingerprint import digest, fingerprint
-from hadoctor.outcome import Report
 
 LEVELS = {Severity.ERROR: "critical", Severity.WARNING: "major", Severity.INFO: "info"}
 

@@ -9,17 +9,17 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.finding import Severity
-from hadoctor.record import NamedTuple
 from hadoctor.report.entry import finding, has_lines, line_numbers, on_a_line
 from hadoctor.report.fold import FOR_COROSYNC_2, Shown, fold
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.summary import fixable_files, judged_for, skipped, summary
 from hadoctor.report.terminal import columns_of, write
 from hadoctor.report.text import printable
+from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
-    from hadoctor.suppress import Unused
+    from hadoctor.engine.run import Report
+    from hadoctor.engine.suppress import Unused
 
 __all__ = ["View", "document", "finding", "judged_for", "render", "skipped"]
 

@@ -7,12 +7,12 @@ import json
 from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor.finding import Applicability, Severity
-from hadoctor.secret import mentioned
 from hadoctor.source import Span, shown
 from hadoctor.target import dotted
+from hadoctor.util.secret import mentioned
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report, Skipped
+    from hadoctor.engine.run import Report, Skipped
     from hadoctor.finding import Finding, Reported
     from hadoctor.verdict.types import Placement, Verdict
 

@@ -6,9 +6,9 @@ import json
 from collections.abc import Hashable, Iterable
 from typing import TextIO
 
-from hadoctor.dedupe import identity
+from hadoctor.engine.dedupe import identity
+from hadoctor.engine.outcome import Report
 from hadoctor.finding import Reported
-from hadoctor.outcome import Report
 from hadoctor.report.json import document, finding_object
 
 

@@ -8,7 +8,7 @@ from xml.sax.saxutils import quoteattr
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
     from hadoctor.finding import Reported
 
 

@@ -6,7 +6,7 @@ import os
 from urllib.parse import quote
 
 from hadoctor import rules
-from hadoctor.registry import files
+from hadoctor.engine.registry import files
 
 BASE_URL = "HADOCTOR_DOCS_URL"
 INSTALLED = "/usr/share/hadoctor"

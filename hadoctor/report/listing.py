@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.finding import Severity
-from hadoctor.record import NamedTuple
 from hadoctor.report.entry import also, line_numbers
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.text import printable, shortened
+from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.finding import Finding

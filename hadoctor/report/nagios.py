@@ -5,8 +5,8 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import TextIO
 
+from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
-from hadoctor.outcome import Report
 from hadoctor.report.text import plural, printable
 from hadoctor.report.unseen import by_node
 

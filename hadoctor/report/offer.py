@@ -6,8 +6,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Fix, Reported
-from hadoctor.registry import rule_of
 from hadoctor.repair.step import Procedure, Repair, Turn
 from hadoctor.report.text import plural
 

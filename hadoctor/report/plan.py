@@ -26,7 +26,7 @@ from hadoctor.repair.way_back import of_repair
 from hadoctor.report.difference import difference
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.text import plural, printable
-from hadoctor.secret import masked
+from hadoctor.util.secret import masked
 
 if TYPE_CHECKING:
     from hadoctor.repair.plan import Plan

@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Mapping
 from typing import TextIO
 
+from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
-from hadoctor.outcome import Report
 
 
 def render(report: Report, stream: TextIO) -> None:

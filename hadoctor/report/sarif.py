@@ -6,13 +6,13 @@ import json
 from typing import TYPE_CHECKING, Any, TextIO
 from urllib.parse import quote
 
+from hadoctor.engine.page import parse
 from hadoctor.finding import Severity
-from hadoctor.page import parse
 from hadoctor.report.links import page_url
 from hadoctor.source import Span
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
     from hadoctor.finding import Reported
 
 SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/os/schemas/sarif-schema-2.1.0.json"
@@ -58,7 +58,7 @@ def document(report: Report) -> dict[str, Any]:
 
 
 def _rule(code: str) -> dict[str, Any]:
-    from hadoctor.registry import rule_of
+    from hadoctor.engine.registry import rule_of
 
     rule = rule_of(code)
     if rule is None:

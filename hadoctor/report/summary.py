@@ -13,7 +13,7 @@ from hadoctor.report.text import plural, printable
 from hadoctor.target import dotted
 
 if TYPE_CHECKING:
-    from hadoctor.engine import Report
+    from hadoctor.engine.run import Report
     from hadoctor.report.fold import Shown
 
 _PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh"}

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.facts.folders import Unread
+    from hadoctor.inputs.folders import Unread
 
 SHOWN = 3
 """Names in a line; a folder can have hundreds of old CIBs."""

@@ -12,12 +12,12 @@ from itertools import islice
 from pathlib import Path
 from types import ModuleType
 
-from hadoctor.apply import MOST, describe
 from hadoctor.config import Config
+from hadoctor.engine.apply import MOST, describe
+from hadoctor.engine.registry import SITE, SiteRule
 from hadoctor.facts import OF_NODES
 from hadoctor.facts.subject import COROSYNC, FLEET, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
 from hadoctor.finding import Finding, Fix, Severity, Unchecked
-from hadoctor.registry import SITE, SiteRule
 from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
 from hadoctor.site.trust import refusal, unsafe
 from hadoctor.source import Span

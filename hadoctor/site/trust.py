@@ -10,7 +10,7 @@ import os
 import shlex
 
 from hadoctor.config import NAMED, Config
-from hadoctor.ownership import exposure
+from hadoctor.util.ownership import exposure
 
 
 def trust_list() -> str:

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from hadoctor.engine.page import SECTIONS, parse
+from hadoctor.engine.registry import RuleSet, SiteRule
 from hadoctor.examples.blocks import Example, examples
 from hadoctor.examples.run import run_example
-from hadoctor.page import SECTIONS, parse
-from hadoctor.registry import RuleSet, SiteRule
 
 
 def failures(site: SiteRule) -> Iterator[str]:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hadoctor.record import NamedTuple
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Comment, Document, Section
+from hadoctor.util.record import NamedTuple
 
 MARK = b"hadoctor:"
 

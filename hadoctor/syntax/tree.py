@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from enum import Enum
 
-from hadoctor.record import NamedTuple
 from hadoctor.source import Source, Span, shown
+from hadoctor.util.record import NamedTuple
 
 
 class Pair(NamedTuple):

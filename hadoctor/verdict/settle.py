@@ -27,7 +27,7 @@ class Rested(NamedTuple):
     at_rest: bool
 
 
-def rest(
+def settle(
     scheduler: Scheduler, cib: bytes, *event: str, options: Iterable[str] = (), steps: int = STEPS
 ) -> Rested:
     """The cluster after an event. `options` apply to every run, the event only to the first."""
@@ -45,7 +45,7 @@ def rest(
     return Rested(state, cib, fenced, at_rest=False)
 
 
-def rest_quickly(
+def settle_quickly(
     scheduler: Scheduler, cib: bytes, *event: str, options: Iterable[str] = ()
 ) -> Rested:
     """The same, but `history` records the first transition, which has nearly all actions."""
@@ -55,8 +55,8 @@ def rest_quickly(
     except SchedulerError:
         first = None  # A full run has the better message.
     if first is None:
-        return rest(scheduler, cib, *event, options=options)
-    rested = rest(scheduler, first.cib, options=options, steps=STEPS - 1)
+        return settle(scheduler, cib, *event, options=options)
+    rested = settle(scheduler, first.cib, options=options, steps=STEPS - 1)
     return rested._replace(fenced=rested.fenced | first.fenced)
 
 

@@ -22,7 +22,7 @@ from hadoctor.verdict.fencing import Fencing
 from hadoctor.verdict.lean import lean
 from hadoctor.verdict.moves import moves, placement, together, totals, without
 from hadoctor.verdict.reasons import Reasons
-from hadoctor.verdict.settle import Rested, down, rest, rest_quickly
+from hadoctor.verdict.settle import Rested, down, settle, settle_quickly
 from hadoctor.verdict.simulate import NAME, Scheduler, SchedulerError
 from hadoctor.verdict.start import Start, start
 from hadoctor.verdict.state import State
@@ -116,8 +116,8 @@ class _Judge:
         self, scheduler: Scheduler, cib: bytes, *event: str, options: tuple[str, ...] = ()
     ) -> Rested:
         """The cluster after an event."""
-        settle = rest_quickly if self.large else rest
-        return settle(scheduler, cib, *event, options=(*self.options, *options))
+        after = settle_quickly if self.large else settle
+        return after(scheduler, cib, *event, options=(*self.options, *options))
 
     def _never(self, state: State) -> tuple[Down, ...]:
         reasons = Reasons(self.pacemaker, state, self._idle())

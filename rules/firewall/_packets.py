@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.judge import Standing
 from hadoctor.model.firewall.managers import Keeper, keeper, table_of
@@ -25,7 +25,7 @@ def seen(obstacle: Obstacle, rules: RuleSet) -> Span:
     """The decisive rule, under the name of the tool that people manage it with."""
     found = manager(obstacle, rules)
     place = f"{found.tool}, {obstacle.place}" if found else obstacle.place
-    return said(place or "nft list ruleset", obstacle.text)
+    return evidence(place or "nft list ruleset", obstacle.text)
 
 
 def manager(obstacle: Obstacle, rules: RuleSet) -> Keeper | None:

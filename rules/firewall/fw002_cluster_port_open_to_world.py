@@ -48,7 +48,7 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import doors
@@ -68,7 +68,7 @@ def cluster_port_open_to_world(corosync: Corosync, crossing: Crossing) -> Findin
     for door in doors(crossing.rules, corosync, host):
         yield Finding(
             f"the firewall accepts {door.what} from any address",
-            said(door.rule.place, door.rule.text),
+            evidence(door.rule.place, door.rule.text),
             why="only the other nodes need this port"
             if corosync.crypto.on
             else "encryption is off: anyone who can reach this port can impersonate a node",

@@ -51,7 +51,7 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.judge import Standing
@@ -77,7 +77,7 @@ def port_range_mismatch(corosync: Corosync, crossing: Crossing) -> Findings:
         if miss.same_protocol:
             yield Finding(
                 f"a rule accepts {miss.opened}, but the cluster uses {miss.wanted}",
-                said(miss.rule.place, miss.rule.text),
+                evidence(miss.rule.place, miss.rule.text),
                 why="no rule accepts the packets of the other nodes",
                 severity=None if miss.standing is Standing.SHUT else Severity.WARNING,
                 about=missed(miss, corosync),

@@ -39,7 +39,7 @@ Never: keep one of them.
 from itertools import combinations
 
 from hadoctor.facts.node.firewall_units import FirewallUnit, FirewallUnits
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
@@ -57,7 +57,7 @@ def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
             names = (one.name, other.name)
             yield Finding(
                 f"{listed(names)} both load firewall rules at boot",
-                said(f"systemctl is-enabled {' '.join(names)}", "enabled"),
+                evidence(f"systemctl is-enabled {' '.join(names)}", "enabled"),
                 why=why,
             )
 

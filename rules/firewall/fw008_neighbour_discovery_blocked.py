@@ -67,7 +67,7 @@ COMMIT
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.address import Literal
@@ -94,7 +94,7 @@ def neighbour_discovery_blocked(
         way = "from" if one.direction is Direction.IN else "to"
         yield Finding(
             f"the firewall blocks IPv6 neighbour discovery {way} {listed(one.peers)}",
-            said(one.rule.place, one.rule.text),
+            evidence(one.rule.place, one.rule.text),
             why="the link fails as soon as the kernel forgets the hardware address",
             fix=Fix(
                 "accept ICMPv6 before this rule, at least the types 135 and 136",

@@ -31,7 +31,7 @@ If the host has another firewall now. Then disable the old service.
 """
 
 from hadoctor.facts.node.firewall_units import FirewallUnits
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -42,7 +42,7 @@ def firewall_not_loaded(firewall: FirewallUnits) -> Findings:
         if unit.failed and unit.boots:
             yield Finding(
                 f"{unit.name} has failed: its firewall rules are not loaded",
-                said(f"systemctl is-active {unit.name}", "failed"),
+                evidence(f"systemctl is-active {unit.name}", "failed"),
                 why="this host accepts packets that the rules should block",
                 fix=Fix(
                     f"see journalctl -u {unit.name}, correct the rules, then: systemctl restart {unit.name}",

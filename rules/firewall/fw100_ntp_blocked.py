@@ -48,7 +48,7 @@ COMMIT
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.clock import Clock
 from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.address import Literal, parse
@@ -95,7 +95,7 @@ def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Fin
     if all(isinstance(one, Blocked) for one in replies) and (decisive := replies[0].rule):
         yield Finding(
             f"the firewall blocks the replies of {listed(servers, 3)} (NTP)",
-            said(decisive.place, decisive.text),
+            evidence(decisive.place, decisive.text),
             why=WHY,
             fix=Fix("accept UDP packets from port 123 of these servers", (), Applicability.GUIDED),
         )

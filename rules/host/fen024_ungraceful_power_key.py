@@ -37,7 +37,7 @@ primitive fence-a stonith:fence_ipmilan params pcmk_host_list=alice ip=10.0.0.8
 """
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.power_key import PowerKey
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.fence_device import fence_devices
@@ -67,7 +67,7 @@ def ungraceful_power_key(key: PowerKey, identity: Identity, pacemaker: Pacemaker
         yield Finding(
             f"'{device.id}' may fence this node by its power key, but HandlePowerKey is '{action}'"
             + (": systemd-logind hasn't loaded the new setting" if stale else ""),
-            at=said(
+            at=evidence(
                 key.origin or "/etc/systemd/logind.conf", key.line or "#HandlePowerKey=poweroff"
             ),
             why="the node shuts down instead of switching off, which can take minutes or hang",

@@ -37,7 +37,7 @@ totem {
 * udp(7), ss(8)
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sockets import Sockets
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
@@ -59,7 +59,7 @@ def port_taken(corosync: Corosync, sockets: Sockets) -> Findings:
             if mine and socket.process not in ("corosync", ""):
                 yield Finding(
                     f"'{socket.process}' (pid {socket.pid}) uses corosync's UDP port {port}",
-                    at=said("ss -a -u -n -p", f"{socket.address}:{port} {socket.process}"),
+                    at=evidence("ss -a -u -n -p", f"{socket.address}:{port} {socket.process}"),
                     why="corosync cannot open the port for its link",
                     fix=Fix(
                         "configure another port for the other program", (), Applicability.GUIDED

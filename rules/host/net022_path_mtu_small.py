@@ -60,7 +60,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.carriers import Carriers
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -91,7 +91,7 @@ def path_mtu_small(
                 f"the MTU of {interface.name} is {interface.mtu}, but corosync sends packets of up to"
                 f" {longest} bytes"
                 + (f" ({count} dropped within {carriers.seconds:.1f} s)" if count else ""),
-                at=said("ip -s link", f"{interface.name}: mtu {interface.mtu}"),
+                at=evidence("ip -s link", f"{interface.name}: mtu {interface.mtu}"),
                 why="packets from the other nodes are probably too large for this interface",
                 fix=Fix(FIX, (), Applicability.GUIDED),
             )
@@ -103,9 +103,9 @@ def _finding(link: Narrow, name: str) -> Finding:
     return Finding(
         f"packets of {size} bytes to {name} are lost on link {link.link}, but {interface.name} sends up"
         f" to {interface.mtu}",
-        at=said(link.symptom.origin, link.symptom.line)
+        at=evidence(link.symptom.origin, link.symptom.line)
         if link.symptom is not None
-        else said("corosync-cmapctl -m stats", key),
+        else evidence("corosync-cmapctl -m stats", key),
         why=f"the interface of {name} or the switch has a smaller MTU and silently drops larger packets",
         fix=Fix(
             f"{FIX}; to test: ping -M do -s {interface.mtu - 28} {name}", (), Applicability.GUIDED

@@ -43,7 +43,7 @@ If the other node is off.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -64,7 +64,7 @@ def fixed_neighbour(
             yield Finding(
                 f"{node.name} cannot be reached, and the hardware address of {hop} is set by hand to"
                 f" {route.mac} on {route.interface}",
-                at=said(
+                at=evidence(
                     f"ip neigh show {hop}", f"dev {route.interface} lladdr {route.mac} PERMANENT"
                 ),
                 why="the kernel never updates such an entry: if it is wrong, no packet arrives",

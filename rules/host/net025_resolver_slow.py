@@ -31,7 +31,7 @@ If nothing on the node resolves names.
 """
 
 from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -50,7 +50,9 @@ def resolver_slow(names: Names) -> Findings:
             f"no answer from the name server for {which} within {worst.seconds:.0f} s"
             if worst.timeout
             else f"the name server takes {worst.seconds:.1f} s to resolve {which}",
-            at=said(f"getent ahosts {worst.name}", f"{worst.seconds:.1f} s {worst.why}".strip()),
+            at=evidence(
+                f"getent ahosts {worst.name}", f"{worst.seconds:.1f} s {worst.why}".strip()
+            ),
             why="logins, commands and agents that resolve a name have to wait",
             fix=Fix(
                 "set working name servers in /etc/resolv.conf, and put 'files' first in the line 'hosts' of"

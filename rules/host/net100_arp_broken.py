@@ -49,7 +49,7 @@ from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -86,7 +86,7 @@ def arp_broken(
         ):
             yield Finding(
                 found[0],
-                at=said(f"ip address show {own.name}"),
+                at=evidence(f"ip address show {own.name}"),
                 why=f"this node and {route.peer} do not find each other on link {link}",
                 fix=Fix(found[1], (), Applicability.GUIDED),
                 about=links(link),

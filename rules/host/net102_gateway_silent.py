@@ -43,7 +43,7 @@ While the router restarts.
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -68,7 +68,9 @@ def gateway_silent(
             local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
             yield Finding(
                 f"the route to {peer.name} uses the gateway {route.gateway}, which does not answer",
-                at=said(f"ip route get {route.peer}", f"via {route.gateway} dev {route.interface}"),
+                at=evidence(
+                    f"ip route get {route.peer}", f"via {route.gateway} dev {route.interface}"
+                ),
                 why=f"this node cannot send anything to {route.peer}",
                 fix=Fix(
                     f"remove that route: {route.peer} is in the network of {route.expected}"

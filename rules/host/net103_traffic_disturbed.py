@@ -34,7 +34,7 @@ import shlex
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.qdiscs import Qdiscs
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
@@ -62,7 +62,7 @@ def traffic_disturbed(
             change = f"del {place}" if one.parent == "root" else f"replace {place} pfifo"
             yield Finding(
                 f"traffic control disturbs link {used[0]} on {one.interface}: {one.effect}",
-                at=said("tc qdisc show", f"dev {one.interface} {one.parent}"),
+                at=evidence("tc qdisc show", f"dev {one.interface} {one.parent}"),
                 why="packets to the other nodes arrive late or not at all",
                 severity=Severity.ERROR if one.interface in dead else None,
                 fix=Fix(f"remove it: tc qdisc {change}", (), Applicability.GUIDED),

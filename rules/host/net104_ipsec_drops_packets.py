@@ -35,7 +35,7 @@ If the other node is off: its tunnel is then down, too.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.ipsec import Ipsec, Policy
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -67,7 +67,7 @@ def ipsec_drops_packets(
                 f"an IPsec policy blocks {packets}"
                 if one.blocks
                 else f"a policy requires IPsec for {packets}, but there is no tunnel",
-                at=said(
+                at=evidence(
                     "ip xfrm policy", f"src {one.source} dst {one.destination} dir {one.direction}"
                 ),
                 why=f"the kernel drops them, so link {route.link} does not work",

@@ -36,7 +36,7 @@ If nobody else can log in to this host, and no container can reach the file.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
 
@@ -44,7 +44,7 @@ from hadoctor.rule import Findings, rule
 @rule("SEC003", severity=Severity.ERROR)
 def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings:
     state = key.file
-    at = said(f"ls -l {state.path}", state.listed)
+    at = evidence(f"ls -l {state.path}", state.listed)
     fix = Fix(f"chown root:root {state.path}; chmod 0400 {state.path}", (), Applicability.GUIDED)
     who = _who(state)
     if who:
@@ -68,7 +68,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
         yield Finding(
             f"other users can replace the key: {folder.path} is {folder.permissions}"
             f" {folder.owner}:{folder.group}",
-            at=said(f"ls -ld {folder.path}", folder.listed),
+            at=evidence(f"ls -ld {folder.path}", folder.listed),
             why="with a key of their own they can impersonate a node",
             fix=Fix(
                 f"chown root:root {folder.path}; chmod 0755 {folder.path}",

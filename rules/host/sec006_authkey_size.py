@@ -49,7 +49,7 @@ totem {
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -61,7 +61,7 @@ LEAST, MOST = 128, 4096
 def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
     used = isinstance(corosync, Unknown) or corosync.crypto.on
     state = key.file
-    at = said(f"ls -l {state.path}", state.listed)
+    at = evidence(f"ls -l {state.path}", state.listed)
     if state.size < LEAST:
         yield Finding(
             f"{state.path} has only {state.size} bytes; corosync requires {LEAST}",

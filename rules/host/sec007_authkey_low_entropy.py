@@ -34,7 +34,7 @@ In a test cluster.
 """
 
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
 
@@ -54,7 +54,7 @@ def authkey_low_entropy(key: Authkey) -> Findings:
     yield Finding(
         f"{key.file.path} is not random: it has only {key.distinct} different"
         f" {'characters' if key.text else 'bytes'}",
-        at=said(f"ls -l {key.file.path}", key.file.listed),
+        at=evidence(f"ls -l {key.file.path}", key.file.listed),
         why="anyone who guesses the key can impersonate a cluster node",
         fix=Fix(
             "create a key with corosync-keygen, and copy it to all nodes at the same time",

@@ -33,7 +33,7 @@ If nobody else can log in to this host.
 """
 
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
 
@@ -51,7 +51,7 @@ def config_writable(files: ClusterFiles) -> Findings:
         if who and state.kind in ("file", "folder"):
             yield Finding(
                 f"{who} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
-                at=said(f"ls -ld {state.path}", state.listed),
+                at=evidence(f"ls -ld {state.path}", state.listed),
                 why="the daemons that read it run as root",
                 fix=Fix(
                     f"chown root:root {state.path}; chmod go-w {state.path}",

@@ -32,7 +32,7 @@ If your vendor still supports the system. The corosync 2.4 of SLES 15 is not rep
 from datetime import timezone
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
 
@@ -61,14 +61,14 @@ def end_of_life_stack(identity: Identity) -> Findings:
         if first.isdecimal() and int(first) < int(series):
             yield Finding(
                 f"{program} {release} is no longer maintained",
-                at=said(f"{program} --version", release),
+                at=evidence(f"{program} --version", release),
                 why=f"bugs are no longer fixed; upgrade to {program} {series} or later",
             )
     end = identity.support_end or ENDS.get((identity.os_id, version))
     if end and identity.taken and _over(end, identity.taken):
         yield Finding(
             f"{identity.os_name or identity.os_id} has had no support since {end}",
-            at=said("/etc/os-release", f'PRETTY_NAME="{identity.os_name}"'),
+            at=evidence("/etc/os-release", f'PRETTY_NAME="{identity.os_name}"'),
             why="bugs and security holes of the system are no longer fixed",
         )
 

@@ -38,7 +38,7 @@ If the nodes are upgraded at different times, and a restart of one node is harml
 * os-update(8); locks(5) of libzypp
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.upgrades import Upgrades
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -52,7 +52,7 @@ def automatic_upgrades(upgrades: Upgrades) -> Findings:
         return
     yield Finding(
         f"{upgrades.program} automatically upgrades {listed(open_)}",
-        at=said(upgrades.origin, upgrades.line),
+        at=evidence(upgrades.origin, upgrades.line),
         why="this restarts the cluster's daemons, on all nodes at about the same time",
         fix=Fix(
             f"exclude {listed(open_)} from {upgrades.program}, and upgrade node by node",

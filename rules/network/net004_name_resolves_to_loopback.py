@@ -70,7 +70,7 @@ from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts, Mapping
 from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.cmap import Entry
@@ -117,7 +117,7 @@ def name_resolves_to_loopback(
         yield Finding(
             f"{else_.pair.key} '{else_.text}' resolves to a loopback address on this host",
             at=else_.span,
-            notes=(Note(said(f"getent hosts {else_.text}"), "not from the hosts file"),),
+            notes=(Note(evidence(f"getent hosts {else_.text}"), "not from the hosts file"),),
             why="other nodes cannot reach it",
             fix=Fix("use the IP address of the node", (), Applicability.GUIDED),
             data=WrongHosts((else_.text,)),

@@ -45,7 +45,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * the units of the distributions
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.pacemaker.agent_info import passive
@@ -66,7 +66,10 @@ def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Find
             f"'{name}' is enabled at boot, although the cluster manages it as '{resource.id}'",
             at=resource.agent_at,
             notes=tuple(
-                Note(said("systemctl list-unit-files", f"{s} {unit_files.states[s]}"), "starts it")
+                Note(
+                    evidence("systemctl list-unit-files", f"{s} {unit_files.states[s]}"),
+                    "starts it",
+                )
                 for s in starters
             ),
             why="after a reboot it runs here, even if the cluster runs it on another node",

@@ -62,7 +62,7 @@ nodelist {
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import NetworkRoutes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
@@ -104,7 +104,7 @@ def vip_outside_subnets(
         yield Finding(
             f"'{vip.resource.id}': {found.message}",
             vip.ip.at if vip.nic is None else vip.nic.at,
-            (Note(said("ip route", found.line), f"on {identity.hostname}"),),
+            (Note(evidence("ip route", found.line), f"on {identity.hostname}"),),
             why="the agent finds no interface: the address cannot start here",
             fix=FIX,
             about=resources(vip.resource.id),

@@ -45,7 +45,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor import thing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.restarts import Restarts
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -63,7 +63,9 @@ def service_restarts_itself(pacemaker: Pacemaker, restarts: Restarts) -> Finding
                 f" '{resource.id}'",
                 at=resource.agent_at,
                 notes=(
-                    Note(said(f"systemctl show {unit}", f"Restart={found.restart}"), "the unit"),
+                    Note(
+                        evidence(f"systemctl show {unit}", f"Restart={found.restart}"), "the unit"
+                    ),
                 ),
                 why="systemd restarts the service without the cluster's knowledge",
                 fix=Fix(

@@ -72,7 +72,7 @@ from collections.abc import Iterator
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.service_binds import ServiceBind, ServiceBinds
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
@@ -114,7 +114,7 @@ def bind_to_vip(
                 yield Finding(
                     f"{bind.program} binds {bind.address} ('{vip.resource.id}') but can start without"
                     f" it: {why}",
-                    at=said(bind.path, bind.line),
+                    at=evidence(bind.path, bind.line),
                     notes=(Note(at, "the service"),) if at is not None else (),
                     why=f"without the address the start fails, as {name} is 0",
                     fix=Fix(

@@ -72,7 +72,7 @@ from collections.abc import Iterator
 
 from hadoctor.facts.interfaces import Interfaces, Local
 from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -97,7 +97,7 @@ def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacema
         names = listed(str(one.literal) for one in static or held)
         yield Finding(
             f"when '{vip.resource.id}' ({here.literal}) moves away, {here.interface} also loses {names}",
-            at=said(
+            at=evidence(
                 "ip addr", f"inet {held[0].literal}/{held[0].length} secondary {here.interface}"
             ),
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),

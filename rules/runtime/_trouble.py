@@ -10,9 +10,9 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
 from hadoctor.facts.node.codes import meaning, result
 from hadoctor.facts.node.codes import said as told
-from hadoctor.facts.node.copies import Copies, FailedOn, by_resource, plain
+from hadoctor.facts.node.copies import FailedOn, Instances, by_resource, plain
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.source import Span
 from hadoctor.thing import resources
@@ -37,7 +37,7 @@ class State(Enum):
 
 
 class Trouble(NamedTuple):
-    copies: Copies
+    copies: Instances
     state: State
 
     @property
@@ -106,17 +106,17 @@ def with_agent_error(found: Finding, failures: Sequence[Failure], log: Log | Unk
     }
     for one in () if isinstance(log, Unknown) else log.agent_errors:
         if (one.resource, one.action) in wanted:
-            note = Note(said(one.origin, one.line), "the message of its agent on this node")
+            note = Note(evidence(one.origin, one.line), "the message of its agent on this node")
             return found._replace(notes=(note, *found.notes))
     return found
 
 
 def shown(line: str) -> Span:
     """What crm_mon prints of a resource or node."""
-    return said("crm_mon -1 -r --output-as=xml", line)
+    return evidence("crm_mon -1 -r --output-as=xml", line)
 
 
-def _state(copies: Copies, cluster: ClusterState) -> State | None:
+def _state(copies: Instances, cluster: ClusterState) -> State | None:
     # Without quorum the cluster starts nothing.
     quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
     starts = quorate and not cluster.stopped and not cluster.maintenance

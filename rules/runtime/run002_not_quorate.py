@@ -35,7 +35,7 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.membership import Quorate
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
@@ -65,15 +65,17 @@ def not_quorate(
     why = "the cluster starts no resources, and by default stops those that run"
     if isinstance(quorum, Unknown):
         yield Finding(
-            "this node has no quorum", said("cibadmin --query", 'have-quorum="0"'), why=why
+            "this node has no quorum", evidence("cibadmin --query", 'have-quorum="0"'), why=why
         )
         return
     known = RunningMap({}) if isinstance(running, Unknown) else running
     first, *others = _reasons(quorum, known, device)
     yield Finding(
         f"this node has no quorum: {first}",
-        at=said(COMMAND, "Quorate: No"),
-        notes=tuple(Note(said(COMMAND, f"Expected votes: {quorum.expected}"), o) for o in others),
+        at=evidence(COMMAND, "Quorate: No"),
+        notes=tuple(
+            Note(evidence(COMMAND, f"Expected votes: {quorum.expected}"), o) for o in others
+        ),
         why=why,
         about=links(*known.links),
     )

@@ -63,7 +63,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -97,7 +97,7 @@ def duplicate_vip(
         remove = f"ip addr del {here.literal}/{here.length} dev {here.interface}"
         yield Finding(
             f"this node has the address {here.literal}, but the cluster runs '{copies.id}' {where}",
-            at=said("ip -j addr", str(here)),
+            at=evidence("ip -j addr", str(here)),
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
             why="two hosts answer for the same address: connections break"
             if copies.nodes

@@ -42,7 +42,7 @@ import re
 
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
@@ -82,7 +82,7 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
         f"this node receives packets from {name}, but cannot authenticate them"
         if sender is not None
         else f"{name} is missing, and this node receives packets that it cannot authenticate",
-        at=said(symptom.origin, symptom.line),
+        at=evidence(symptom.origin, symptom.line),
         why="the nodes have different keys or crypto settings",
         fix=Fix(
             "compare the keys and crypto settings of the nodes: hadoctor diagnose --all",

@@ -42,7 +42,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.link_interfaces import own_interfaces
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
@@ -77,7 +77,7 @@ def message_never_arrives(
     here = ", ".join(f"{i.name}: {i.mtu}" for i in own.values() if i.mtu)
     yield Finding(
         f"corosync repeated message {stuck.message} {stuck.times} times{span}, but a member still lacks it",
-        at=said(stuck.origin, stuck.line),
+        at=evidence(stuck.origin, stuck.line),
         why="it is probably longer than the MTU on the way"
         + (f" ({here})" if here else "")
         + "; all later messages wait for it",

@@ -39,7 +39,7 @@ Never. A single bad link of several does no harm like this: RUN005.
 """
 
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.symptoms import known
 from hadoctor.rule import Findings, When, rule
@@ -70,7 +70,7 @@ def ring_unstable(log: Log) -> Findings:
     yield Finding(
         f"the corosync ring broke {broken.times} times{_span(broken)}; {ways} {late.times} times, and"
         f" messages were repeated {again.times} times",
-        at=said(broken.origin, broken.line),
+        at=evidence(broken.origin, broken.line),
         why="packets are lost or late on all links: check the switch, the cables and the load of the hosts;"
         " the nodes are alive",
     )

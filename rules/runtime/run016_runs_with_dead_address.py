@@ -44,7 +44,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.address import Literal, parse
@@ -91,7 +91,9 @@ def runs_with_dead_address(
         yield Finding(
             f"corosync uses the address {text} on link {link}, "
             + ("a loopback address" if literal.loopback else "which no interface of this host has"),
-            at=said("corosync-cmapctl", f"runtime.members.{member.nodeid}.ip = {member.address}"),
+            at=evidence(
+                "corosync-cmapctl", f"runtime.members.{member.nodeid}.ip = {member.address}"
+            ),
             why=f"it resolved its name when it started; now the name points to {now.literal}"
             if now
             else "the other nodes cannot reach this node",

@@ -53,7 +53,7 @@ primitive web ocf:heartbeat:apache
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.discarded import DiscardedCibs
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
@@ -80,8 +80,8 @@ def configuration_discarded(
     yield Finding(
         "Pacemaker discarded its configuration and continues with an empty one:"
         f" none of its {newest.resources} resources is running",
-        at=said(newest.path, f"{newest.resources} resources"),
-        notes=tuple(Note(said(s.origin, s.line), "when Pacemaker started") for s in logged),
+        at=evidence(newest.path, f"{newest.resources} resources"),
+        notes=tuple(Note(evidence(s.origin, s.line), "when Pacemaker started") for s in logged),
         why="the checksum of cib.xml was wrong when Pacemaker started, and there was no usable backup",
         fix=Fix(
             f"read {newest.path}, then load it on one node: {load}"

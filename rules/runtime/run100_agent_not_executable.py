@@ -38,7 +38,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.agents import BrokenAgent, InstalledAgents
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import plain
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file, resources
@@ -55,7 +55,7 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
         reason, remedy = _reason(one)
         yield Finding(
             f"agent {one.agent} cannot be executed: {one.path} {reason}",
-            at=said(one.path),
+            at=evidence(one.path),
             why="each of its actions fails on this node",
             fix=Fix(remedy, (), Applicability.GUIDED),
             about=(file(one.path), *resources(*users)),

@@ -37,7 +37,7 @@ primitive shop systemd:shop op monitor interval=60s timeout=100s
 from shlex import quote
 
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -67,7 +67,7 @@ def resource_unit_masked(
             failed = any(count.resource == resource.id for count in cluster.fail_counts)
             yield Finding(
                 f"the unit {unit} of resource '{resource.id}' is masked on this node",
-                at=said(f"systemctl is-enabled {unit}", files.states[unit]),
+                at=evidence(f"systemctl is-enabled {unit}", files.states[unit]),
                 why="the cluster cannot start it here",
                 severity=None if failed else Severity.WARNING,
                 fix=Fix(f"systemctl unmask {quote(unit)}", (), Applicability.GUIDED),

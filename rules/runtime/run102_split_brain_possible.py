@@ -45,7 +45,7 @@ If you have seen that the other node is off.
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -65,7 +65,7 @@ def split_brain_possible(
     if any(one.active and not one.agent.startswith("stonith:") for one in cluster.resources):
         yield Finding(
             f"possible split brain: fencing is off, so {listed(gone)} may run the resources too",
-            at=said(lost.origin, lost.line),
+            at=evidence(lost.origin, lost.line),
             why="two nodes with the same address or file system break connections and corrupt data",
             fix=Fix(
                 f"stop the resources on {listed(gone)}, or cut the power there",

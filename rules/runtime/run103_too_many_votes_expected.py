@@ -28,7 +28,7 @@ While you add or remove a node.
 * corosync-quorumtool(8), votequorum(5)
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -48,7 +48,7 @@ def too_many_votes_expected(quorum: QuorumState, running: RunningMap) -> Finding
         step = f"if all nodes have the same nodelist: corosync-quorumtool -e {listed}"
         yield Finding(
             f"the cluster expects {quorum.expected} votes, but its nodes have {listed}",
-            at=said("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
+            at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
             why=f"quorum needs {quorum.quorum} votes",
             fix=Fix(step, (), Applicability.GUIDED),
         )

@@ -33,7 +33,7 @@ If the service may run on several nodes. A clone says so to the cluster.
 import shlex
 
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -55,7 +55,7 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
             step = f"if nothing here needs it: systemctl stop {shlex.quote(unit)}"
             yield Finding(
                 f"{unit} is active on this node, but the cluster runs '{one.id}' on {one.nodes[0]}",
-                at=said("systemctl list-units", f"{unit} active"),
+                at=evidence("systemctl list-units", f"{unit} active"),
                 why="it runs twice, and the cluster does not notice",
                 fix=Fix(step, (), Applicability.GUIDED),
                 about=resources(one.id),

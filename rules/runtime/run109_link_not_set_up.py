@@ -32,7 +32,7 @@ If you have corrected the link and reloaded corosync since, and the other node i
 
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
@@ -58,7 +58,7 @@ def link_not_set_up(running: RunningMap, log: Log) -> Findings:
         if symptom.kind == "link-not-set-up" and absent(running, None):
             yield Finding(
                 "corosync could not set up a link",
-                at=said(symptom.origin, symptom.line),
+                at=evidence(symptom.origin, symptom.line),
                 why="it keeps running, but sends nothing on that link",
                 fix=Fix(SCTP, (), Applicability.GUIDED) if sctp else None,
             )

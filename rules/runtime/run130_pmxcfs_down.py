@@ -29,7 +29,7 @@ While you have stopped pve-cluster for maintenance.
 """
 
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon
@@ -40,7 +40,7 @@ def pmxcfs_down(files: ClusterFiles) -> Findings:
     if files.pmxcfs and files.pmxcfs.down:
         yield Finding(
             "pmxcfs is not running",
-            at=said("systemctl status pve-cluster"),
+            at=evidence("systemctl status pve-cluster"),
             why="without /etc/pve, this node cannot start or manage guests",
             about=(daemon("pmxcfs"),),
             fix=Fix(

@@ -29,7 +29,7 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 """
 
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.proxmox import CONF, LOCAL
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
@@ -44,7 +44,7 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
     if local is None:
         yield Finding(
             f"{CONF} exists, but its copy {LOCAL} is gone",
-            at=said(f"ls {LOCAL}"),
+            at=evidence(f"ls {LOCAL}"),
             why="corosync cannot start",
             severity=Severity.ERROR,
             fix=Fix(restore, (), Applicability.GUIDED),
@@ -52,7 +52,7 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
         return
     yield Finding(
         f"{LOCAL} (version {local}) differs from {CONF} (version {state.version})",
-        at=said(f"diff {CONF} {LOCAL}"),
+        at=evidence(f"diff {CONF} {LOCAL}"),
         why="this node no longer gets changes from Proxmox VE"
         if local > state.version or not state.version
         else "Proxmox VE will overwrite the local file",

@@ -37,7 +37,7 @@ If one of them only serves the time and does not set the clock (`chronyd -x`).
 """
 
 from hadoctor.facts.node.clock import Clock, TimeDaemon
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -54,7 +54,7 @@ def several_time_daemons(clock: Clock) -> Findings:
         best, *others = running
         yield Finding(
             f"{listed(running)} set the clock at the same time",
-            at=said("/proc/*/comm", " ".join(running)),
+            at=evidence("/proc/*/comm", " ".join(running)),
             why="they work against each other, and the clock jumps",
             fix=Fix(
                 f"keep {best}; when it has synchronised the clock:"
@@ -67,7 +67,7 @@ def several_time_daemons(clock: Clock) -> Findings:
         names = [daemon.label for daemon in enabled]
         yield Finding(
             f"{listed(names)} are enabled: after a reboot {'both' if len(names) == 2 else 'all'} set the clock",
-            at=said(f"systemctl is-enabled {' '.join(names)}", "enabled"),
+            at=evidence(f"systemctl is-enabled {' '.join(names)}", "enabled"),
             why="they work against each other, and the clock jumps",
             fix=Fix(f"systemctl disable {' '.join(names[1:])}", (), Applicability.GUIDED),
         )

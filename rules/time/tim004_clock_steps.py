@@ -32,7 +32,7 @@ On virtual machines that are suspended and resumed, if the clock should jump aft
 """
 
 from hadoctor.facts.node.clock import Clock
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
 
@@ -55,7 +55,7 @@ def clock_steps(clock: Clock) -> Findings:
         effect, fix = KINDS[step.kind]
         yield Finding(
             f"{effect}: '{step.text}' in line {step.line}",
-            at=said(step.path, step.text),
+            at=evidence(step.path, step.text),
             why="the clock may jump, and with it the times of failures and the timeouts of agents",
             fix=Fix(fix, (), Applicability.GUIDED),
         )

@@ -10,7 +10,7 @@ import jsonschema
 import pytest
 
 import hadoctor
-from hadoctor.baseline import entries_of, without_known
+from hadoctor.engine.baseline import entries_of, without_known
 from tests.daemon.fixtures import CORPUS
 
 CHECK = "check . --baseline known.json"

@@ -57,5 +57,5 @@ def test_options_need_no_typer() -> None:
         capture_output=True,
         check=True,
     )
-    assert b"hadoctor.engine" in done.stderr
+    assert b"hadoctor.engine.run" in done.stderr
     assert b"typer" not in done.stderr

@@ -17,8 +17,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.facts.reading import SIZE_MAX
-from hadoctor.write import replace
+from hadoctor.inputs.reading import SIZE_MAX
+from hadoctor.util.write import replace
 from tests.cli.test_check import hadoctor
 from tests.daemon.fixtures import CORPUS
 from tests.facts.test_language import CIB, FACTS, FOREIGN

@@ -13,8 +13,8 @@ import pytest
 
 from hadoctor.cli import generate_input
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.snapshot import subjects
 from hadoctor.generate.from_options import Said
+from hadoctor.inputs.snapshot import subjects
 from hadoctor.target import DEFAULTS
 from tests.cli.test_check import with_closed
 from tests.generate.test_read import GOOD

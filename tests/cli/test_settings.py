@@ -11,8 +11,8 @@ import pytest
 
 from hadoctor.cli.show_settings import schema_text
 from hadoctor.config import KEYS, PROFILES, ConfigError, config_of, load
-from hadoctor.profiles import USUAL_IN_A_LAB
-from hadoctor.registry import files
+from hadoctor.engine.profiles import USUAL_IN_A_LAB
+from hadoctor.engine.registry import files
 from hadoctor.target import PROGRAMS
 from tests.cli.test_baseline import report, resource
 from tests.cli.test_check import BAD

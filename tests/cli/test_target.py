@@ -10,9 +10,10 @@ import hadoctor
 from hadoctor.cli import target
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.run_check import run_check
-from hadoctor.facts.installed import installed
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.snapshot import NodeSnapshot
+from hadoctor.inputs.installed import installed
+from hadoctor.inputs.snapshot import NodeSnapshot
+from hadoctor.probe import local_releases
 from hadoctor.report.summary import judged_for
 from hadoctor.target import DEFAULTS
 from tests.required import require
@@ -55,9 +56,9 @@ def errors(report):
 def check(tmp_path, monkeypatch, capsys):
     """Runs `hadoctor check` on a machine with the packages in STATUS."""
     (tmp_path / "status").write_text(STATUS)
-    monkeypatch.delenv(target.IGNORE_INSTALLED)
-    monkeypatch.setattr(target, "DPKG_STATUS", str(tmp_path / "status"))
-    monkeypatch.setattr(target, "BINARIES", (str(tmp_path),))
+    monkeypatch.delenv(local_releases.IGNORE_INSTALLED)
+    monkeypatch.setattr(local_releases, "DPKG_STATUS", str(tmp_path / "status"))
+    monkeypatch.setattr(local_releases, "BINARIES", (str(tmp_path),))
     monkeypatch.setattr("gc.freeze", lambda: None)
     monkeypatch.setattr("gc.set_threshold", lambda *_: None)
 
@@ -142,10 +143,10 @@ def test_a_saved_node_keeps_the_releases_that_were_not_chosen():
     assert [one.words for one in found] == ["3.0.4", "3.0", "4.4"]
 
 
-@pytest.mark.parametrize("status", [target.DPKG_STATUS, "/nonexistent"])
+@pytest.mark.parametrize("status", [local_releases.DPKG_STATUS, "/nonexistent"])
 def test_the_installed_release_is_that_of_the_real_program(status, monkeypatch):
     require(None if shutil.which("/usr/sbin/corosync") else "corosync is not installed")
-    monkeypatch.delenv(target.IGNORE_INSTALLED)
-    monkeypatch.setattr(target, "DPKG_STATUS", status)
+    monkeypatch.delenv(local_releases.IGNORE_INSTALLED)
+    monkeypatch.setattr(local_releases, "DPKG_STATUS", status)
     said = subprocess.check_output(["/usr/sbin/corosync", "-v"], text=True)
     assert f"'{target.for_files(()).corosync.words}'" in said

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.registry import all_rules
+from hadoctor.engine.registry import all_rules
 from tests.daemon.addresses import first_local
 from tests.daemon.fixtures import oracle
 from tests.daemon.oracle import Oracle

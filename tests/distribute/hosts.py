@@ -4,12 +4,12 @@ from hashlib import sha256
 
 from hadoctor.distribute.copies import Host
 from hadoctor.facts import Facts, Missing, Unknown
-from hadoctor.facts.corosync import subject
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
+from hadoctor.inputs.corosync import subject
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT

@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.distribute.far import Installation
+from hadoctor.distribute.agent import Installation
 from hadoctor.distribute.messages import Content, Order, Origin
 from hadoctor.facts.serialize import dump
 from hadoctor.repair.disk import digest

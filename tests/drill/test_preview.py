@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from hadoctor.drill.guard import expected
 from hadoctor.drill.preview import Preview, preview
-from hadoctor.facts.files import from_bytes
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULTS
 from hadoctor.verdict.lean import lean
-from hadoctor.verdict.settle import rest
+from hadoctor.verdict.settle import settle
 from hadoctor.verdict.simulate import Scheduler
 from hadoctor.verdict.start import start
 from hadoctor.verdict.types import Move
@@ -33,7 +33,7 @@ def cluster(text: str) -> tuple[Pacemaker, bytes]:
 def of(text: str, node: str) -> Preview:
     pacemaker, cib = cluster(text)
     with Scheduler(30.0) as scheduler:
-        rested = rest(scheduler, cib)
+        rested = settle(scheduler, cib)
     assert rested.at_rest
     return preview(rested.cib, node, pacemaker)
 

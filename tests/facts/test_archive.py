@@ -11,8 +11,8 @@ from contextlib import suppress
 
 import pytest
 
-from hadoctor.facts.archive import files, is_archive
-from hadoctor.facts.compression import MIB, TruncatedError, UnpackError, decompress
+from hadoctor.inputs.archive import files, is_archive
+from hadoctor.inputs.compression import MIB, TruncatedError, UnpackError, decompress
 
 COMPRESSORS = [gzip.compress, bz2.compress, lzma.compress]
 END = bytes(1024)

@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine import run
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
-from hadoctor.facts.files import from_bytes, given, subjects
 from hadoctor.facts.hosts import Hosts
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.kinds import AuthkeyFile
 from hadoctor.facts.subject import Subject
-from hadoctor.registry import chosen
+from hadoctor.inputs.files import from_bytes, given, subjects
 from hadoctor.target import DEFAULTS
 
 

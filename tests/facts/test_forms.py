@@ -13,9 +13,9 @@ import tarfile
 import pytest
 
 import hadoctor
+from hadoctor.engine.fix import checker, fix
+from hadoctor.engine.registry import chosen
 from hadoctor.finding import Applicability
-from hadoctor.fix import checker, fix
-from hadoctor.registry import chosen
 from hadoctor.target import DEFAULTS
 from tests.test_wild import framed
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.files import from_bytes
-from hadoctor.facts.installed import installed
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.facts.snapshot import NodeSnapshot
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import from_bytes
+from hadoctor.inputs.installed import installed
+from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.target import DEFAULTS, Target
 
 

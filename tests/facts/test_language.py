@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from hadoctor.facts.language import recognise
+from hadoctor.inputs.language import recognise
 from tests.daemon.fixtures import CORPUS
 from tests.shell.fixtures import CORPUS as CRM_CORPUS
 

@@ -7,9 +7,10 @@ import io
 import json
 from typing import Any
 
-from hadoctor.rules.peers._sides import sides, table
+from hadoctor.rules.many_nodes._sides import sides, table
 
-from hadoctor.engine import Report, run
+from hadoctor.engine.registry import chosen, given
+from hadoctor.engine.run import Report, run
 from hadoctor.facts import NEEDS_NODE, Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.clock import Clock
@@ -18,7 +19,6 @@ from hadoctor.facts.peers import gather
 from hadoctor.facts.subject import NODE, Subject
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.registry import chosen, given
 from hadoctor.report import human
 from hadoctor.rule import Findings, rule
 from tests.examples import check, saved

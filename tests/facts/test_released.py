@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from hadoctor.facts.saved import dump, load
+from hadoctor.inputs.saved import dump, load
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released" / "facts"
 FILES = sorted(RELEASED.glob("*.json"))

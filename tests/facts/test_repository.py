@@ -11,10 +11,10 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.files import subjects
 from hadoctor.facts.kinds import SecretsFile
-from hadoctor.facts.repository import exposed
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import subjects
+from hadoctor.inputs.repository import exposed
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULTS
 

@@ -15,15 +15,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.cli.exit import Exit
-from hadoctor.engine import run
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
-from hadoctor.facts.files import given as read_given
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.saved import _fact, dump, load
 from hadoctor.facts.serialize import LoadError
-from hadoctor.facts.snapshot import CIB, CONF, NodeSnapshot, Text
 from hadoctor.facts.subject import Input, Subject
-from hadoctor.registry import chosen
+from hadoctor.inputs.files import given as read_given
+from hadoctor.inputs.saved import _fact, dump, load
+from hadoctor.inputs.snapshot import CIB, CONF, NodeSnapshot, Text
 from hadoctor.target import DEFAULTS
 
 NODE = NodeSnapshot(

@@ -14,12 +14,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from hadoctor.engine import run
-from hadoctor.facts.files import given as read_given
-from hadoctor.facts.saved import dump
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
+from hadoctor.inputs.files import given as read_given
+from hadoctor.inputs.saved import dump
 from hadoctor.probe import node
 from hadoctor.probe.frozen import Frozen
-from hadoctor.registry import chosen
 from hadoctor.report import human
 from hadoctor.target import DEFAULTS
 

@@ -6,10 +6,10 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.corosync import subject
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.write_toml import toml
+from hadoctor.inputs.corosync import subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
 from hadoctor.model.firewall.judge import Standing, judged, strangers

@@ -193,7 +193,7 @@ def test_odd_values(seed: int, odd: object, dice: random.Random) -> None:
 
 @given(st.integers(0, 10**6))
 def test_toml_comes_back(seed: int) -> None:
-    from hadoctor.compat import tomllib
+    from hadoctor.util.compat import tomllib
 
     data = sound(seed)
     assert tomllib.loads(toml(data)) == data

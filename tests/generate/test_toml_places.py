@@ -9,9 +9,9 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.compat import tomllib
 from hadoctor.generate.toml_places import Path, Places
 from hadoctor.generate.write_toml import toml
+from hadoctor.util.compat import tomllib
 
 KEYS = st.sampled_from(["a", "b", "a-b", "with blank", "é", "dot.ted", "1"])
 LEAVES = st.one_of(

@@ -5,12 +5,12 @@ import re
 
 import pytest
 
-from hadoctor.compat import tomllib
 from hadoctor.generate.crm_script import crm_script
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.values import DescriptionError
 from hadoctor.generate.write_toml import toml
+from hadoctor.util.compat import tomllib
 
 from .descriptions import FIREWALLS
 from .workloads import KINDS, PLATFORMS, described, text

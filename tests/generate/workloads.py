@@ -2,9 +2,9 @@
 
 from pathlib import Path
 
-from hadoctor.compat import tomllib
 from hadoctor.generate.read import read
 from hadoctor.generate.write_toml import toml
+from hadoctor.util.compat import tomllib
 
 EXAMPLES = Path(__file__).parents[2] / "fixtures" / "descriptions"
 KINDS = ("hana", "hana-classic", "s4hana", "sqlserver", "drbd_postgresql")

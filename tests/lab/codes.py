@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from typing import Protocol, TypeVar
 
-from hadoctor.registry import rule_of
+from hadoctor.engine.registry import rule_of
 
 
 class Coded(Protocol):

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.remote.far.wire import decode
+from hadoctor.remote.agent.wire import decode
 
 from .codes import EVERYTHING
 from .fixtures import lab  # noqa: F401

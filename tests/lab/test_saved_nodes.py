@@ -10,15 +10,15 @@ from typing import Any, NamedTuple
 import pytest
 
 from hadoctor.cli.exit import Exit
-from hadoctor.engine import Report, run
-from hadoctor.facts.files import subjects
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import Report, run
 from hadoctor.facts.interfaces import Interfaces, read
 from hadoctor.facts.node.routes import NetworkRoutes
-from hadoctor.facts.saved import load
+from hadoctor.inputs.files import subjects
+from hadoctor.inputs.saved import load
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.vip import addresses
 from hadoctor.probe.routes import read_networks
-from hadoctor.registry import chosen
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 from hadoctor.target import DEFAULTS

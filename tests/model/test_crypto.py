@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from hadoctor.facts.files import from_bytes
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import from_bytes
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.crypto import effective
 from hadoctor.target import TARGETS, Targets

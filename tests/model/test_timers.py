@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from hadoctor.facts.files import from_bytes
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import from_bytes
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.timers import TOKEN_COEFFICIENT, pings, timers

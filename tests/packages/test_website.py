@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from hadoctor.registry import files
+from hadoctor.engine.registry import files
 from hadoctor.report.links import page_url
 from tests.browser import emulate, errors, scrolls_sideways
 

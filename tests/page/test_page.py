@@ -9,7 +9,7 @@ import pytest
 
 from bench.verdict import cluster
 from hadoctor.verdict import simulate
-from tests.cluster.recorded import recorded
+from tests.diagnosis.recorded import recorded
 from tests.page.pages import FIXTURES, SHOP, html, parsed, views, words
 from tests.verdict import available
 from tests.verdict.clusters import FENCED, TWO, corosync

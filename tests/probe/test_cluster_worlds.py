@@ -8,15 +8,15 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine import Report, run
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import Report, run
 from hadoctor.facts.node.all import KINDS
 from hadoctor.facts.node.unseen import AT_WORK
 from hadoctor.facts.serialize import dump, load
-from hadoctor.facts.snapshot import subjects
+from hadoctor.inputs.snapshot import subjects
 from hadoctor.probe import node
 from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.pacemaker import COMMAND
-from hadoctor.registry import chosen
 from hadoctor.target import DEFAULTS
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "nodes"

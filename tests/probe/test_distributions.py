@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.links import Ring
-from hadoctor.facts.snapshot import DEFAULTS, Text
+from hadoctor.inputs.snapshot import DEFAULTS, Text
 from hadoctor.probe.corosync import ring
 from hadoctor.probe.texts import texts
 

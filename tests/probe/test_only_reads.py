@@ -110,7 +110,13 @@ def test_probes_reach_the_machine_through_the_world_only() -> None:
     doors = {"subprocess", "socket", "shutil", "urllib", "http", "ctypes", "psutil"}
     writing = {"write_text", "write_bytes", "unlink", "rename", "mkdir", "chmod", "open", "system"}
     for path in (ROOT / "hadoctor" / "probe").glob("*.py"):
-        if path.name in ("command.py", "local.py", "system.py", "process_list.py"):
+        if path.name in (
+            "command.py",
+            "local.py",
+            "local_releases.py",
+            "system.py",
+            "process_list.py",
+        ):
             continue
         for found in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
             if isinstance(found, ast.Import):

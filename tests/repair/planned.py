@@ -6,8 +6,10 @@ import json
 from typing import Any
 
 from hadoctor.cli.observe import Looked
-from hadoctor.engine import run
-from hadoctor.facts.snapshot import (
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
+from hadoctor.facts.subject import Subject
+from hadoctor.inputs.snapshot import (
     ADDRESSES,
     CIB,
     CONF,
@@ -18,9 +20,7 @@ from hadoctor.facts.snapshot import (
     Text,
     subjects,
 )
-from hadoctor.facts.subject import Subject
 from hadoctor.probe.world import World
-from hadoctor.registry import chosen
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.repair.step import Argv, Repair, Run
 from hadoctor.report.plan import machine

@@ -9,14 +9,14 @@ from functools import cache
 from pathlib import Path
 
 from hadoctor.cli.observe import Looked
-from hadoctor.engine import run
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
 from hadoctor.facts import Facts
-from hadoctor.facts.installed import installed
-from hadoctor.facts.snapshot import subjects
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.installed import installed
+from hadoctor.inputs.snapshot import subjects
 from hadoctor.probe import node
 from hadoctor.probe.frozen import Frozen
-from hadoctor.registry import chosen
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.verdict.simulate import Scheduler
 

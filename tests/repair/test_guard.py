@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.engine import Report
+from hadoctor.engine.run import Report
 from hadoctor.facts import Facts
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import plan as module

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Fix
-from hadoctor.registry import rule_of
 from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Repair

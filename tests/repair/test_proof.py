@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.engine import Report, run
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import Report, run
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.registry import chosen
 from hadoctor.repair import proof as module
 from hadoctor.repair.proof import proof
 from hadoctor.repair.step import Repair, Symptom

@@ -5,11 +5,11 @@ from __future__ import annotations
 from hadoctor.cli.observe import Looked, Looker
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.run_repairs import Session, Wanted
-from hadoctor.engine import run
+from hadoctor.engine.run import run
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
-from hadoctor.facts.snapshot import CONF, NodeSnapshot, Text, subjects
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.snapshot import CONF, NodeSnapshot, Text, subjects
 from hadoctor.repair.step import Disruption
 from hadoctor.target import Targets
 

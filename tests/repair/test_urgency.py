@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.diagnosis.root_cause import causes
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Procedure, Repair, Turn
 from hadoctor.repair.urgency import by_urgency
 from hadoctor.report.plan import document
-from hadoctor.root_cause import causes
 from hadoctor.source import Source
 from hadoctor.thing import Thing
 

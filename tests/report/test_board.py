@@ -12,16 +12,17 @@ import pytest
 from hadoctor.cli import main
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.run_check import exit_code
-from hadoctor.engine import Report, Skipped, run
+from hadoctor.diagnosis.root_cause import by_cause
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import Report, Skipped, run
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Process, Stack
-from hadoctor.facts.saved import dump, load
-from hadoctor.facts.snapshot import CIB, CONF, NodeSnapshot, Text, subjects
-from hadoctor.registry import chosen
+from hadoctor.inputs.saved import dump, load
+from hadoctor.inputs.snapshot import CIB, CONF, NodeSnapshot, Text, subjects
 from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Repair
@@ -30,7 +31,6 @@ from hadoctor.report.json import document as machine
 from hadoctor.report.state import state, unused
 from hadoctor.report.text import shortened, width
 from hadoctor.report.wrap import wrapped
-from hadoctor.root_cause import by_cause
 from hadoctor.rule import LAYERS
 from hadoctor.target import DEFAULTS
 from tests.probe.test_cluster_worlds import FOUND

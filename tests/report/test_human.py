@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.defect import Obsolete
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Reported, Severity
 from hadoctor.model.corosync import Corosync
@@ -218,14 +218,14 @@ def test_escape_sequences_are_shown_not_sent() -> None:
 
 
 def test_the_key_of_the_cluster_is_masked() -> None:
-    from hadoctor.secret import masked
+    from hadoctor.util.secret import masked
 
     assert masked(b"    key: geheim  ") == b"    key: ******  "
     assert masked(b"keyfile: /etc/x") == b"keyfile: /etc/x"
 
 
 def test_passwords_are_masked_in_every_language() -> None:
-    from hadoctor.secret import masked
+    from hadoctor.util.secret import masked
 
     for text in (
         b'primitive f stonith:fence_x params ip=1 passwd="geheim wort" login=x',
@@ -249,8 +249,8 @@ def test_any_text_can_be_shown(data: bytes) -> None:
 
 
 def test_what_a_command_said_is_not_a_file() -> None:
-    at = said("corosync-cmapctl", "totem.token = 1000")
-    found = Finding("token differs", at, notes=(Note(said("ps", "corosync -f"), "started so"),))
+    at = evidence("corosync-cmapctl", "totem.token = 1000")
+    found = Finding("token differs", at, notes=(Note(evidence("ps", "corosync -f"), "started so"),))
     lines = [
         "".join(text for _, text in line)
         for line in finding(Reported("A1", "a", Severity.ERROR, found))

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.apply import apply
-from hadoctor.facts.files import given
+from hadoctor.engine.apply import apply
+from hadoctor.engine.registry import chosen
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding
+from hadoctor.inputs.files import given
 from hadoctor.model.crm.copying import deep
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.registry import chosen
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import DEFAULTS
 from tests.rules.cases import examples

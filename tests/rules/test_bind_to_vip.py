@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.registry import find
+from hadoctor.engine.registry import find
 from tests.examples import check
 
 VIP = "primitive vip IPaddr2 params ip=10.0.0.9\n"

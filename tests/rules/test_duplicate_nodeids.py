@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.engine.registry import find
 from hadoctor.finding import Blocks, Finding
-from hadoctor.registry import find
 from tests.examples import check
 
 

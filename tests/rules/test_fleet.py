@@ -12,14 +12,14 @@ from pathlib import Path
 import pytest
 from jsonschema import Draft202012Validator
 
-from hadoctor.engine import Report, Settings, run
-from hadoctor.facts.files import from_bytes, subjects
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import Report, Settings, run
 from hadoctor.facts.fleet import Fleet
 from hadoctor.facts.subject import COROSYNC, FLEET
 from hadoctor.finding import Severity
+from hadoctor.inputs.files import from_bytes, subjects
 from hadoctor.model.clusters import derived, groups, unique
 from hadoctor.model.corosync import Corosync
-from hadoctor.registry import chosen
 from hadoctor.report import human
 from hadoctor.report import json as as_json
 from hadoctor.source import Source

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.engine.page import SECTIONS, parse
+from hadoctor.engine.registry import all_rules
 from hadoctor.facts import OF_NODES
 from hadoctor.finding import Severity
-from hadoctor.page import SECTIONS, parse
-from hadoctor.registry import all_rules
 from hadoctor.rule import Rule, When
 from tests.examples import check, codes
 from tests.rules.cases import HERE, examples, read

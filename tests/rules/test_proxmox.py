@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.engine.registry import chosen
 from hadoctor.facts import Facts
-from hadoctor.facts.files import from_bytes
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.proxmox import CONF, Proxmox
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding
+from hadoctor.inputs.files import from_bytes
 from hadoctor.model.corosync import Corosync
-from hadoctor.registry import chosen
 from hadoctor.target import Targets
 from tests.examples import check, codes
 from tests.probe.worlds import CONF as TWO_NODES

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.engine.registry import find
 from hadoctor.finding import Severity
-from hadoctor.registry import find
 from hadoctor.rule import Rule
 from tests.examples import check
 

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.engine.registry import find
 from hadoctor.finding import Severity
 from hadoctor.model.pacemaker.vip import dotted
-from hadoctor.registry import find
 from tests.examples import check
 
 AGENT = Path("/usr/lib/ocf/resource.d/heartbeat/IPaddr2")

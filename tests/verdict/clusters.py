@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.files import from_bytes
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import from_bytes
 from hadoctor.target import DEFAULTS
 from hadoctor.verdict.clusters import verdicts
 from hadoctor.verdict.types import Loss, Verdict

@@ -3,7 +3,7 @@
 from hadoctor.drill.status import with_standby
 from hadoctor.repair.planners.transition import outlook
 from hadoctor.repair.step import Disruption
-from hadoctor.verdict.settle import rest
+from hadoctor.verdict.settle import settle
 from hadoctor.verdict.simulate import Scheduler
 from tests.drill.test_preview import STAY, cluster
 from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
@@ -12,7 +12,7 @@ from tests.verdict.clusters import FENCED, GROUP, TWO, UNFENCED
 
 def settled(text):
     with Scheduler(60.0) as scheduler:
-        return rest(scheduler, cluster(text)[1]).cib
+        return settle(scheduler, cluster(text)[1]).cib
 
 
 def test_moves_and_stops():

@@ -123,8 +123,8 @@ def test_another_user_can_ask_as_well(tmp_path: Path) -> None:
 
 def test_judge_takes_the_first_schema_that_the_scheduler_knows() -> None:
     available.require()
-    from hadoctor.facts.files import from_bytes
     from hadoctor.facts.subject import Subject
+    from hadoctor.inputs.files import from_bytes
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
     from hadoctor.target import DEFAULTS
 

@@ -8,7 +8,7 @@ from posixpath import split
 from hadoctor.bundle.collected import Collected
 from hadoctor.bundle.layouts import cluster_report, sos, supportconfig
 from hadoctor.bundle.tree import Tree
-from hadoctor.facts.compression import UnpackError
+from hadoctor.inputs.compression import UnpackError
 
 FILES = (*sos.FILES, *cluster_report.FILES, *supportconfig.FILES)
 LOGS = (*sos.LOGS, *cluster_report.LOGS, *supportconfig.LOGS)

@@ -16,7 +16,7 @@ class FailedOn(NamedTuple):
     nodes: tuple[str, ...]
 
 
-class Copies(NamedTuple):
+class Instances(NamedTuple):
     """The instances of one primitive."""
 
     id: str
@@ -64,7 +64,7 @@ class Copies(NamedTuple):
 
 
 @lru_cache(maxsize=4)
-def by_resource(cluster: ClusterState) -> tuple[Copies, ...]:
+def by_resource(cluster: ClusterState) -> tuple[Instances, ...]:
     """The primitives in crm_mon's order, without the numbers of instances: `ping:1` becomes `ping`."""
     instances: dict[str, list[ResourceState]] = {}
     for one in cluster.resources:
@@ -76,7 +76,7 @@ def by_resource(cluster: ClusterState) -> tuple[Copies, ...]:
     for count in cluster.fail_counts:
         counts.setdefault(plain(count.resource), []).append(count)
     return tuple(
-        Copies(name, tuple(found), tuple(failures.get(name, ())), tuple(counts.get(name, ())))
+        Instances(name, tuple(found), tuple(failures.get(name, ())), tuple(counts.get(name, ())))
         for name, found in instances.items()
     )
 
@@ -85,3 +85,7 @@ def plain(name: str) -> str:
     """A resource's ID without the number of an instance."""
     head, colon, number = name.rpartition(":")
     return head if colon and number.isdecimal() else name
+
+
+Copies = Instances
+"""The name that site rules may use."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.model.distributions import Distribution

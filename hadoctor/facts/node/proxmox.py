@@ -7,7 +7,7 @@ import re
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.model.corosync import Corosync
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 CONF = "/etc/pve/corosync.conf"
 """The file to edit, with an increased config_version. pmxcfs then replaces

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 NAME_MAX = 63
 """The maximum length of a node's name in a slot, in bytes."""

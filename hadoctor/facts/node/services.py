@@ -3,7 +3,7 @@ init scripts in /etc/rc?.d."""
 
 from __future__ import annotations
 
-from hadoctor.record import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class Override(NamedTuple):

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 
 from hadoctor.model.pacemaker import values
-from hadoctor.record import NamedTuple
 from hadoctor.source import Source, Span
+from hadoctor.util.record import NamedTuple
 
 WATCHDOG_TIMEOUT = 5_000
 """The default of SBD_WATCHDOG_TIMEOUT in milliseconds."""

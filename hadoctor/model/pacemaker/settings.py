@@ -49,7 +49,7 @@ class Setting(NamedTuple):
     @property
     def secret(self) -> bool:
         """Whether the value is a secret such as a password, in plain text."""
-        from hadoctor.secret import is_secret
+        from hadoctor.util.secret import is_secret
 
         return is_secret(self.name, self.value or "")
 

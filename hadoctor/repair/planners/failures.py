@@ -9,7 +9,7 @@ from hadoctor.defect import FailedFencing
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure
 from hadoctor.facts.node.codes import meaning, result
-from hadoctor.facts.node.copies import Copies, by_resource
+from hadoctor.facts.node.copies import Instances, by_resource
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.finding import Reported, Severity
 from hadoctor.probe.agents import FENCE, OCF
@@ -63,7 +63,7 @@ def resources(context: Context, cluster: ClusterState, site: Site) -> Repairs:
 
 def _later(
     context: Context,
-    copies: Copies,
+    copies: Instances,
     nodes: list[str],
     cures: tuple[Reported, ...],
     why: str,
@@ -79,13 +79,13 @@ def _later(
     )
 
 
-def _agent(copies: Copies) -> str:
+def _agent(copies: Instances) -> str:
     """The path of the agent; empty if it is not a file."""
     kind, _, name = copies.first.agent.partition(":")
     return {"stonith": f"{FENCE}/{name}", "ocf": f"{OCF}/{name.replace(':', '/')}"}.get(kind, "")
 
 
-def _executable_again(context: Context, copies: Copies, failure: Failure, site: Site) -> bool:
+def _executable_again(context: Context, copies: Instances, failure: Failure, site: Site) -> bool:
     """Whether Pacemaker could not execute the agent on this node, but could now."""
     here = failure.node == site.uname(site.own)
     if not (here and result(failure) == OCF_ERR_PERM and NOT_EXECUTED in failure.reason):
@@ -95,7 +95,7 @@ def _executable_again(context: Context, copies: Copies, failure: Failure, site: 
 
 
 def _executable(
-    context: Context, copies: Copies, failures: list[Failure], site: Site
+    context: Context, copies: Instances, failures: list[Failure], site: Site
 ) -> Iterator[str]:
     """A missing execute bit looks like a missing permission."""
     path = _agent(copies)
@@ -110,7 +110,7 @@ def _executable(
 
 
 def _forgotten(
-    context: Context, cib: bytes, copies: Copies, nodes: list[str], cures: tuple[Reported, ...]
+    context: Context, cib: bytes, copies: Instances, nodes: list[str], cures: tuple[Reported, ...]
 ) -> Repairs:
     expected = outlook(cib, _without_failures(cib, copies, nodes))
     if isinstance(expected, str) or expected.disruption is Disruption.FENCE_RISK:
@@ -130,7 +130,7 @@ def _forgotten(
     )
 
 
-def _without_failures(cib: bytes, copies: Copies, nodes: list[str]) -> bytes:
+def _without_failures(cib: bytes, copies: Instances, nodes: list[str]) -> bytes:
     """The CIB after the cleanup. Where the resource does not run, it will be probed again."""
     root = ET.fromstring(cib)
     counts = (f"fail-count-{copies.id}#", f"last-failure-{copies.id}#")

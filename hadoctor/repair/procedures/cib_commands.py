@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.planners.cib_elements import changes_of, difference
 from hadoctor.repair.step import Argv, Run
-from hadoctor.secret import masked
+from hadoctor.util.secret import masked
 
 LONGEST = 240
 """Characters of a command. A larger change is easier to make in an editor."""

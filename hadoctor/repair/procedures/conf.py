@@ -4,6 +4,8 @@ import shlex
 from collections.abc import Iterator
 
 from hadoctor.edit import apply, set_value
+from hadoctor.engine.fix import checker, fix
+from hadoctor.engine.registry import chosen
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.drift import Difference, differences
@@ -13,10 +15,8 @@ from hadoctor.facts.node.proxmox import CONF as SHARED
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Applicability, Reported, Severity
-from hadoctor.fix import checker, fix
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.phrase import SAME_FILE
-from hadoctor.registry import chosen
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.procedures.conf_text import (
     DRIFT,

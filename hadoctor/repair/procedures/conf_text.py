@@ -11,16 +11,16 @@ from typing import NamedTuple
 
 from hadoctor.defect import Drift
 from hadoctor.edit import apply, set_value
-from hadoctor.engine import Report
+from hadoctor.engine.fix import checker, new_errors, usable
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import Report
 from hadoctor.facts import Unknown
-from hadoctor.facts.corosync import subject as conf_subject
 from hadoctor.facts.node.drift import differences
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Applicability, Reported, Severity
-from hadoctor.fix import checker, new_errors, usable
+from hadoctor.inputs.corosync import subject as conf_subject
 from hadoctor.model.corosync import Corosync
-from hadoctor.registry import chosen
 from hadoctor.repair.context import Context
 from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.source import Source, Span

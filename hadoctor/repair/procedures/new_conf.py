@@ -12,8 +12,8 @@ from enum import Enum
 from hashlib import sha256
 from typing import NamedTuple
 
+from hadoctor.engine.fix import difference
 from hadoctor.facts.node.proxmox import CONF as SHARED
-from hadoctor.fix import difference
 from hadoctor.repair.procedures.sed import sed
 from hadoctor.repair.procedures.site import Site, all_or_nothing, on_each, remote
 from hadoctor.repair.step import Argv

@@ -11,7 +11,7 @@ from __future__ import annotations
 import time
 from typing import TextIO
 
-from hadoctor.outcome import Report
+from hadoctor.engine.outcome import Report
 from hadoctor.report.html.clusters import clusters
 from hadoctor.report.html.document import document
 

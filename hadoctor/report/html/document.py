@@ -7,8 +7,8 @@ from base64 import b64encode
 from collections.abc import Iterator, Sequence
 from hashlib import sha256
 
+from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
-from hadoctor.outcome import Report
 from hadoctor.report.baseline import baseline_lines
 from hadoctor.report.html import findings
 from hadoctor.report.html.clusters import Cluster
@@ -19,7 +19,7 @@ from hadoctor.report.summary import judged_for, skipped
 from hadoctor.report.text import plural
 from hadoctor.report.unread import unread
 from hadoctor.report.unseen import by_node
-from hadoctor.shipped import read_text
+from hadoctor.util.package_data import read_text
 
 
 def document(report: Report, clusters: Sequence[Cluster], written: str, *, selected: bool) -> str:

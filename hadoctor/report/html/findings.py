@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from hadoctor.diagnosis.root_cause import by_cause, current, when
+from hadoctor.engine.outcome import Report
 from hadoctor.finding import Reported, Severity
-from hadoctor.outcome import Report
 from hadoctor.report import entry
 from hadoctor.report.board import Cause, causes_of
 from hadoctor.report.fold import fold
 from hadoctor.report.frame import frame
 from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
 from hadoctor.report.text import plural
-from hadoctor.root_cause import by_cause, current, when
 from hadoctor.rule import When
 from hadoctor.thing import Kind
 

@@ -37,7 +37,7 @@ property stonith-enabled=true have-watchdog=true
 
 from hadoctor import thing
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import watchdog
@@ -77,7 +77,7 @@ def _not_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
     if services.get("corosync") is None or (unit is not None and unit.enabled is not False):
         return
     lacks = "installed" if unit is None else "enabled at boot"
-    state = said("systemctl is-enabled sbd", unit.state if unit is not None else "")
+    state = evidence("systemctl is-enabled sbd", unit.state if unit is not None else "")
     if devices:
         yield Finding(
             f"'{devices[0].id}' is an SBD device, but sbd is not {lacks} on this node",

@@ -43,7 +43,7 @@ property have-watchdog=true stonith-watchdog-timeout=10s cluster-infrastructure=
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.watchdogs import Watchdogs
 from hadoctor.finding import Finding, Severity
@@ -64,7 +64,7 @@ def watchdog_missing(
     if starts(services) and not watchdogs.found and disabled(settings) is None:
         yield Finding(
             "sbd is enabled at boot, but this machine has no watchdog",
-            at=said(FOLDER, "empty"),
+            at=evidence(FOLDER, "empty"),
             why="sbd does not start, and Pacemaker does not start without it",
             data=watchdogs,
         )

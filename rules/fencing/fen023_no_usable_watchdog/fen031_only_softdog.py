@@ -43,7 +43,7 @@ property have-watchdog=true stonith-watchdog-timeout=10s cluster-infrastructure=
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.watchdogs import Watchdogs
 from hadoctor.finding import Finding, Severity
@@ -64,6 +64,6 @@ def only_softdog(watchdogs: Watchdogs, services: Services, settings: SbdFile | U
     if all(one.soft for one in found):
         yield Finding(
             "the only watchdog is softdog, part of the kernel",
-            at=said(f"{FOLDER}/{found[0].name}/identity", found[0].identity),
+            at=evidence(f"{FOLDER}/{found[0].name}/identity", found[0].identity),
             why="it cannot reset a node whose kernel hangs",
         )

@@ -46,7 +46,7 @@ property have-watchdog=true stonith-watchdog-timeout=10s cluster-infrastructure=
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.watchdogs import Softdog, Watchdogs
 from hadoctor.finding import Finding, Severity
@@ -65,10 +65,10 @@ def softdog_not_at_boot(
         return
     if not softdog.at_boot:
         message = "softdog is loaded now, but no file in modules-load.d loads it at boot"
-        at = said("/proc/modules", "softdog")
+        at = evidence("/proc/modules", "softdog")
     elif softdog.denied:
         message = f"{softdog.at_boot} loads softdog at boot, but {softdog.denied} prevents it"
-        at = said(softdog.denied, "blacklist softdog")
+        at = evidence(softdog.denied, "blacklist softdog")
     else:
         return
     yield Finding(

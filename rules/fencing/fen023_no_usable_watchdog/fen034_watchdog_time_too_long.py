@@ -50,7 +50,7 @@ SBD_WATCHDOG_TIMEOUT=15
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.watchdogs import Watchdogs
@@ -84,6 +84,6 @@ def watchdog_time_too_long(
     if one.longest and wanted > one.longest:
         yield Finding(
             f"{name} is {wanted} s, but {one.name} ({one.identity}) supports {one.longest} s at most",
-            at=said(f"{FOLDER}/{one.name}/max_timeout", str(one.longest)),
+            at=evidence(f"{FOLDER}/{one.name}/max_timeout", str(one.longest)),
             why="sbd cannot set this time",
         )

@@ -30,7 +30,7 @@ If something else starts the service, such as a configuration management tool.
 
 from hadoctor import thing
 from hadoctor.facts.node.firewall_units import FirewallUnits
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
 
@@ -41,7 +41,7 @@ def firewall_not_at_boot(firewall: FirewallUnits) -> Findings:
         if unit.active and unit.boots is False:
             yield Finding(
                 f"{unit.name} is running, but does not start at boot",
-                said(f"systemctl is-enabled {unit.name}", "disabled"),
+                evidence(f"systemctl is-enabled {unit.name}", "disabled"),
                 why="after a reboot this host has other firewall rules, or none",
                 fix=Fix(f"systemctl enable {unit.name}", (), Applicability.GUIDED),
                 about=(thing.unit(unit.name),),

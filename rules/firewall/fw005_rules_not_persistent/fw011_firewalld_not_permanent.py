@@ -41,7 +41,7 @@ Never.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall_units import FirewallUnits
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.lasting import passing, ports_of
@@ -55,7 +55,9 @@ def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknow
         state = "active, but not permanent" if entry.now else "permanent, but not active"
         yield Finding(
             f"firewalld, zone '{entry.zone}': {entry.what} is {state}",
-            said(f"firewall-cmd {'' if entry.now else '--permanent '}--list-all-zones", entry.what),
+            evidence(
+                f"firewall-cmd {'' if entry.now else '--permanent '}--list-all-zones", entry.what
+            ),
             why=f"it {'is lost' if entry.now else 'takes effect'} when firewalld reloads or restarts",
             fix=Fix(
                 f"repeat the firewall-cmd {'with' if entry.now else 'without'} --permanent",

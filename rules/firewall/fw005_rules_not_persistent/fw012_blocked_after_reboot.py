@@ -60,7 +60,7 @@ COMMIT
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.boot_firewall import BootFirewall
 from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.after_boot import worse
@@ -78,7 +78,7 @@ def blocked_after_reboot(
     for one in worse(crossing.rules, boot.firewall.rules(), corosync, crossing.host):
         yield Finding(
             f"after a reboot {message(one)}",
-            said(" and ".join(boot.files), one.text),
+            evidence(" and ".join(boot.files), one.text),
             why=f"at boot {boot.unit} loads other rules than the active ones",
             fix=Fix("add the missing rule to that file", (), Applicability.GUIDED),
             data=one,

@@ -6,7 +6,7 @@ The headers count, not SBD_WATCHDOG_TIMEOUT. `sbd create` writes them and erases
 cluster must be stopped on all nodes.
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisk
 from hadoctor.source import Span
 
@@ -19,4 +19,4 @@ def differing(disk: SbdDisk, first: SbdDisk) -> list[str]:
 
 
 def place(disk: SbdDisk, name: str) -> Span:
-    return said(f"sbd -d {disk.path} dump", f"Timeout ({name}) : {disk.times[name]}")
+    return evidence(f"sbd -d {disk.path} dump", f"Timeout ({name}) : {disk.times[name]}")

@@ -33,7 +33,7 @@ If the link is not in use yet.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.address import parse
@@ -54,7 +54,7 @@ def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findin
             mask = f" ({route.own} has the netmask /{local.length})" if local and alone else ""
             yield Finding(
                 f"no route from {route.own} to {route.peer}: {route.why}{mask}",
-                at=said(f"ip route get {route.peer} from {route.own}", route.why),
+                at=evidence(f"ip route get {route.peer} from {route.own}", route.why),
                 why=f"this node cannot send anything to that node on link {route.link}",
                 fix=Fix(
                     f"give {route.own} the netmask of its network, or add the route"

@@ -34,7 +34,7 @@ If the routes are intended.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -58,7 +58,7 @@ def wrong_interface(
         yield Finding(
             f"packets from {route.own} to {route.peer} leave through {route.interface} instead of"
             f" {route.expected}",
-            at=said(f"ip route get {route.peer} from {route.own}", f"dev {route.interface}"),
+            at=evidence(f"ip route get {route.peer} from {route.own}", f"dev {route.interface}"),
             why=f"rp_filter of {route.expected} is strict: the host drops the packets from that node"
             if strict and ":" not in route.own
             else "they may not arrive, or only on another link",

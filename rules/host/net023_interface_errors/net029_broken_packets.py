@@ -36,7 +36,7 @@ While someone is working on the network.
 """
 
 from hadoctor.facts.node.carriers import Carrier, Carriers
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -58,7 +58,7 @@ def broken_packets(carriers: Carriers) -> Findings:
                 yield Finding(
                     f"{carrier.name} {verb} {carrier.new[total]} broken packets within"
                     f" {carriers.seconds:.1f} s{_kinds(carrier, total)}",
-                    at=said(path, str(carrier.errors.get(total, 0))),
+                    at=evidence(path, str(carrier.errors.get(total, 0))),
                     why="check the cable, the speed and duplex mode of the port, and the driver",
                 )
 

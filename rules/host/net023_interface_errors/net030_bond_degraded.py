@@ -32,7 +32,7 @@ While someone is working on the network.
 """
 
 from hadoctor.facts.node.carriers import Carriers
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
@@ -53,7 +53,7 @@ def bond_degraded(carriers: Carriers) -> Findings:
             yield Finding(
                 f"{len(down)} of the {len(bond.ports)} interfaces of {bond.name}"
                 f" {'is' if len(down) == 1 else 'are'} down: {listed(down)}",
-                at=said(f"/proc/net/bonding/{bond.name}", f"Slave Interface: {down[0]}"),
+                at=evidence(f"/proc/net/bonding/{bond.name}", f"Slave Interface: {down[0]}"),
                 why="the link fails with the remaining interface"
                 if len(bond.ports) - len(down) == 1
                 else "fewer interfaces can fail before the link does",

@@ -37,7 +37,7 @@ primitive far ocf:pacemaker:remote params server=far.example op monitor interval
 """
 
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
@@ -51,6 +51,6 @@ def remote_key_missing(pacemaker: Pacemaker, files: ClusterFiles) -> Findings:
     if user and path in files.absent:
         yield Finding(
             f"{path} is missing, but '{user}' needs it",
-            at=said(f"ls -l {path}"),
+            at=evidence(f"ls -l {path}"),
             why="Pacemaker cannot connect to the remote nodes from here",
         )

@@ -39,7 +39,7 @@ primitive far ocf:pacemaker:remote params server=far.example op monitor interval
 """
 
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
@@ -58,7 +58,7 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
         yield Finding(
             f"{who} {'change' if state.mode & 0o002 else 'read'} {state.path} ({state.permissions}"
             f" {state.owner}:{state.group})",
-            at=said(f"ls -l {state.path}", state.listed),
+            at=evidence(f"ls -l {state.path}", state.listed),
             why="anyone with the key can run commands as root on the remote nodes"
             if shared
             else "Pacemaker connects to the remote nodes as hacluster",

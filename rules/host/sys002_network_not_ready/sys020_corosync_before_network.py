@@ -29,7 +29,7 @@ If something else delays the start of corosync.
 """
 
 from hadoctor import thing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -43,7 +43,7 @@ def corosync_before_network(services: Services) -> Findings:
     if corosync is not None and not waits(corosync):
         yield Finding(
             f"corosync.service does not wait for {TARGET}",
-            at=said(corosync.origin, f"After={' '.join(corosync.after)}"),
+            at=evidence(corosync.origin, f"After={' '.join(corosync.after)}"),
             why=WHY,
             fix=Fix(
                 f"add a drop-in for corosync.service: [Unit] Wants={TARGET} After={TARGET}",

@@ -41,7 +41,7 @@ If something else delays the start of corosync.
 
 from hadoctor import thing
 from hadoctor.facts.node.netsetup import NetworkSetup
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -57,7 +57,7 @@ def interface_not_awaited(services: Services, network: NetworkSetup) -> Findings
         setting = "allow-hotplug" if link.hotplug else "optional"
         yield Finding(
             f"the boot does not wait for {link.interface}, which corosync uses ({setting})",
-            at=said(link.origin, link.line),
+            at=evidence(link.origin, link.line),
             why=WHY,
             fix=Fix(
                 f"auto {link.interface}" if link.hotplug else "remove `optional: true`",

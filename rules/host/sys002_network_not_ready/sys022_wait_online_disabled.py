@@ -39,7 +39,7 @@ If something else delays the start of corosync.
 
 from hadoctor import thing
 from hadoctor.facts.node.netsetup import NetworkSetup
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -63,7 +63,7 @@ def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
         if names and unit not in network.waits:
             yield Finding(
                 f"the boot does not wait for {listed(names)}: {unit} is disabled",
-                at=said(f"systemctl is-enabled {unit}", "disabled"),
+                at=evidence(f"systemctl is-enabled {unit}", "disabled"),
                 why=WHY,
                 fix=Fix(f"systemctl enable {unit}", (), Applicability.GUIDED),
                 about=(thing.unit(unit),),

@@ -35,7 +35,7 @@ Never.
 """
 
 from hadoctor import thing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -54,7 +54,7 @@ def corosync_masked(services: Services) -> Findings:
             "corosync is masked: once stopped, it cannot be started again"
             if running
             else "corosync is masked, but pacemaker starts at boot and needs it",
-            at=said(f"{command(services)} corosync", corosync.state),
+            at=evidence(f"{command(services)} corosync", corosync.state),
             why="after a reboot this node does not rejoin the cluster",
             fix=Fix("systemctl unmask corosync", (), Applicability.GUIDED),
             about=(thing.unit("corosync"),),

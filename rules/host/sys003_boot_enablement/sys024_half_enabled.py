@@ -34,7 +34,7 @@ If the node only votes and never runs resources.
 
 from hadoctor import thing
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -54,7 +54,7 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
         state = "masked" if pacemaker.masked else "disabled"
         yield Finding(
             f"corosync starts at boot, but pacemaker is {state}",
-            at=said(f"{command(services)} corosync pacemaker", f"enabled {state}"),
+            at=evidence(f"{command(services)} corosync pacemaker", f"enabled {state}"),
             why="after a reboot this node is a member of the cluster, but cannot run resources",
             fix=Fix(
                 "enable both or none of them: systemctl enable pacemaker", (), Applicability.GUIDED
@@ -65,7 +65,7 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
     if not services.systemd and corosync.enabled is False and pacemaker.enabled:
         yield Finding(
             "pacemaker starts at boot, but corosync, which it needs, does not",
-            at=said(pacemaker.origin, "pacemaker"),
+            at=evidence(pacemaker.origin, "pacemaker"),
             why="after a reboot neither of them is running",
             fix=Fix("enable both or none of them", (), Applicability.GUIDED),
         )

@@ -54,7 +54,7 @@ quorum {
 """
 
 from hadoctor import thing
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
@@ -72,7 +72,7 @@ def qdevice_not_at_boot(services: Services, corosync: Corosync) -> Findings:
     if cluster[0] is not None and any(one is not None and one.enabled for one in cluster):
         yield Finding(
             "corosync.conf has a quorum device, but corosync-qdevice does not start at boot",
-            at=said(f"{command(services)} corosync-qdevice", "disabled"),
+            at=evidence(f"{command(services)} corosync-qdevice", "disabled"),
             why="after a reboot this node does not get the vote of the device",
             fix=Fix("systemctl enable corosync-qdevice", (), Applicability.GUIDED),
             about=(thing.unit("corosync-qdevice"),),

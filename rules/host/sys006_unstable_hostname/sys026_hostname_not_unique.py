@@ -31,7 +31,7 @@ If every node has a name in the nodelist, and no agent uses the host name.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -48,7 +48,7 @@ def hostname_not_unique(identity: Identity, corosync: Corosync | Unknown) -> Fin
         severity, why = effect(corosync)
         yield Finding(
             f"the host name is '{name}'",
-            at=said("uname -n", name),
+            at=evidence("uname -n", name),
             why=why,
             severity=severity,
             fix=Fix(

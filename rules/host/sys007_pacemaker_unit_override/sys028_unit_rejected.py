@@ -34,7 +34,7 @@ Never.
 * systemd.service(5): ExecStart
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -48,7 +48,7 @@ def unit_rejected(services: Services) -> Findings:
         if unit.refused and unit.active == "active":
             yield Finding(
                 f"systemd rejects {unit.name}.service because of a mistake in its files",
-                at=said(unit.origin, f"DropInPaths={' '.join(unit.drop_ins)}"),
+                at=evidence(unit.origin, f"DropInPaths={' '.join(unit.drop_ins)}"),
                 why="the daemon runs until it is stopped, but cannot be started again",
                 fix=Fix(unit.mending, (), Applicability.GUIDED),
             )

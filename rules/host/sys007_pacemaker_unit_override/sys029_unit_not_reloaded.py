@@ -33,7 +33,7 @@ Never: `systemctl daemon-reload` doesn't restart anything.
 """
 
 from hadoctor.defect import StaleUnit
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -47,7 +47,7 @@ def unit_not_reloaded(services: Services) -> Findings:
         if unit.stale:
             yield Finding(
                 f"systemd has not loaded the changed files of {unit.name}.service",
-                at=said(unit.origin or unit.path, f"DropInPaths={' '.join(unit.drop_ins)}"),
+                at=evidence(unit.origin or unit.path, f"DropInPaths={' '.join(unit.drop_ins)}"),
                 why="the changes take effect only after a daemon-reload or a reboot",
                 fix=Fix("systemctl daemon-reload", (), Applicability.GUIDED),
                 data=StaleUnit(unit.name),

@@ -38,7 +38,7 @@ If the values are based on the longest stop of all resources.
 from collections.abc import Iterator
 
 from hadoctor.defect import UnitSetting
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -58,7 +58,7 @@ def unit_stop_cut_short(services: Services) -> Findings:
         for name, value, why, severity in _settings(unit):
             yield Finding(
                 f"{name}={value} for {unit.name}.service, set in {listed(files)}",
-                at=said(files[0], f"{name}={value}"),
+                at=evidence(files[0], f"{name}={value}"),
                 why=why,
                 severity=severity,
                 fix=Fix("use the value of the package", (), Applicability.GUIDED),

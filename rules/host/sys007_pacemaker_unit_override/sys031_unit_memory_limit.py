@@ -34,7 +34,7 @@ If the limit is far above what the daemon and its resources need.
 """
 
 from hadoctor.defect import UnitSetting
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import amount, listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -49,7 +49,7 @@ def unit_memory_limit(services: Services) -> Findings:
         if unit.memory_max is not None:
             yield Finding(
                 f"{unit.name}.service may use only {amount(unit.memory_max)} of memory, set in {listed(files)}",
-                at=said(files[0], f"MemoryMax={amount(unit.memory_max)}"),
+                at=evidence(files[0], f"MemoryMax={amount(unit.memory_max)}"),
                 why="if it needs more, the kernel kills the daemon, and the node is fenced",
                 fix=Fix("remove the limit", (), Applicability.GUIDED),
                 data=UnitSetting(unit.name, "MemoryMax"),

@@ -4,7 +4,7 @@ The cluster's daemons lack something on this host: free space, memory, a folder,
 """
 
 from hadoctor.facts.node.files import FileState
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.thing import file
 
@@ -22,7 +22,7 @@ def refuses(
     """`what`: what the user hacluster cannot do with it. `mode` and `owner` are those of the package."""
     return Finding(
         f"user hacluster cannot {what} {state.path} ({state.permissions} {state.owner}:{state.group})",
-        at=said(f"ls -ld {state.path}", state.listed),
+        at=evidence(f"ls -ld {state.path}", state.listed),
         why=why,
         severity=severity,
         fix=Fix(f"chown {owner} {state.path}; chmod {mode} {state.path}", (), Applicability.GUIDED),

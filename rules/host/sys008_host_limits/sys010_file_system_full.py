@@ -32,7 +32,7 @@ If the file system is small on purpose, and you monitor it.
 * the daemons, on full file systems
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.facts.node.wording import amount, percent
 from hadoctor.finding import Finding, Severity
@@ -69,7 +69,7 @@ def file_system_full(storage: Storage) -> Findings:
         needed = room.path.startswith(NEEDED)
         yield Finding(
             f"{mount} {'is full' if room.free < MIB else left}",
-            at=said(
+            at=evidence(
                 f"df {room.path}", f"{room.mount}: {amount(room.free)} free of {amount(room.total)}"
             ),
             why=next(why for path, why in EFFECTS if room.path.startswith(path)),

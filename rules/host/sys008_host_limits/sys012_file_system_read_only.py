@@ -31,7 +31,7 @@ Never.
 * the daemons, on a read-only file system
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
@@ -52,7 +52,7 @@ def file_system_read_only(storage: Storage) -> Findings:
         if room.read_only and room.path.startswith(NEEDED):
             yield Finding(
                 f"{room.path} is read-only",
-                at=said("/proc/self/mountinfo", f"{room.mount} ro"),
+                at=evidence("/proc/self/mountinfo", f"{room.mount} ro"),
                 why="the daemons cannot write there, so they do not start, or exit",
                 about=(file(room.path),),
             )

@@ -27,7 +27,7 @@ If a cache uses the memory and is not counted as available.
 * proc_meminfo(5)
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Memory
 from hadoctor.facts.node.wording import amount
 from hadoctor.finding import Finding, Severity
@@ -45,6 +45,6 @@ def memory_short(memory: Memory) -> Findings:
     if memory.available < memory.total // 50:
         yield Finding(
             f"only {amount(memory.available)} of {amount(memory.total)} of memory is available",
-            at=said("/proc/meminfo", f"MemAvailable: {memory.available // 1024} kB"),
+            at=evidence("/proc/meminfo", f"MemAvailable: {memory.available // 1024} kB"),
             why="the kernel may kill a cluster daemon, and then the node is fenced",
         )

@@ -28,7 +28,7 @@ If a program that hadoctor doesn't know sends the logs to another host.
 """
 
 from hadoctor.facts.node.log import LogStorage
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
 
@@ -38,7 +38,7 @@ def journal_not_stored(journal: LogStorage) -> Findings:
     if journal.lost and not journal.other:
         yield Finding(
             "the logs are lost at every reboot: the journal is kept only in memory",
-            at=said(journal.origin or "/var/log/journal", journal.line),
+            at=evidence(journal.origin or "/var/log/journal", journal.line),
             why="after a node was fenced, its logs are missing",
             severity=Severity.WARNING if journal.storage != "auto" else Severity.INFO,
             fix=Fix("Storage=persistent in /etc/systemd/journald.conf", (), Applicability.GUIDED),

@@ -33,7 +33,7 @@ Never.
 """
 
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -56,6 +56,6 @@ def account_missing(files: ClusterFiles) -> Findings:
     if orphaned and missing:
         yield Finding(
             f"{' and '.join(missing)} {'is' if len(missing) == 1 else 'are'} missing",
-            at=said("/etc/passwd"),
+            at=evidence("/etc/passwd"),
             why="Pacemaker's daemons run as hacluster, and do not start",
         )

@@ -43,7 +43,7 @@ property stonith-enabled=false
 """
 
 from hadoctor.facts.node.boot_mounts import BootMounts
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.fstab import FSTAB
 from hadoctor.model.pacemaker.boot_mounts import twice
@@ -59,7 +59,7 @@ def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findi
         yield Finding(
             one.message,
             one.resource.agent_at,
-            (Note(said(unit or FSTAB, one.mount.text), "mounts it at boot"),),
+            (Note(evidence(unit or FSTAB, one.mount.text), "mounts it at boot"),),
             "a booting node mounts it even if another node has it mounted",
             severity=Severity.WARNING if one.resource.clone else None,
             fix=Fix(f"on every node: {what}", (), Applicability.GUIDED),

@@ -8,7 +8,7 @@ Whether a daemon runs is asked of the kernel: systemd knows only the processes t
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Applicability, Finding, Fix, Note
@@ -49,10 +49,10 @@ def not_running(
     """`more`: what to add to the state of the unit; `remedy`: what to do, if not to start it;
     `start`: the service to start, if that starts this one as well."""
     unit = None if isinstance(services, Unknown) or not services.systemd else services.get(name)
-    at, state = said("/proc", f"no process of {name}"), ""
+    at, state = evidence("/proc", f"no process of {name}"), ""
     if unit is not None and unit.active:
         result = f" Result={unit.result}" if unit.result else ""
-        at = said(unit.origin or f"systemctl show {name}", f"ActiveState={unit.active}{result}")
+        at = evidence(unit.origin or f"systemctl show {name}", f"ActiveState={unit.active}{result}")
         state = _state(unit)
         notes = (*(notes or _last_lines(unit)), *_drop_ins(unit))
     return Finding(
@@ -75,7 +75,7 @@ def stopped_by_pacemaker(services: Services | Unknown) -> bool:
 
 def _last_lines(unit: Service) -> Iterator[Note]:
     for line in unit.last_lines:
-        yield Note(said(f"journalctl -u {unit.name}", line), "before it exited")
+        yield Note(evidence(f"journalctl -u {unit.name}", line), "before it exited")
 
 
 def _drop_ins(unit: Service) -> Iterator[Note]:
@@ -88,7 +88,7 @@ def _drop_ins(unit: Service) -> Iterator[Note]:
     )
     for path in unit.drop_ins if tried else ():
         if settings := [one.line for one in unit.overrides if one.path == path]:
-            yield Note(said(path, "; ".join(settings)), "a drop-in changes its unit")
+            yield Note(evidence(path, "; ".join(settings)), "a drop-in changes its unit")
 
 
 def _remedy(name: str, unit: Service | None, start: str) -> str:

@@ -42,7 +42,7 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.facts.node.wording import ago
@@ -79,7 +79,7 @@ def _refused(log: Log | Unknown) -> Iterator[Note]:
             when = f", {ago(log.now - symptom.last)}" if symptom.last is not None else ""
             if log.conf_changed_after(symptom):
                 when += "; corosync.conf has been changed since, so this may be fixed"
-            yield Note(said(symptom.origin, symptom.line), f"{kind.meaning}{when}")
+            yield Note(evidence(symptom.origin, symptom.line), f"{kind.meaning}{when}")
     if log.failed_exit and not told:
         for line in log.failed_exit.lines:
-            yield Note(said(log.failed_exit.origin, line), "before it exited")
+            yield Note(evidence(log.failed_exit.origin, line), "before it exited")

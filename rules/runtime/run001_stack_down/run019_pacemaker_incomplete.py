@@ -38,7 +38,7 @@ In the seconds after Pacemaker was started.
 * the subdaemons, killed one by one
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
@@ -59,7 +59,7 @@ def pacemaker_incomplete(stack: Stack) -> Findings:
         missing = ", ".join(stack.missing)
         yield Finding(
             f"pacemakerd runs without {missing}",
-            at=said("/proc", f"no process {missing}"),
+            at=evidence("/proc", f"no process {missing}"),
             why="the node cannot do its part in the cluster",
             about=tuple(map(daemon, stack.missing)),
         )

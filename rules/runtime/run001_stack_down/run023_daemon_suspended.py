@@ -29,7 +29,7 @@ While you debug it.
 * the daemons, suspended one by one
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import OTHERS, Stack
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
@@ -49,7 +49,7 @@ def daemon_suspended(stack: Stack) -> Findings:
     for name, pids in suspended.items():
         yield Finding(
             f"{name} is suspended by a signal (process {', '.join(map(str, pids))})",
-            at=said(f"/proc/{pids[0]}/status", "State: T (stopped)"),
+            at=evidence(f"/proc/{pids[0]}/status", "State: T (stopped)"),
             why="it does nothing until it continues",
             fix=Fix(
                 f"find out who suspended it; kill -CONT {' '.join(map(str, pids))} lets it continue",

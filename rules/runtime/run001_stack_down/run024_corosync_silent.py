@@ -38,7 +38,7 @@ In the first seconds after it was started.
 import re
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
@@ -70,7 +70,7 @@ def corosync_silent(
     if isolating and running.kind is not Missing.NO_PERMISSION:
         yield Finding(
             f"corosync runs (process {corosync.pid}), but in a network namespace of its own",
-            at=said(*isolating[0]),
+            at=evidence(*isolating[0]),
             why="neither the other nodes nor the programs of this host can reach it",
             fix=Fix(
                 "remove that line; then: systemctl daemon-reload && systemctl restart corosync",
@@ -82,7 +82,7 @@ def corosync_silent(
     elif running.kind is Missing.NO_ANSWER:
         yield Finding(
             f"corosync runs (process {corosync.pid}), but does not answer",
-            at=said("corosync-cmapctl", running.why),
+            at=evidence("corosync-cmapctl", running.why),
             why="it has not formed a ring yet, often because one of its own addresses is on no interface",
             about=(daemon("corosync"),),
         )

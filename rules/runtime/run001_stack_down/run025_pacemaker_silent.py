@@ -42,7 +42,7 @@ In the first seconds after Pacemaker was started.
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
@@ -63,7 +63,7 @@ def pacemaker_silent(stack: Stack, cluster: ClusterState | Unknown) -> Findings:
     if isinstance(cluster, Unknown) and cluster.kind is Missing.NO_ANSWER and not suspended:
         yield Finding(
             f"pacemakerd runs (process {master.pid}), but its subdaemons do not answer",
-            at=said("crm_mon -1 -r --output-as=xml", cluster.why),
+            at=evidence("crm_mon -1 -r --output-as=xml", cluster.why),
             why="a subdaemon hangs, or the host is overloaded",
             about=(daemon("pacemaker"),),
         )

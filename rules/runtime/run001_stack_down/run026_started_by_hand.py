@@ -34,7 +34,7 @@ While you test something.
 * corosync.service
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity
@@ -56,7 +56,7 @@ def started_by_hand(stack: Stack, services: Services) -> Findings:
     if unit.active in ("inactive", "failed"):
         yield Finding(
             f"corosync runs (process {corosync.pid}), but systemd reports it as {unit.active}",
-            at=said(unit.origin or "systemctl show corosync", f"ActiveState={unit.active}"),
+            at=evidence(unit.origin or "systemctl show corosync", f"ActiveState={unit.active}"),
             why="it was started by hand: systemd neither stops it nor starts pacemaker with it",
             about=(daemon("corosync"),),
         )

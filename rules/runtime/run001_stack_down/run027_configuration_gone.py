@@ -31,7 +31,7 @@ On a node that was taken out of its cluster.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -50,7 +50,7 @@ def configuration_gone(
     if corosync is not None:
         yield Finding(
             f"corosync runs (process {corosync.pid}), but {CONF} is gone",
-            at=said(CONF, f"no file {CONF}"),
+            at=evidence(CONF, f"no file {CONF}"),
             why="it continues with what it has read, but cannot start again",
             fix=fix,
             about=(daemon("corosync"), file(CONF)),
@@ -66,7 +66,7 @@ def configuration_gone(
         boots = any(unit.name in ("corosync", "pacemaker") and unit.enabled for unit in units)
         yield Finding(
             f"corosync cannot start: {CONF} is gone, but {left} here",
-            at=said(CONF, f"no file {CONF}"),
+            at=evidence(CONF, f"no file {CONF}"),
             why="this node was set up for a cluster and cannot join it",
             severity=None if boots else Severity.WARNING,
             fix=fix,

@@ -34,7 +34,7 @@ While you test something.
 """
 
 from hadoctor.facts.node.drift import differences
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.finding import Finding, Note, Severity
@@ -59,7 +59,7 @@ def another_file_in_use(corosync: Corosync, running: RunningMap, stack: Stack) -
         yield Finding(
             f"corosync uses {process.configuration} instead of this file",
             at=corosync.source.whole if not corosync.source.data else corosync.place("totem"),
-            notes=(Note(said("ps", line), "set by its environment or its arguments"),),
+            notes=(Note(evidence("ps", line), "set by its environment or its arguments"),),
             why="changes of this file have no effect",
             severity=Severity.ERROR if alone and differences(corosync, running) else None,
         )

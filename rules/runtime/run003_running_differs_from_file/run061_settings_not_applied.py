@@ -47,7 +47,7 @@ totem {
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drift import differences
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.proxmox import CONF as SHARED
 from hadoctor.facts.node.proxmox import PAUSE_HA, Proxmox
 from hadoctor.facts.node.running import RunningMap
@@ -70,7 +70,7 @@ def settings_not_applied(
         return
     found = differences(corosync, running)
     if found:
-        places = [d.entry.span if d.entry else said(MAP, running.line(d.key)) for d in found]
+        places = [d.entry.span if d.entry else evidence(MAP, running.line(d.key)) for d in found]
         more = f" (and {len(found) - 1} more)" if len(found) > 1 else ""
         yield Finding(
             f"corosync does not run with the settings in this file: {found[0]}{more}",

@@ -30,7 +30,7 @@ Never.
 """
 
 from hadoctor.defect import RefusedReload
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -50,7 +50,7 @@ def reload_rejected(running: RunningMap) -> Findings:
         return
     yield Finding(
         "corosync rejected its file at the last reload (corosync-cfgtool -R)",
-        at=said(MAP, running.line(READING)),
+        at=evidence(MAP, running.line(READING)),
         why="it keeps the old settings, but cannot start with this file",
         fix=Fix(
             "see what corosync -t reports, correct it, and reload again", (), Applicability.GUIDED

@@ -33,7 +33,7 @@ While you roll out a change.
 * the daemon, with different files
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -48,7 +48,7 @@ def config_versions_differ(running: RunningMap) -> Findings:
         versions = ", ".join(f"{running.name(m.nodeid)} {m.config_version}" for m in members)
         yield Finding(
             f"the nodes have read files with different config_version: {versions}",
-            at=said(MAP, "runtime.members.*.config_version"),
+            at=evidence(MAP, "runtime.members.*.config_version"),
             why="a node with a lower version than the others stops at its next start",
             fix=Fix(
                 "copy the right corosync.conf to all nodes, then run corosync-cfgtool -R once",

@@ -6,7 +6,7 @@ Membership has two levels. Corosync counts the nodes that share its ring, Pacema
 joined. A node can be in the ring alone, when its Pacemaker is not running or hangs while it joins.
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.source import Span
 
 WITHOUT_NODE = ("RUN048", "RUN052", "RUN055", "RUN077")
@@ -15,4 +15,4 @@ WITHOUT_NODE = ("RUN048", "RUN052", "RUN055", "RUN077")
 
 def shown(line: str) -> Span:
     """What crm_mon prints of a node or of the cluster."""
-    return said("crm_mon -1 -r --output-as=xml", line)
+    return evidence("crm_mon -1 -r --output-as=xml", line)

@@ -36,7 +36,7 @@ In the first seconds after corosync was started.
 """
 
 from hadoctor.facts.node.links import Ring
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
@@ -64,7 +64,7 @@ def no_ring(running: RunningMap, ring: Ring) -> Findings:
         often = f": {ring.gather_in_a_row} attempts have failed" if ring.gather_in_a_row else ""
         yield Finding(
             f"corosync cannot form a ring{often}",
-            at=said(STATS, "stats.srp.firewall_enabled_or_nic_failure = 1"),
+            at=evidence(STATS, "stats.srp.firewall_enabled_or_nic_failure = 1"),
             why=first.why,
             fix=first.fix,
             about=links(*running.links),
@@ -73,7 +73,7 @@ def no_ring(running: RunningMap, ring: Ring) -> Findings:
         yield Finding(
             f"corosync has received no token for {ring.token_age / 1000:.0f} s and is trying to form a"
             " new ring; its list of members is older",
-            at=said(STATS, f"stats.srp.time_since_token_last_received = {ring.token_age}"),
+            at=evidence(STATS, f"stats.srp.time_since_token_last_received = {ring.token_age}"),
             why=first.why,
             fix=first.fix,
             about=links(*running.links),

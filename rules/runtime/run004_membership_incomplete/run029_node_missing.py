@@ -47,7 +47,7 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, When, rule
@@ -82,9 +82,9 @@ def node_missing(
         yield Finding(
             f"{len(gone)} of {membership.configured} nodes {are} missing from the cluster: {names}"
             + (" (not certain yet)" if early else ""),
-            at=said(membership.origin),
+            at=evidence(membership.origin),
             notes=(
-                *(Note(said(membership.origin, one.line), one.said) for one in gone),
+                *(Note(evidence(membership.origin, one.line), one.said) for one in gone),
                 *first.notes,
             ),
             why=first.why,

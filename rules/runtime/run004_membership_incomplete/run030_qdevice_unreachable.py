@@ -37,7 +37,7 @@ While the server of the quorum device is being restarted.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap, number
@@ -64,9 +64,9 @@ def qdevice_unreachable(
         server = number(device.host.rpartition(":")[2])
         yield Finding(
             f"the quorum device {device.host} gives no vote: {device.state.lower()}",
-            at=said("corosync-qdevice-tool -s", f"State: {device.state}"),
+            at=evidence("corosync-qdevice-tool -s", f"State: {device.state}"),
             notes=tuple(
-                Note(said(one.origin, one.line), "from the log of corosync-qdevice")
+                Note(evidence(one.origin, one.line), "from the log of corosync-qdevice")
                 for one in (() if isinstance(log, Unknown) else log.symptoms)
                 if one.kind == "qdevice-unconnected"
             ),
@@ -79,7 +79,7 @@ def qdevice_unreachable(
             name = running.name(voter.nodeid)
             yield Finding(
                 f"{name} has no quorum device: {voter.device}",
-                at=said("corosync-quorumtool -s", voter.device),
+                at=evidence("corosync-quorumtool -s", voter.device),
                 why="corosync-qdevice is not running there, or cannot reach its server",
                 about=(daemon("corosync-qdevice"), node(name)),
             )

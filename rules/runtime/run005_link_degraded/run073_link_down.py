@@ -37,7 +37,7 @@ While somebody works on the network.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, RingAddresses
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, When, rule
@@ -68,9 +68,9 @@ def link_down(
             others = min(up.count(one.nodeid) for one in down)
             yield Finding(
                 f"link {link}{own(rings, link)} to {', '.join(names)} is down",
-                at=said(STATS, f"stats.knet.node{down[0].nodeid}.link{link}.connected = 0"),
+                at=evidence(STATS, f"stats.knet.node{down[0].nodeid}.link{link}.connected = 0"),
                 notes=tuple(
-                    Note(said(STATS), f"{running.name(one.nodeid)}: {one.one_way_loss}")
+                    Note(evidence(STATS), f"{running.name(one.nodeid)}: {one.one_way_loss}")
                     for one in down
                     if one.one_way
                 ),
@@ -83,7 +83,7 @@ def link_down(
         if ring.faulty:
             yield Finding(
                 f"ring {ring.link}{own(rings, ring.link)} is marked as faulty",
-                at=said("corosync-cfgtool -s", "FAULTY"),
+                at=evidence("corosync-cfgtool -s", "FAULTY"),
                 why="only the other ring still works",
                 about=links(ring.link),
             )

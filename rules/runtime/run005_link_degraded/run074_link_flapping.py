@@ -45,7 +45,7 @@ from hadoctor.facts.node.flapping import flapping
 from hadoctor.facts.node.link_interfaces import own_interfaces
 from hadoctor.facts.node.links import KnetLinks, RingAddresses
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Finding, Severity
@@ -80,7 +80,7 @@ def link_flapping(
         yield Finding(
             f"link {link}{own(rings, link)} to {one.name} went down {one.times} times, last {ago(one.ago)},"
             f" while {one.name} stayed a member",
-            at=said(one.log.origin, one.log.line),
+            at=evidence(one.log.origin, one.log.line),
             why=f"the interface lost its carrier {lost} times: check the cable and the switch port"
             if lost >= one.times
             else one.lost or "it loses packets: check the interface, the cable and the switch",

@@ -37,7 +37,7 @@ Never. Raise `totem.token`, or use a faster network.
 
 from hadoctor.facts.node.flapping import slow_links
 from hadoctor.facts.node.links import KnetLinks
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
@@ -63,7 +63,7 @@ def link_slow(running: RunningMap, knet: KnetLinks) -> Findings:
         yield Finding(
             f"the round trip to {name} on link {one.link} takes {slow / 1000:.0f} ms {when},"
             f" but the token timeout is only {token} ms",
-            at=said(STATS, f"stats.knet.node{one.nodeid}.link{one.link}.latency_ave"),
+            at=evidence(STATS, f"stats.knet.node{one.nodeid}.link{one.link}.latency_ave"),
             why="it takes more than a tenth of the timeout: under load, members drop out",
             about=(*links(one.link), node(name)),
         )

@@ -30,7 +30,7 @@ A few repeated messages are normal when a node joins.
 """
 
 from hadoctor.facts.node.links import Ring
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -52,6 +52,6 @@ def messages_resent(ring: Ring) -> Findings:
     if ring.again >= LEAST:
         yield Finding(
             f"corosync repeated {ring.again} messages within {ring.seconds:.1f} s",
-            at=said(STATS, f"stats.srp.mcast_retx = {ring.retransmitted}"),
+            at=evidence(STATS, f"stats.srp.mcast_retx = {ring.retransmitted}"),
             why="packets between the nodes get lost right now",
         )

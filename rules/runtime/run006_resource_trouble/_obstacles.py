@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
-from hadoctor.facts.node.copies import Copies, plain
+from hadoctor.facts.node.copies import Instances, plain
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.connectivity import writers
 from hadoctor.model.pacemaker.constraints import INFINITY, Colocation, Order
@@ -23,7 +23,7 @@ class Exclusion(NamedTuple):
     nodes: set[str]
 
 
-def obstacle(copies: Copies, cluster: ClusterState, pacemaker: Pacemaker) -> str:
+def obstacle(copies: Instances, cluster: ClusterState, pacemaker: Pacemaker) -> str:
     """Empty if nothing known excludes all available nodes or delays the start."""
     names = {copies.id, *copies.first.parents}
     if locked := copies.first.locked_to:

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import Copies, by_resource, plain
+from hadoctor.facts.node.copies import Instances, by_resource, plain
 from hadoctor.model.pacemaker.constraints import Constraint, Location
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
@@ -21,7 +21,7 @@ CAPACITY = "the capacity of the nodes decides where it may run (placement-strate
 
 
 class Still(NamedTuple):
-    copies: Copies
+    copies: Instances
     doubt: str = ""
     """What decides whether it runs, if that is not known from here."""
     proper: bool = False
@@ -36,7 +36,7 @@ def standing_still(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Stil
 
 
 def without_excuse(
-    cluster: ClusterState, pacemaker: Pacemaker, still: list[Copies]
+    cluster: ClusterState, pacemaker: Pacemaker, still: list[Instances]
 ) -> Iterator[Still]:
     """Those of `still` that neither the state of the cluster nor another resource holds back."""
     able = any(n.online and not (n.standby or n.maintenance or n.pending) for n in cluster.nodes)

@@ -63,7 +63,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource, plain
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -102,7 +102,7 @@ def floating_address_missing(
         restart = f"crm_resource --restart --resource={copies.id}"
         yield Finding(
             f"address {vip.literal} of resource '{copies.id}' is missing on this node, where the resource runs",
-            at=said("ip -j addr", f"no {vip.literal}"),
+            at=evidence("ip -j addr", f"no {vip.literal}"),
             why="clients get no answer, and the cluster does nothing: it does not manage the resource"
             if not managed
             else "clients get no answer until the next monitor notices it"

@@ -36,7 +36,7 @@ If you have disconnected it yourself, for example before an upgrade.
 """
 
 from hadoctor.facts.node.drbd import Drbd
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -55,6 +55,6 @@ def drbd_split_brain(drbd: Drbd) -> Findings:
                 to = f" to {peer.name}" if peer.name else ""
                 yield Finding(
                     f"DRBD resource '{resource.name}' has given up its connection{to} (StandAlone)",
-                    at=said("drbdsetup status --json", "StandAlone"),
+                    at=evidence("drbdsetup status --json", "StandAlone"),
                     why="after a split brain an administrator has to choose whose data to keep",
                 )

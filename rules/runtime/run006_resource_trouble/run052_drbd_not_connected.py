@@ -35,7 +35,7 @@ While the other node is down on purpose.
 """
 
 from hadoctor.facts.node.drbd import Drbd
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -56,6 +56,6 @@ def drbd_not_connected(drbd: Drbd) -> Findings:
                 to = f" to {peer.name}" if peer.name else ""
                 yield Finding(
                     f"DRBD resource '{resource.name}' is not connected{to} ({peer.connection})",
-                    at=said("drbdsetup status --json", peer.connection),
+                    at=evidence("drbdsetup status --json", peer.connection),
                     why="new data is only on one node",
                 )

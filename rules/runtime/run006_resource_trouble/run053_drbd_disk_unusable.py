@@ -34,7 +34,7 @@ While you replace the disk.
 """
 
 from hadoctor.facts.node.drbd import Drbd
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -60,7 +60,7 @@ def drbd_disk_unusable(drbd: Drbd) -> Findings:
             if state in BAD and not (state == "Inconsistent" and syncing):
                 yield Finding(
                     f"volume {volume} of DRBD resource '{resource.name}' is {state}",
-                    at=said("drbdsetup status --json", state),
+                    at=evidence("drbdsetup status --json", state),
                     why=f"{BAD[state]}: only the peer has the data",
                     severity=Severity.ERROR if state == "Failed" else None,
                 )

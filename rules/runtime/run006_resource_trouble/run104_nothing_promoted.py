@@ -43,7 +43,7 @@ clone dbs db meta promotable=true
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import Copies, by_resource
+from hadoctor.facts.node.copies import Instances, by_resource
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import UNPROMOTED
@@ -86,7 +86,7 @@ def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
         )
 
 
-def _should_be(copies: Copies, pacemaker: Pacemaker) -> bool:
+def _should_be(copies: Instances, pacemaker: Pacemaker) -> bool:
     resource = pacemaker.resources.get(copies.id)
     if resource is None or not copies.wanted:
         return False

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Note
 from hadoctor.source import Span
 
@@ -23,7 +23,7 @@ def reason(log: Log | Unknown, agents: Iterable[str]) -> tuple[Note, ...]:
     """Why one of these agents, such as stonith:fence_ipmilan, failed: its own words in the log."""
     names = tuple(f"{agent.rpartition(':')[2]}[" for agent in agents)
     return tuple(
-        Note(said(one.origin, one.line), "the message of the fence agent")
+        Note(evidence(one.origin, one.line), "the message of the fence agent")
         for one in (() if isinstance(log, Unknown) else log.symptoms)
         if one.kind == LOGGED and any(name in one.line for name in names)
     )
@@ -40,4 +40,4 @@ def by_target(history: FenceHistory) -> dict[str, list[FenceEvent]]:
 def shown(event: FenceEvent) -> Span:
     """What stonith_admin prints of an event."""
     line = f'action="{event.action}" target="{event.target}" status="{event.status}"'
-    return said("stonith_admin --history '*' --verbose", line)
+    return evidence("stonith_admin --history '*' --verbose", line)

@@ -42,7 +42,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import node
@@ -100,4 +100,4 @@ def _logged(log: Log | Unknown, target: str) -> Iterator[Note]:
     """Why Pacemaker decided to fence the node; only the log of the node that decided it has that."""
     for one in () if isinstance(log, Unknown) else log.symptoms:
         if one.kind in REASONS and target in one.line.split():
-            yield Note(said(one.origin, one.line), "the reason")
+            yield Note(evidence(one.origin, one.line), "the reason")

@@ -43,7 +43,7 @@ property stonith-enabled=true cluster-infrastructure=corosync
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.fence_device import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -73,7 +73,7 @@ def fence_device_not_registered(
         if not (names & located or device.disabled or unsure or device.id in devices.registered):
             yield Finding(
                 f"fence device '{device.id}' is configured, but the fencer of this node does not know it",
-                at=said("stonith_admin --list-registered", device.id),
+                at=evidence("stonith_admin --list-registered", device.id),
                 why="this node cannot use it; the log of pacemaker-fenced tells the reason",
                 about=resources(device.id),
             )

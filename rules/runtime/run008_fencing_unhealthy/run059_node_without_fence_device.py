@@ -47,7 +47,7 @@ property stonith-enabled=true cluster-infrastructure=corosync
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.fence_device import fence_devices
@@ -79,7 +79,7 @@ def node_without_fence_device(
         if one.node in members and one.node != own and not one.devices:
             yield Finding(
                 f"no fence device can fence '{one.node}'",
-                at=said(
+                at=evidence(
                     f"stonith_admin -l {one.node}",
                     '<list name="registered fence devices" count="0"/>',
                 ),

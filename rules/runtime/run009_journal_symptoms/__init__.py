@@ -10,7 +10,7 @@ of the last hour; what ended more than ten minutes ago is an info finding.
 from collections.abc import Iterator
 
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import CONF
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Finding, Severity
@@ -31,7 +31,7 @@ def logged(log: Log, *kinds: str, layer: str = "") -> Iterator[Finding]:
         recent = symptom.last is not None and log.now - symptom.last <= RECENT
         yield Finding(
             f"{kind.meaning}: {_when(symptom, log)}",
-            at=said(symptom.origin, symptom.line),
+            at=evidence(symptom.origin, symptom.line),
             why=kind.look if kind.stopped else f"check {kind.look}",
             severity=Severity.WARNING if recent else Severity.INFO,
             layer=layer,

@@ -9,7 +9,7 @@ the disks that it watches. When sbd starts, it creates the slot of its node on e
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisk, SbdSlot
 from hadoctor.facts.node.stack import Stack
 from hadoctor.source import Span
@@ -30,4 +30,4 @@ def watches(stack: Stack) -> bool:
 def listed(disk: SbdDisk, slot: SbdSlot | None = None) -> Span:
     """What sbd prints of a disk or a slot."""
     line = f"{slot.node} {slot.message} {slot.sender}" if slot else ""
-    return said(f"sbd -d {disk.path} list", line)
+    return evidence(f"sbd -d {disk.path} list", line)

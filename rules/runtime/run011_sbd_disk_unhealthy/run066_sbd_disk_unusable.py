@@ -28,7 +28,7 @@ While somebody works on the storage.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
@@ -47,7 +47,7 @@ def sbd_disk_unusable(disks: SbdDisks) -> Findings:
         if disk.trouble:
             yield Finding(
                 f"sbd cannot use '{disk.path}': {disk.trouble}",
-                at=said(disk.path, disk.trouble),
+                at=evidence(disk.path, disk.trouble),
                 why="more than half of the disks still work, so nodes can be fenced"
                 if disks.enough
                 else "nodes cannot be fenced: that needs more than half of the disks",

@@ -33,7 +33,7 @@ Never: remove the quota from corosync.service and the slices around it.
 """
 
 from hadoctor.facts.node.cpu import CpuTime
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 
@@ -54,7 +54,7 @@ def cpu_quota_reached(cpu: CpuTime) -> Findings:
             yield Finding(
                 f"corosync was paused {quota.held} times, for {quota.held_seconds:.1f} s in total{now}:"
                 f" {unit} may use only {quota.share:.0%} of a CPU",
-                at=said(f"/sys/fs/cgroup{quota.group}/cpu.stat", f"nr_throttled {quota.held}"),
+                at=evidence(f"/sys/fs/cgroup{quota.group}/cpu.stat", f"nr_throttled {quota.held}"),
                 why="corosync does not pass on the token while it is paused",
                 fix=Fix(f"systemctl set-property {unit} CPUQuota=", (), Applicability.GUIDED)
                 if unit.endswith((".service", ".slice"))

@@ -37,7 +37,7 @@ Never. It is only reported if corosync has logged that it was paused in the last
 
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import percent
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
@@ -55,7 +55,7 @@ def cpu_stolen(cpu: CpuTime, log: Log) -> Findings:
     if cpu.stolen >= STOLEN and paused(log):
         yield Finding(
             f"the hypervisor withholds {percent(cpu.stolen, 1)} of the CPU time, and corosync was paused",
-            at=said("/proc/stat", f"steal {cpu.stolen:.2f}"),
+            at=evidence("/proc/stat", f"steal {cpu.stolen:.2f}"),
             why="the host of this virtual machine is overloaded, or limits it",
             fix=Fix(
                 "reserve CPU time for this machine on its host, or move it to another host",

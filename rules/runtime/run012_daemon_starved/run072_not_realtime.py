@@ -38,7 +38,7 @@ With `system.sched_rr: no` in corosync.conf, nothing is reported.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
@@ -67,6 +67,6 @@ def not_realtime(cpu: CpuTime, log: Log, corosync: Corosync | Unknown) -> Findin
     )
     yield Finding(
         f"corosync runs with {cpu.policy} instead of SCHED_RR{memory} and was paused",
-        at=said("chrt -p $(pidof corosync)", f"scheduling policy: {cpu.policy}"),
+        at=evidence("chrt -p $(pidof corosync)", f"scheduling policy: {cpu.policy}"),
         why=f"any busy process on the host can delay it{waited}",
     )

@@ -40,7 +40,7 @@ from hadoctor.defect import SetAside
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -63,7 +63,7 @@ def standby_until_restart(
                 continue
             yield Finding(
                 f"node '{node.name}' is in {state} until its Pacemaker restarts: {in_words}",
-                at=said("crm_mon -1 -r --output-as=xml", f'name="{node.name}" {state}="true"'),
+                at=evidence("crm_mon -1 -r --output-as=xml", f'name="{node.name}" {state}="true"'),
                 why="the cluster runs no resources there"
                 if state == "standby"
                 else "the cluster does not start, stop or monitor resources there",

@@ -48,7 +48,7 @@ property node-health-strategy=only-green cluster-infrastructure=corosync
 
 from hadoctor import thing
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
@@ -64,7 +64,7 @@ def node_unhealthy(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
         if node.steady and node.name in ill:
             yield Finding(
                 f"the cluster runs no resources on '{node.name}', whose health is {node.health}: {in_words}",
-                at=said(
+                at=evidence(
                     "crm_mon -1 -r --output-as=xml", f'name="{node.name}" health="{node.health}"'
                 ),
                 why=f"node-health-strategy is '{strategy(pacemaker)}'",

@@ -31,7 +31,7 @@ If another program sets the clock, such as the guest tools of the hypervisor or 
 """
 
 from hadoctor.facts.node.clock import Clock, TimeDaemon
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
 from hadoctor.rule import Findings, rule
@@ -47,15 +47,15 @@ def time_service_down(clock: Clock) -> Findings:
         return
     if clock.helpers:
         words = listed(clock.helpers)
-        yield Unchecked(f"whether {words} sets the clock", said("/proc", words))
+        yield Unchecked(f"whether {words} sets the clock", evidence("/proc", words))
     elif clock.daemons:
         yield _stopped(clock.daemons)
     elif clock.container:
-        yield Unchecked("whether the host of this container sets the clock", said("/proc"))
+        yield Unchecked("whether the host of this container sets the clock", evidence("/proc"))
     else:
         yield Finding(
             "no time service is installed (chronyd, ntpd or systemd-timesyncd)",
-            at=said("/proc/*/comm"),
+            at=evidence("/proc/*/comm"),
             why=WHY,
             fix=Fix("install and enable chrony", (), Applicability.GUIDED),
         )
@@ -68,8 +68,9 @@ def _stopped(daemons: tuple[TimeDaemon, ...]) -> Finding:
     states = ("has failed", "have failed") if first.failed else ("is stopped", "are stopped")
     return Finding(
         f"no time service is running: {listed(names)} {states[len(names) > 1]}",
-        at=said(f"systemctl is-active {names[0]}", "failed" if first.failed else "inactive"),
-        notes=(Note(said("chronyd -p", rejected), "error in its configuration"),) * bool(rejected),
+        at=evidence(f"systemctl is-active {names[0]}", "failed" if first.failed else "inactive"),
+        notes=(Note(evidence("chronyd -p", rejected), "error in its configuration"),)
+        * bool(rejected),
         why=WHY,
         fix=Fix(
             f"correct what chronyd -p reports, then {start}" if rejected else start,

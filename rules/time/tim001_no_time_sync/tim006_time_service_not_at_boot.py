@@ -29,7 +29,7 @@ If something else starts the service, such as a configuration management tool.
 """
 
 from hadoctor.facts.node.clock import Clock
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
 
@@ -42,7 +42,7 @@ def time_service_not_at_boot(clock: Clock) -> Findings:
     if daemon.enabled is False:
         yield Finding(
             f"{daemon.label} is running, but does not start at boot",
-            at=said(f"systemctl is-enabled {daemon.unit}", "disabled"),
+            at=evidence(f"systemctl is-enabled {daemon.unit}", "disabled"),
             why="after a reboot no program keeps the clock right",
             fix=Fix(f"systemctl enable {daemon.unit}", (), Applicability.GUIDED),
         )

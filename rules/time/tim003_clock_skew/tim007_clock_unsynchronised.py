@@ -40,7 +40,7 @@ In the first minutes after a reboot.
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.clock import Clock
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
 from hadoctor.model.address import Literal, parse
@@ -59,9 +59,9 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
         return  # TIM005 reports that.
     state = clock.state
     if state is None:
-        yield Unchecked(f"whether the clock is right: {clock.why}", said("clock", clock.why))
+        yield Unchecked(f"whether the clock is right: {clock.why}", evidence("clock", clock.why))
         return
-    at, name = said(state.command, state.line), clock.running[0].label
+    at, name = evidence(state.command, state.line), clock.running[0].label
     silent = bool(state.sources) and state.reachable == 0
     if state.follows and not silent and state.sources != 0:
         return

@@ -35,7 +35,7 @@ In the first minutes after a reboot.
 """
 
 from hadoctor.facts.node.clock import Clock
-from hadoctor.facts.node.place import said
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
 
@@ -61,7 +61,7 @@ def clock_wrong(clock: Clock) -> Findings:
         yield Finding(
             f"the clock is {seconds} s {direction} {source}",
             # Its line is one for programs, and says no more than the message.
-            at=said(state.command),
+            at=evidence(state.command),
             why="times from this node and from the others don't match, in logs and for Pacemaker",
             severity=Severity.ERROR if abs(state.offset) > FAR else Severity.WARNING,
             data=state,

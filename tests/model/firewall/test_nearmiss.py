@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from hadoctor.rules.firewall._near_misses import misses
 
-from hadoctor.facts.files import from_bytes
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import from_bytes
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.iptables import read

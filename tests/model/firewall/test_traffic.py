@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.files import from_bytes
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import from_bytes
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
 from hadoctor.model.firewall.judge import Standing, judge

@@ -6,10 +6,10 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.edit import apply
-from hadoctor.facts.files import from_bytes
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Applicability, Edit
+from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker import edits
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULTS

@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.files import subjects
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import subjects
 from hadoctor.model.pacemaker.sbd import read
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS

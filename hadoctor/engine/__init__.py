@@ -1,0 +1,12 @@
+"""Runs the rules, and collects their findings in a `Report`.
+
+* `registry` finds and loads the rules; `page` reads their pages.
+* `run` judges each group of inputs: `apply` runs one rule, `cache` runs it once for nodes with the same
+  facts, `dedupe` orders the findings, and `outcome` is the result.
+* `settings`, `profiles`, `suppress` and `baseline` (with `fingerprint`) are the user's ways to change it.
+* `fix` applies the fixes of `check --fix`.
+"""
+
+from hadoctor.engine.outcome import Report
+
+__all__ = ["Report"]

@@ -1,0 +1,184 @@
+"""A baseline records the findings that a team has accepted for now, so that only new ones are reported."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cache
+from typing import Any, NamedTuple
+
+from hadoctor.engine.fingerprint import fingerprint, subjects, surroundings
+from hadoctor.engine.outcome import Baselined, Report
+from hadoctor.inputs.reading import read_bytes
+
+FORMAT = "hadoctor-baseline-1"
+
+
+class BaselineError(ValueError):
+    """The file cannot be used as a baseline."""
+
+
+class Entry(NamedTuple):
+    path: str
+    """Relative to the baseline, so that it works in every checkout and from every folder."""
+    code: str
+    message: str
+    """Only for people who read the file."""
+    about: list[str]
+    places: int
+    """A finding that has spread to more places is new."""
+    fingerprint: str
+    surroundings: str
+
+
+def dump(entries: Iterable[Entry]) -> bytes:
+    """Sorted, with a line for each finding, so that a change is easy to review."""
+    lines = ",\n".join(json.dumps(entry._asdict()) for entry in sorted(entries))
+    return f'{{"format": "{FORMAT}", "findings": [\n{lines}\n]}}\n'.encode()
+
+
+def load(path: str) -> list[Entry]:
+    if not os.path.isfile(path):
+        raise BaselineError(f"{path}: no such baseline; create it with --write-baseline")
+    data = read_bytes(path)
+    if not isinstance(data, bytes):
+        raise BaselineError(f"{path}: {data.error}")
+    try:
+        document = json.loads(data)
+        if document["format"] == FORMAT:
+            return [_entry(one) for one in document["findings"]]
+    except (ValueError, KeyError, TypeError, RecursionError):
+        pass
+    raise BaselineError(f"{path}: not a baseline in the format {FORMAT}")
+
+
+def _entry(fields: Mapping[str, Any]) -> Entry:
+    entry = Entry(*(fields[name] for name in Entry._fields))
+    kinds = (str, str, str, list, int, str, str, *(str for _ in entry.about))
+    if not all(map(isinstance, (*entry, *entry.about), kinds)):
+        raise TypeError
+    return entry
+
+
+def entries_of(report: Report, path: str) -> list[Entry]:
+    """The findings of a report, in its order, for the baseline at `path`."""
+    relative = _relative_to(path)
+    return [
+        Entry(
+            relative(one.finding.at.source.name),
+            one.code,
+            one.finding.message,
+            subjects(one.finding),
+            1 + len(one.finding.notes),
+            fingerprint(one),
+            surroundings(one.finding.at),
+        )
+        for one in report.findings
+    ]
+
+
+def without_known(
+    report: Report, known: Sequence[Entry], path: str, given: Iterable[str]
+) -> Report:
+    """The report with only its new findings. `given`: the files and folders that were checked."""
+    current = entries_of(report, path)
+    renamed = _renamed(known, current, os.path.dirname(path))
+    left = [entry._replace(path=renamed.get(entry.path, entry.path)) for entry in known]
+    new = dict(enumerate(current))
+    for key, fits in _PASSES:
+        candidates = defaultdict(list)
+        for entry in left:
+            candidates[key(entry)].append(entry)
+        for number, entry in list(new.items()):
+            alike = candidates[key(entry)]
+            if match := next((old for old in alike if fits(entry, old)), None):
+                alike.remove(match)
+                del new[number]
+        left = [entry for alike in candidates.values() for entry in alike]
+    spread = {(entry.path, entry.fingerprint) for entry in new.values()}
+    missing = (entry for entry in left if (entry.path, entry.fingerprint) not in spread)
+    gone = _looked_for(missing, report, _relative_to(path), given)
+    return report._replace(
+        findings=tuple(report.findings[number] for number in new),
+        baseline=Baselined(path, len(current) - len(new), gone),
+    )
+
+
+def _no_larger(new: Entry, old: Entry) -> bool:
+    return new.places <= old.places
+
+
+def _partly_fixed(new: Entry, old: Entry) -> bool:
+    """One finding can list several resources. Fixing one of them must not fail the build."""
+    return bool(new.about) and set(new.about) < set(old.about) and _no_larger(new, old)
+
+
+_PASSES: tuple[tuple[Callable[[Entry], object], Callable[[Entry, Entry], bool]], ...] = (
+    (lambda entry: (entry.path, entry.fingerprint, entry.surroundings), _no_larger),
+    (lambda entry: (entry.path, entry.fingerprint), _no_larger),
+    (lambda entry: (entry.path, entry.code), _partly_fixed),
+)
+"""From the closest match to the loosest. Each entry hides one finding."""
+
+
+def _relative_to(baseline: str) -> Callable[[str], str]:
+    folder = os.path.realpath(os.path.dirname(baseline))
+
+    @cache
+    def relative(name: str) -> str:
+        return os.path.relpath(os.path.realpath(name), folder)
+
+    return relative
+
+
+def _renamed(known: Sequence[Entry], current: Sequence[Entry], folder: str) -> dict[str, str]:
+    """For each file that no longer exists, the new file that shares most of its findings."""
+    before, now = {entry.path for entry in known}, {entry.path for entry in current}
+    vanished = {
+        path
+        for path in before - now
+        # The places in saved facts are called FILE:ORIGIN.
+        if not any(os.path.exists(os.path.join(folder, p)) for p in (path, path.partition(":")[0]))
+    }
+    owners = defaultdict(set)
+    for entry in known:
+        if entry.path in vanished:
+            owners[entry.fingerprint].add(entry.path)
+    fresh = {(entry.path, entry.fingerprint) for entry in current if entry.path not in before}
+    shared = Counter((old, new) for new, mark in fresh for old in owners[mark])
+    sizes = Counter(entry.path for entry in (*known, *current))
+
+    def distance(pair: tuple[str, str]) -> tuple[int, int, tuple[str, str]]:
+        return -shared[pair], abs(sizes[pair[0]] - sizes[pair[1]]), pair
+
+    renamed: dict[str, str] = {}
+    taken = set()
+    for old, new in sorted(shared, key=distance):
+        if old not in renamed and new not in taken:
+            renamed[old] = new
+            taken.add(new)
+    return renamed
+
+
+def _looked_for(
+    entries: Iterable[Entry], report: Report, relative: Callable[[str], str], given: Iterable[str]
+) -> tuple[tuple[str, str, str], ...]:
+    """A finding is not gone just because its file or rule was not a part of this run."""
+    roots = tuple(f"{relative(path)}{end}" for path in given for end in "/:")
+    unread = {relative(one.path) for one in report.unreadable}
+    skipped = {(relative(one.input), one.code) for one in report.skipped}
+    return tuple(
+        (entry.path, entry.code, entry.message)
+        for entry in sorted(entries)
+        if (f"{entry.path}/".startswith(roots) or _above(roots, entry.path))
+        and entry.code in report.checked
+        and entry.path not in unread
+        and (entry.path, entry.code) not in skipped
+    )
+
+
+def _above(roots: tuple[str, ...], path: str) -> bool:
+    """Whether a root such as `./` or `../` contains the path."""
+    return any(not root.strip("./") and root.count("../") >= path.count("../") for root in roots)

@@ -1,0 +1,233 @@
+"""Applies fixes to the text of one input, repeatedly, without introducing new errors.
+
+Fixes are edits on spans. Each pass applies the fixes that do not touch each other, then reads and
+checks the result again, until no fixes are left. A fix is dropped and reported if it causes a new
+error, or does not remove its finding.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Callable
+from typing import NamedTuple
+
+from hadoctor.edit import apply
+from hadoctor.engine.registry import RuleSet, rule_of
+from hadoctor.engine.run import MOST, Report, Settings, run
+from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
+from hadoctor.inputs.files import from_bytes
+from hadoctor.source import shown
+from hadoctor.target import Targets
+from hadoctor.util.secret import masked
+
+PASSES = 50
+"""More passes than any file has needed; stops pairs of fixes that undo each other."""
+PASSES_ASKED = 5000
+"""The same if the user confirms each fix, which then has a pass of its own."""
+
+Check = Callable[[bytes], Report]
+Choice = Callable[[Reported, bytes, bytes], bool]
+
+
+def checker(
+    path: str,
+    rules: RuleSet,
+    targets: Targets,
+    beside: str | None = None,
+    kind: str = "",
+    settings: Settings = Settings(),  # noqa: B008 an immutable value
+) -> Check:
+    """Returns a function that checks a text as if it were at `path`. `beside`: the folder with the
+    other files that belong to it; `kind`: its language, which no fix changes; `settings`: ignored
+    findings are not fixed."""
+
+    def check(text: bytes) -> Report:
+        return run([from_bytes(path, text, targets, beside, kind)], rules, targets, settings)
+
+    return check
+
+
+class Fixed(NamedTuple):
+    data: bytes
+    """The text with the fixes applied."""
+    applied: tuple[Reported, ...]
+    dropped: tuple[Reported, ...]
+    """Fixes that would have caused a new error, or not removed their finding."""
+    report: Report
+    """The report on the new text."""
+
+
+def fix(
+    data: bytes,
+    check: Check,
+    classes: frozenset[Applicability],
+    choose: Choice | None = None,
+) -> Fixed:
+    """`check` returns the report on a text; `choose` is called for each fix, with the text before
+    and after it."""
+    report = check(data)
+    applied: list[Reported] = []
+    refused: set[tuple[object, ...]] = set()
+    dropped: list[Reported] = []
+    for _ in range(PASSES if choose is None else PASSES_ASKED):
+        waiting = [r for r in usable(report, classes) if r.identity not in refused]
+        batch = _apart(waiting)
+        if not batch:
+            break
+        if choose is not None:
+            batch = [_cause(batch[0], waiting)]
+            after = apply(data, _edits(batch))
+            if after == data or not choose(batch[0], data, after):
+                refused.add(batch[0].identity)
+                continue
+        good, bad = _sift(batch, data, report, check)
+        dropped += bad
+        refused.update(one.identity for one in bad)
+        # If some fixes were dropped, try the others together once more. If none were, but there is
+        # still more than one group, they only fail together: apply the first one.
+        if good and (len(good) == 1 or not bad):
+            applied += good[0].fixes
+            data, report = good[0].data, good[0].report
+    else:
+        left = (r for r in usable(report, classes) if r.identity not in refused)
+        dropped += left
+    return Fixed(data, tuple(applied), tuple(dropped), report)
+
+
+def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
+    """Removes the comments that suppress nothing, if their rules had all that they can use."""
+    report = fixed.report
+    complete = (
+        report.checked - {one.code for one in report.skipped} - {b.code for b in report.broken}
+    )
+
+    def conclusive(code: str) -> bool:
+        return code in complete and (rule := rule_of(code)) is not None and not rule.optional
+
+    lines = {
+        one.at.line
+        for one in report.unused
+        if one.codes
+        and all(map(conclusive, one.codes))
+        and one.at.source.data == fixed.data
+        and shown(one.at.source.line_bytes(one.at.line)).strip() == one.at.text.strip()
+    }
+    if not lines:
+        return fixed
+    data = b"\n".join(line for n, line in enumerate(fixed.data.split(b"\n"), 1) if n not in lines)
+    after = check(data)
+    return fixed if new_errors(report, after) else fixed._replace(data=data, report=after)
+
+
+def difference(before: bytes, after: bytes, old: str, new: str, context: int = 3) -> list[str]:
+    """A unified diff without secrets; `old` and `new` are the names of the texts."""
+    from hadoctor.syntax.diff import unified
+
+    def lines(data: bytes) -> list[str]:
+        *ended, last = (shown(_masked(line)) for line in data.split(b"\n"))
+        return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended
+
+    hunks = list(unified(lines(before), lines(after), context))
+    found = [f"--- {old}", f"+++ {new}", *hunks] if hunks else []
+    return [line for one in found for line in one.split("\n")]
+
+
+def _masked(line: bytes) -> bytes:
+    """UTF-16 and colour codes would hide a secret from the mask, but not from the reader."""
+    plain = re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", line)
+    return line if masked(plain) == plain else masked(plain)
+
+
+class _Step(NamedTuple):
+    """Fixes that work together, and the resulting text."""
+
+    fixes: list[Reported]
+    data: bytes
+    report: Report
+
+
+def _sift(
+    batch: list[Reported], data: bytes, report: Report, check: Check
+) -> tuple[list[_Step], list[Reported]]:
+    """Splits the batch into groups that work, and fixes that fail even on their own."""
+    after = apply(data, _edits(batch))
+    if after != data:
+        result = check(after)
+        if not new_errors(report, result) and _gone(batch, report, result):
+            return [_Step(batch, after, result)], []
+    if len(batch) == 1:
+        return [], batch
+    half = len(batch) // 2
+    good, bad = _sift(batch[:half], data, report, check)
+    more_good, more_bad = _sift(batch[half:], data, report, check)
+    return good + more_good, bad + more_bad
+
+
+def usable(report: Report, classes: frozenset[Applicability]) -> list[Reported]:
+    """The findings with a fix of these classes that applies to exactly this text."""
+    return [r for r in report.findings if _wanted(r, classes)]
+
+
+def _wanted(reported: Reported, classes: frozenset[Applicability]) -> bool:
+    fix = reported.finding.fix
+    if fix is None or not fix.edits or fix.applicability not in classes:
+        return False
+    return all(e.span.source.name == reported.finding.at.source.name for e in fix.edits)
+
+
+def _apart(waiting: list[Reported]) -> list[Reported]:
+    """As many fixes as possible that do not touch each other, from top to bottom."""
+    chosen: list[Reported] = []
+    taken = bytearray(max((edit.span.end for edit in _edits(waiting)), default=0) + 1)
+    for reported in waiting:
+        spans = [(e.span.start, e.span.end) for e in _edits([reported])]
+        if all(taken.find(1, start, end + 1) < 0 for start, end in spans):
+            chosen.append(reported)
+            for start, end in spans:
+                taken[start : end + 1] = b"\1" * (end + 1 - start)
+    return chosen
+
+
+def _cause(one: Reported, waiting: list[Reported]) -> Reported:
+    """The finding that covers this one, if it also has a fix: a misspelt option before a missing one."""
+    for other in waiting:
+        rule = rule_of(other.code)
+        if rule is not None and other.code != one.code and one.within(rule.covers):
+            return other
+    return one
+
+
+def _edits(reported: list[Reported]) -> list[Edit]:
+    fixes: list[Fix] = [r.finding.fix for r in reported if r.finding.fix]
+    return [edit for fix in fixes for edit in fix.edits]
+
+
+def new_errors(before: Report, after: Report) -> set[str]:
+    """The codes of new errors, and of findings that did not block before."""
+
+    def errors(report: Report) -> Counter[str]:
+        return Counter(r.code for r in report.findings if r.severity is Severity.ERROR)
+
+    blocked = {r.code for r in before.findings if r.finding.blocks}
+    blocks = {r.code for r in after.findings if r.finding.blocks}
+    grown = errors(after) - errors(before)
+    # If a syntax error prevented rules from running, they may find more once it is fixed.
+    newly_checked = {s.code for s in before.skipped if s.at is None}
+    return {code for code in grown if code not in newly_checked} | (
+        blocks - blocked - newly_checked
+    )
+
+
+def _gone(batch: list[Reported], before: Report, after: Report) -> bool:
+    """Whether the batch has reduced the number of findings. Otherwise the fixes would be applied
+    again and again."""
+
+    def counted(report: Report) -> Counter[tuple[object, ...]]:
+        return Counter(one.identity for one in report.findings)
+
+    was, now = counted(before), counted(after)
+    # If there are very many findings, not all are listed, so others take the place of the fixed
+    # ones.
+    codes = Counter(reported.code for reported in after.findings)
+    return all(now[one.identity] < was[one.identity] or codes[one.code] >= MOST for one in batch)

@@ -1,0 +1,103 @@
+"""The result of a run."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from hadoctor.engine.suppress import Unused
+from hadoctor.facts.subject import Input, Subject
+from hadoctor.finding import Reported, Severity
+from hadoctor.source import Span
+from hadoctor.target import Target, Targets
+from hadoctor.util.record import NamedTuple
+
+if TYPE_CHECKING:
+    from hadoctor.facts.node.unseen import Unseen
+    from hadoctor.inputs.folders import Unread
+    from hadoctor.verdict.types import Verdict
+
+
+class Skipped(NamedTuple):
+    """A rule that was skipped, or a part of its check, with the reason."""
+
+    code: str
+    name: str
+    why: str
+    input: str
+    at: Span | None = None
+
+
+class Broken(NamedTuple):
+    """A rule that raised an exception: a bug in hadoctor, never the fault of the input."""
+
+    code: str
+    name: str
+    error: str
+    input: str
+
+
+class ClusterFiles(NamedTuple):
+    """The inputs that belong to one cluster. `name` is its cluster_name, if it has one."""
+
+    name: str | None
+    files: tuple[str, ...]
+
+
+class Baselined(NamedTuple):
+    """What the baseline at `path` did to a report."""
+
+    path: str
+    hidden: int
+    gone: tuple[tuple[str, str, str], ...]
+    """Path, code and message of each recorded finding that no longer occurs."""
+
+
+class Report(NamedTuple):
+    """The result of a run."""
+
+    version: str
+    targets: Targets
+    inputs: tuple[Input, ...]
+    findings: tuple[Reported, ...]
+    skipped: tuple[Skipped, ...]
+    broken: tuple[Broken, ...]
+    passed: int
+    """How many checks passed."""
+    suppressed: int
+    """How many findings a comment in the input suppressed."""
+    unused: tuple[Unused, ...]
+    """Unused suppressions."""
+    checked: frozenset[str] = frozenset()
+    """The codes of the rules that ran, whether they found anything or not."""
+    clusters: tuple[ClusterFiles, ...] = ()
+    """The clusters, if there are several configurations."""
+    verdicts: tuple[Verdict, ...] | None = None
+    """The predictions of Pacemaker's scheduler, if it was asked."""
+    unread: tuple[Unread, ...] = ()
+    """Files in the given folders that look like configurations but were not read."""
+    unseen: tuple[Unseen, ...] = ()
+    """Important facts about the nodes that are unknown. Without them, nobody can say that a cluster
+    is healthy."""
+    releases: tuple[tuple[str, Target], ...] = ()
+    """Each program and release that an input was checked against. `targets` has one per program."""
+    bundles: dict[str, object] | None = None
+    """For support bundles: their origins and timeline, as keys of the JSON report."""
+    baseline: Baselined | None = None
+    subjects: tuple[Subject, ...] = ()
+    """The inputs with their facts, from which the HTML page draws the clusters."""
+    caveats: tuple[str, ...] = ()
+    """What limits the diagnosis of support bundles."""
+
+    @property
+    def mixed(self) -> bool:
+        """Whether inputs were checked against different releases of a program. Callers of
+        `hadoctor.check()` rely on it."""
+        different = {(program, target.release) for program, target in self.releases}
+        return len(different) > len(dict(self.releases))
+
+    @property
+    def unreadable(self) -> tuple[Input, ...]:
+        return tuple(i for i in self.inputs if i.error)
+
+    def count(self, severity: Severity) -> int:
+        return sum(r.severity is severity for r in self.findings)

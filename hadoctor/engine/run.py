@@ -1,0 +1,193 @@
+"""Runs rules on groups of inputs. A rule can report findings, pass, be skipped or fail; the run
+always continues."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from hadoctor.engine import suppress
+from hadoctor.engine.apply import MOST, Answer, applies, apply, describe
+from hadoctor.engine.dedupe import merged, place
+from hadoctor.engine.outcome import Broken, ClusterFiles, Report, Skipped
+from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.settings import Settings
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.groups import Group, groups
+from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject
+from hadoctor.finding import Applicability, Finding, Fix, Reported, Unchecked
+from hadoctor.rule import Rule
+from hadoctor.target import DEFAULTS, Target, Targets
+
+if TYPE_CHECKING:
+    from hadoctor.engine.cache import SharedAnswers
+    from hadoctor.facts.node.unseen import Unseen
+
+__all__ = ["MOST", "Report", "Settings", "Skipped", "describe", "run"]
+
+
+def run(
+    inputs: Iterable[Subject | Input],
+    rules: RuleSet,
+    targets: Targets = DEFAULTS,
+    settings: Settings = Settings(),  # noqa: B008 an immutable value
+    *,
+    per_node: bool = False,
+    early: Callable[[list[Reported]], None] | None = None,
+) -> Report:
+    """Checks all inputs. `targets`: the releases for inputs that do not bring their own.
+    `per_node`: report a finding that several nodes share once for each of them. `early` gets
+    findings as soon as they are final; the report has them too."""
+    from hadoctor import __version__
+
+    given = tuple(inputs)
+    subjects = tuple(one for one in given if isinstance(one, Subject))
+    seen = [one.input if isinstance(one, Subject) else one for one in given]
+    judge = _Judge(rules, settings, subjects)
+    clusters: tuple[ClusterFiles, ...] = ()
+    nodes: list[tuple[str, ...]] = []
+    comments = [one for subject in subjects for one in judge.comments(subject)]
+    by_file: dict[str, list[suppress.Suppression]] = {}
+    for comment in comments:
+        by_file.setdefault(comment.at.source.name, []).append(comment)
+    for group in groups(subjects, settings.platform):
+        if isinstance(group, Input):
+            seen.append(group)
+            continue
+        before = len(judge.found)
+        judge.judge(group)
+        # The findings of saved nodes may still be merged.
+        if early and not any(member.saved for member in group.members):
+            early(_unsuppressed(merged(judge.found[before:], ()), by_file))
+        if group.scope == FLEET:
+            clusters = _clusters(group)
+        elif group.scope == PEERS and not per_node:
+            nodes.append(tuple(member.prefix for member in group.members))
+    kept, suppressed, unused = suppress.apply(merged(judge.found, nodes), comments, None)
+    releases = tuple(sorted(set(_releases(subjects, targets))))
+    return Report(
+        __version__,
+        _common(subjects, targets)._replace(**dict(releases)),
+        (*seen, *rules.unloaded, *judge.failed.values()),
+        tuple(kept),
+        tuple(judge.skipped),
+        tuple(judge.broken),
+        judge.passed,
+        suppressed,
+        tuple(unused),
+        frozenset(judge.checked),
+        clusters,
+        unseen=tuple(_unseen(subjects)),
+        releases=releases,
+    )
+
+
+def _unsuppressed(
+    found: list[Reported], by_file: dict[str, list[suppress.Suppression]]
+) -> list[Reported]:
+    names = {one.finding.at.source.name for one in found}
+    names |= {note.at.source.name for one in found for note in one.finding.notes}
+    return suppress.apply(found, [one for name in names for one in by_file.get(name, ())], None)[0]
+
+
+def _releases(subjects: tuple[Subject, ...], targets: Targets) -> Iterator[tuple[str, Target]]:
+    programs = {"crm": ("pacemaker", "crmsh"), "cib": ("pacemaker",)}
+    for subject in subjects:
+        for program in programs.get(subject.input.kind, ("corosync",)):
+            yield program, getattr(subject.targets or targets, program)
+
+
+def _common(subjects: tuple[Subject, ...], targets: Targets) -> Targets:
+    own = {subject.targets or targets for subject in subjects}
+    return own.pop() if len(own) == 1 else targets
+
+
+def _unseen(subjects: tuple[Subject, ...]) -> Iterator[Unseen]:
+    for subject in subjects:
+        if subject.language == NODE:
+            from hadoctor.facts.node.unseen import unseen
+
+            yield from unseen(subject.input.path, subject.facts)
+
+
+def _clusters(fleet: Group) -> tuple[ClusterFiles, ...]:
+    from hadoctor.facts.fleet import Fleet
+
+    known = fleet.facts.get(Fleet) if isinstance(fleet.facts, Facts) else None
+    clusters = known.clusters if isinstance(known, Fleet) else ()
+    return tuple(ClusterFiles(cluster.name, cluster.paths) for cluster in clusters)
+
+
+class _Judge:
+    """Applies rules to groups, and collects the results."""
+
+    def __init__(self, rules: RuleSet, settings: Settings, subjects: Iterable[Subject]) -> None:
+        self.allows = {one.input.path: one.allows for one in subjects if one.allows}
+        self.rules = rules
+        self.settings = settings
+        self.found: list[Reported] = []
+        self.skipped: list[Skipped] = []
+        self.broken: list[Broken] = []
+        self.failed: dict[str, Input] = {}
+        """The first error of each site rule."""
+        self.passed = 0
+        self.checked: set[str] = set()
+
+    @cached_property
+    def nodes(self) -> SharedAnswers:
+        """The shared results for saved nodes."""
+        from hadoctor.engine.cache import SharedAnswers
+
+        return SharedAnswers()
+
+    def judge(self, group: Group) -> None:
+        facts, name, prefix = group.facts, group.name, group.prefix
+        if isinstance(facts, Unknown):
+            names = self.rules.names(group.scope)
+            self.skipped += [Skipped(code, rule, facts.why, name) for code, rule in names]
+            return
+        ignored = [self.settings.ignored(member.input.path) for member in group.members]
+        here: list[Reported] = []
+        for rule in self.rules.of(group.scope):
+            if not applies(rule, facts) or (all(ignored) and all(map(rule.within, ignored))):
+                continue
+            before, looked = len(here), True
+            for answer in self._answers(rule, facts, prefix):
+                if isinstance(answer, Finding):
+                    here.append(self._reported(rule, answer))
+                elif isinstance(answer, Unchecked):
+                    self.skipped.append(Skipped(rule.code, rule.name, answer.why, name, answer.at))
+                elif isinstance(answer, Unknown):
+                    self.skipped.append(Skipped(rule.code, rule.name, answer.why, name))
+                    looked = False
+                elif site := self.rules.site.get(rule.code):
+                    why = f"site rule failed on {name}: {answer.error}"
+                    self.failed.setdefault(rule.code, Input(site.path, "rule", why))
+                    looked = False
+                else:
+                    self.broken.append(Broken(rule.code, rule.name, answer.error, name))
+            self.passed += len(here) == before
+            if looked:
+                self.checked.add(rule.code)
+        # The input itself comes before the files next to it.
+        here.sort(key=lambda r: (r.finding.at.source.name != name, *place(r)))
+        self.found += (one for one in here if not self.settings.ignores(one))
+
+    def _answers(self, rule: Rule, facts: Facts, prefix: str) -> Iterator[Answer]:
+        return self.nodes.ask(rule, facts, prefix) if prefix else apply(rule, facts)
+
+    def comments(self, subject: Subject) -> list[suppress.Suppression]:
+        """The suppressions in an input."""
+        found, prefix = suppress.find(subject.remarks), subject.prefix
+        if not prefix:
+            return found
+        return [one._replace(at=self.nodes.named(one.at, prefix)) for one in found]
+
+    def _reported(self, rule: Rule, finding: Finding) -> Reported:
+        fix, allows = finding.fix, self.allows.get(finding.at.source.name)
+        if fix and allows and not all(map(allows, fix.edits)):
+            finding = finding._replace(fix=Fix(fix.title, (), Applicability.GUIDED))
+        severity = finding.severity or rule.severity
+        reported = Reported(rule.code, rule.name, severity, finding, group=rule.group)
+        return self.settings.adjusted(reported)

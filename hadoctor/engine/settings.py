@@ -1,0 +1,73 @@
+"""The user's changes to the rules."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from hadoctor.finding import Applicability, Fix, Reported, Severity
+from hadoctor.thing import Kind
+from hadoctor.util.record import NamedTuple
+
+
+class Settings(NamedTuple):
+    """Which findings are reported, how severe they are, and which ones may be fixed."""
+
+    severity: Mapping[str, Severity] = {}
+    per_file_ignores: Mapping[str, tuple[str, ...]] = {}
+    per_object_ignores: Mapping[str, tuple[str, ...]] = {}
+    platform: str = "auto"
+    profile: str = "default"
+    fixable: tuple[str, ...] = ()
+    unfixable: tuple[str, ...] = ()
+
+    def ignored(self, path: str) -> tuple[str, ...]:
+        """The codes and prefixes that are ignored for a file."""
+        if not self.per_file_ignores:
+            return ()
+        from fnmatch import fnmatch
+
+        return tuple(
+            code
+            for pattern, codes in self.per_file_ignores.items()
+            if fnmatch(path, pattern) or fnmatch(path, f"*/{pattern}")
+            for code in codes
+        )
+
+    def ignores(self, reported: Reported) -> bool:
+        """Whether a finding is ignored for one of its files, or for all of its objects."""
+        if self.per_object_ignores and self._ignores_objects(reported):
+            return True
+        if not self.per_file_ignores:
+            return False
+        found = reported.finding
+        return any(
+            bool(codes := self.ignored(at.source.name)) and reported.within(codes)
+            for at in (found.at, *(note.at for note in found.notes))
+        )
+
+    def _ignores_objects(self, reported: Reported) -> bool:
+        from fnmatch import fnmatchcase
+
+        patterns = [p for p, codes in self.per_object_ignores.items() if reported.within(codes)]
+        for kind in (Kind.RESOURCE, Kind.NODE):
+            names = [thing.name for thing in reported.finding.about if thing.kind is kind]
+            if names and all(any(fnmatchcase(name, p) for p in patterns) for name in names):
+                return True
+        return False
+
+    def severity_of(self, reported: Reported) -> Severity:
+        """The user's severity for the rule or its group, otherwise that of the profile."""
+        chosen = self.severity.get(reported.code) or self.severity.get(reported.group)
+        if chosen or self.profile == "default":
+            return chosen or reported.severity
+        from hadoctor.engine.profiles import severity_in
+
+        return severity_in(self.profile, reported)
+
+    def adjusted(self, reported: Reported) -> Reported:
+        """With its severity. A fix that must not be applied remains as advice."""
+        found = reported.finding
+        allowed = reported.within(self.fixable or ("",)) and not reported.within(self.unfixable)
+        if found.fix and not allowed:
+            found = found._replace(fix=Fix(found.fix.title, (), Applicability.GUIDED))
+        return reported._replace(severity=self.severity_of(reported), finding=found)

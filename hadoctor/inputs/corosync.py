@@ -1,0 +1,53 @@
+"""Facts from a corosync.conf and the files next to it, and from files in uidgid.d."""
+
+from __future__ import annotations
+
+from hadoctor.facts import Facts, Missing, Unknown
+from hadoctor.facts.hosts import Hosts
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.kinds import AlteredConf, AuthkeyFile, DefaultsFile, ServiceFiles, UidgidFile
+from hadoctor.facts.subject import Input, Subject
+from hadoctor.inputs.companions import beside as facts_beside
+from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.source import Source
+from hadoctor.syntax.corosync import parse
+from hadoctor.syntax.remarks import of_document
+from hadoctor.target import Target
+
+ABSENT = {
+    AuthkeyFile: Unknown(
+        "needs the node's key file, as 'authkey' next to corosync.conf", Missing.NOT_GIVEN
+    ),
+    DefaultsFile: Unknown(
+        "needs the node's file 'default/corosync', next to corosync.conf or in the folder above",
+        Missing.NOT_GIVEN,
+    ),
+}
+"""The reason to give when there is no such file next to a configuration."""
+
+
+def subject(source: Source, target: Target, beside: str | None = None) -> Subject:
+    """`beside`: the folder with the other files that belong to it."""
+    document = parse(source, target)
+    known: dict[type, object] = {**ABSENT, CorosyncFile: CorosyncFile(document, target)}
+    if document.nesting_sure:
+        corosync = Corosync(document, target)
+        known[CorosyncFile] = known[Corosync] = corosync
+    if beside is not None:
+        known.update(facts_beside(beside, target))
+    facts = Facts(known, frozenset((UidgidFile,)))
+    return Subject(
+        Input(source.name, "corosync.conf"),
+        facts,
+        beside,
+        source=source,
+        remarks=of_document(document),
+    )
+
+
+def uidgid(source: Source, target: Target) -> Subject:
+    document = parse(source, target)
+    beside = (AuthkeyFile, DefaultsFile, Hosts, Interfaces, ServiceFiles)
+    foreign = frozenset((Corosync, CorosyncFile, AlteredConf, *beside))
+    facts = Facts({UidgidFile: UidgidFile(document)}, foreign)
+    return Subject(Input(source.name, "uidgid.d"), facts, remarks=of_document(document))

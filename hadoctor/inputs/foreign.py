@@ -1,0 +1,202 @@
+"""Recognises files that people pass by mistake, and suggests what to pass instead."""
+
+from __future__ import annotations
+
+import re
+
+from hadoctor.util.record import NamedTuple
+
+UNKNOWN = (
+    "not recognised as corosync.conf, crm text, CIB XML or saved facts; the name corosync.conf"
+    " (for standard input: --stdin-name corosync.conf) has it checked as one"
+)
+EMPTY = "the file is empty"
+
+_HEAD = 65536
+COMPANIONS = ("sbd", "hosts", "authkey", "ip-addr.json")
+"""Files that are read together with a configuration next to them."""
+_SOURCES = (".c", ".go", ".h", ".js", ".pp", ".py", ".rb", ".tf", ".ts")
+_PAGES = (".adoc", ".html", ".md", ".rst", ".sh", ".yaml", ".yml")
+"""Files that may contain a configuration; crm shell commands are read from them."""
+_CIB = r"<(?:cib|configuration)[\s/>]"
+_CIB_PART = r"<(?:primitive|rsc_[a-z]+|nvpair|fencing-level) |<node [^<>]*uname="
+_NO_CONTROLS = dict.fromkeys((*range(1, 9), *range(14, 27), *range(28, 32)))
+BINARY = "binary data, not a configuration"
+_DIFF = r"(?m)^--- [^\n]*\n\+\+\+ [^\n]*\n@@ -"
+_JSON = r"\s*(?:\{\s*(?:\"|\}\s*\Z)|\[\s*(?:[\"{\[\]]|-?\d+\s*[,\]]))"
+
+
+class _Output(NamedTuple):
+    """The output of a program. Every such text contains `hint`, which is faster to search for than
+    `pattern`."""
+
+    hint: str
+    pattern: str
+    what: str
+    instead: str
+
+
+_GIVE_CIB = "give the CIB instead: pcs cluster cib > cib.xml"
+_STATUS = (
+    "status output (pcs status, crm status or crm_mon)",
+    "give the CIB instead: cibadmin -Q > cib.xml",
+)
+_GIVE_FACTS = (
+    "run 'hadoctor diagnose' on the node, or give its facts: hadoctor show facts > node.json"
+)
+_OUTPUTS = (
+    _Output(
+        "Cluster Name:",
+        r"(?m)^ *Cluster Name:.*\n(?:.*\n){0,3}?.*Nodes:",
+        "output of pcs config",
+        _GIVE_CIB,
+    ),
+    _Output("(class=", r"(?m)^[ \t]*Resource: \S+ \(class=", "output of pcs config", _GIVE_CIB),
+    _Output(
+        "pcs ",
+        r"(?m)^[ \t]*(?:sudo )?pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) ",
+        "pcs commands",
+        _GIVE_CIB,
+    ),
+    _Output(
+        " Constraints:",
+        r"(?m)^ *(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:",
+        "output of pcs constraint",
+        _GIVE_CIB,
+    ),
+    _Output(
+        "Cluster Properties:", r"(?m)^Cluster Properties:", "output of pcs property", _GIVE_CIB
+    ),
+    _Output("Quorate:", r"(?m)^Quorate: ", "output of corosync-quorumtool", _GIVE_FACTS),
+    _Output("Local node ID", r"(?m)^Local node ID \d", "output of corosync-cfgtool", _GIVE_FACTS),
+    _Output("Cluster Summary:", r"(?m)^Cluster Summary:", *_STATUS),
+    _Output("Current DC: ", r"(?m)^[ \t]*(?:\* )?Current DC: ", *_STATUS),
+    _Output(
+        ") = ",
+        r"(?m)^[\w.]+ \((?:[ui](?:8|16|32|64)|flt|dbl|str|bin)\) = ",
+        "output of corosync-cmapctl",
+        "give the file /etc/corosync/corosync.conf instead",
+    ),
+)
+
+_OTHERS = (
+    (r"\bpcs (?:-f \S+ )?(?:resource|stonith|constraint|property) ", f"pcs commands; {_GIVE_CIB}"),
+    (
+        r"\):\s+(?:Started|Stopped|FAILED)\b|^[ *]*Online: \[|^Failed (?:Resource )?Actions:",
+        "; ".join(_STATUS),
+    ),
+    (
+        r"\[(?:TOTEM|KNET|QUORUM|MAIN) *\]|\b(?:pacemaker-\w+d|crmd|pengine) *[\[:]",
+        f"a log; {_GIVE_FACTS}",
+    ),
+    (r"^SBD_\w+=", "SBD settings; put them next to the configuration as 'sbd', and check that"),
+    (r"^\[\[?(?:nodes|addresses|fencing)\]", "a cluster description; run: hadoctor generate FILE"),
+    (r"\A\$ANSIBLE_VAULT;", "encrypted; run: ansible-vault view FILE | hadoctor check -"),
+    (
+        r"\btotem \{ .{0,200}\bversion:",
+        "a corosync.conf that has lost its line ends; copy it again",
+    ),
+)
+"""Weaker signs, for texts that are known not to be a configuration."""
+
+
+def is_packed(data: bytes) -> bool:
+    """Whether it is compressed or an archive."""
+    magic = (b"\x1f\x8b", b"BZh", b"\xfd7zXZ\0", b"PK\x03\x04")
+    return data.startswith(magic) or data[257:263] in (b"ustar\0", b"ustar ")
+
+
+def binary(data: bytes) -> str:
+    """What kind of binary file this is, if its first bytes tell."""
+    if data.startswith(b"\x28\xb5\x2f\xfd"):
+        return "zstd data; unpack it first: zstdcat FILE | hadoctor check -"
+    if data.startswith((b"{\\rtf", b"\xd0\xcf\x11\xe0")):
+        return "a document of a word processor; save it as plain text"
+    if is_packed(data):
+        return "damaged, or compressed twice; unpack it first"
+    return (
+        BINARY if data.startswith((b"\x7fELF", b"%PDF-", b"\x89PNG", b"SQLite format 3\0")) else ""
+    )
+
+
+def structured(text: str) -> str:
+    """JSON or a diff, whatever its content."""
+    if text.lstrip()[:1] in ("{", "[") and re.match(_JSON, text):
+        if re.search(r'"(?:primitives|colocation_set|nvsets|cluster_uuid)":', text[:_HEAD]):
+            return f"JSON output of pcs; {_GIVE_CIB}"
+        return "JSON, but not facts saved by 'hadoctor show facts'"
+    if "\n@@ -" in text[:_HEAD] and re.search(_DIFF, text[:_HEAD]):
+        return "a diff; apply it with patch and check the result"
+    return ""
+
+
+def printed(text: str) -> str:
+    """Human-readable output of cluster tools."""
+    head = text[:_HEAD]
+    for one in _OUTPUTS:
+        if one.hint in head and re.search(one.pattern, head):
+            return f"{one.what}; {one.instead}"
+    return ""
+
+
+def unreadable(text: str) -> str:
+    """An empty file, or binary data."""
+    if not text.strip("\0 \t\r\n\f\v"):
+        return EMPTY
+    return (
+        BINARY if is_noise(text) or text.count("\0", 0, 4096) > min(len(text), 4096) // 20 else ""
+    )
+
+
+def is_noise(text: str) -> bool:
+    """NUL bytes do not count: a crash can fill a real configuration with them."""
+    head = text[:4096]
+    return len(head) - len(head.translate(_NO_CONTROLS)) > max(2, len(head) // 20)
+
+
+def playbook(text: str) -> str:
+    head = text[:_HEAD]
+    if "- " in head and re.search(
+        r"(?m)^ *- (?:hosts|name|(?:ansible\.builtin\.)?(?:shell|command)): ", head
+    ):
+        return "YAML, e.g. an Ansible playbook; check what it creates: crm configure show | hadoctor check -"
+    return ""
+
+
+def other_file(base: str, text: str) -> str:
+    """What a text is that is not a configuration."""
+    if base in COMPANIONS:
+        return "only read together with a configuration next to it; check that, or the folder"
+    head = text[:_HEAD]
+    return next((what for sign, what in _OTHERS if re.search(sign, head, re.MULTILINE)), UNKNOWN)
+
+
+def xml(text: str) -> str:
+    """XML that is not a CIB."""
+    if re.search(_CIB, text) or re.search(_CIB_PART, text):
+        return ""
+    root = re.search(r"<([A-Za-z_][\w:.-]{0,40})", text)
+    if root and root[1] in ("crm_mon", "pacemaker-result"):
+        return f"XML with <{root[1]}>, not a CIB but status output; {_STATUS[1]}"
+    return f"XML with <{root[1]}>, not a CIB" if root else "XML without elements, not a CIB"
+
+
+def around(base: str, text: str, kind: str) -> str:
+    """Programs, web pages and playbooks, which may contain a configuration."""
+    suffixes = _SOURCES if kind == "crm" else (*_SOURCES, *_PAGES)
+    if not kind or not (
+        base.lower().endswith(suffixes) or (kind != "crm" and text.startswith("#!"))
+    ):
+        return ""
+    what = "crm text" if kind == "crm" else "a corosync.conf"
+    return f"{what} embedded in another file; check the configuration generated from it"
+
+
+def surrounded(text: str) -> str:
+    """A CIB or saved facts with other text in front: a prompt, a mail, a code fence."""
+    what = "a CIB" if re.search(_CIB, text) else ""
+    what = what or ("saved facts" if re.search(r'"format"\s*:\s*"hadoctor-facts', text) else "")
+    if not what:
+        return ""
+    first = text.lstrip()[:80].splitlines()[0].strip()
+    return f"{what} with other text in front; remove everything before it, from {first[:40]!r} on"

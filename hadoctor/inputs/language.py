@@ -1,0 +1,271 @@
+"""Detects the language of an input by its content, or by its name if the content is ambiguous.
+
+Anything that is not clearly a corosync.conf, crm text, CIB XML or saved facts is foreign: it is
+neither checked nor changed.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING
+
+from hadoctor.inputs import foreign
+from hadoctor.source import suggest
+from hadoctor.util.record import NamedTuple
+
+if TYPE_CHECKING:
+    from hadoctor.inputs.restore import Alteration
+
+CONF = "corosync.conf"
+CRM = "crm"
+CIB = "cib"
+FACTS = "facts"
+BACKUP = "backup"
+SIZE_MAX = 64 * 1024 * 1024
+"""Larger files are rejected: no configuration is that large, and input may be hostile."""
+SAVED = "hadoctor-facts"
+"""The beginning of the format name of saved facts."""
+CRM_NAMES = (".crm", "cib.txt", "configure_show.txt", "crm_configure_show")
+
+_HEAD = 65536
+_ENDS = 512 * 1024
+"""The language shows in so many bytes at either end of a text."""
+# Patterns are compiled on demand: most inputs need only one or two.
+_KEYWORD = (
+    r"(?:primitive|rsc_template|group|clone|ms|master|bundle|location|colocation|collocation|order"
+    r"|rsc_ticket|property|rsc_defaults|op_defaults|fencing_topology|role|acl_target|acl_group|user"
+    r"|tag|alert|monitor|node|xml)"
+)
+_COMMAND = (
+    # crm configure primitive …, crm(live)configure# primitive …
+    r"(?i)\bcrm(?:\([^)\n]{0,80}\)[\w/ ]{0,80}#|\s[^\n]{0,80}?\bconf\w*)"
+    r"(?:[ \t]*<<[^\n]{1,80})?[\s\\]+"
+    rf"{_KEYWORD}[ \t]+[^\s=]"
+)
+_CRM_ONLY = (
+    # Many other files have lines that begin with these words, but not with what follows them here.
+    r"(?im)^[ \t]*(?:(?:primitive|rsc_template)[ \t]+\S+[ \t]+(?:[\w-]+:\S|@|params[ \t]|op[ \t]|meta[ \t])"
+    r"|(?:property|rsc_defaults|op_defaults)[ \t][^\n]*?[\w-]=|fencing_topology[ \t]+\S"
+    r"|(?:colocation|collocation)[ \t]+\S+[ \t]+(?:[+-]?\w+:|\w+[ \t]*$))"
+)
+_STATEMENT = rf"(?i)[ \t]*{_KEYWORD}[ \t]+(?!\{{)[^\s=]"
+_SECTION = r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[ \t:]*\{"
+_ANY_SECTION = r"(?m)^[ \t]*([A-Za-z_]\w*)[ \t:]*(?:\{[ \t]*)?\{[^\n{}:]*$"
+_SHARED_SECTION = (
+    # Other programs have these sections, too, so their first line must be a corosync option.
+    r"(?m)^[ \t]*(?:logging|interface|service|system|resources|device|nozzle|node)[ \t:]*\{[ \t]*\r?\n"
+    r"(?:[ \t]*(?:#[^\n]*)?\n)*[ \t]*([\w.]+)[ \t]*:"
+)
+_PAIR = r"(?m)^[ \t]*([a-z]+\d?_[a-z_]+)[ \t]*:"
+_BRACE = r"(?m)(?:[{]|^[ \t]*[}])[ \t\r]*$"
+_OWN_SECTIONS = ("totem", "nodelist", "quorum")
+_ALTERED = (
+    # No line of a plain configuration begins or ends like this.
+    rb"\n[ \t]*[-+>|$`~\d\[(&]|\n[\w./-]+(?:@|:[~/]|\.\w+[:$#]| [A-Z]:)|\n\{[cn]o|\nlines \d"
+)
+_TRACES = (b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94")
+TEMPLATES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
+_TAG = rb"(\{\{|\{%|<%)"
+
+
+class Recognised(NamedTuple):
+    """`kind` is one of the above or empty; if it is empty, `why` says what the input is and what to
+    do."""
+
+    kind: str
+    why: str = ""
+    data: bytes = b""
+    """The content, decompressed."""
+    restored: bytes = b""
+    """The same without the alterations."""
+    alterations: tuple[Alteration, ...] = ()
+    compressed: bool = False
+    members: tuple[tuple[str, bytes], ...] = ()
+    """The configurations in a backup, with their names."""
+
+
+def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
+    """Detect what an input is. `kind`: its language, if already known."""
+    if not foreign.is_packed(data):
+        return _unpacked(name, data, kind)
+    from hadoctor.inputs.packed import unpack
+
+    content = unpack(data, SIZE_MAX)
+    if isinstance(content, str):
+        return Recognised("", content)
+    if isinstance(content, dict):
+        return Recognised(BACKUP, members=tuple(content.items()))
+    return _unpacked(re.sub(r"\.(?:gz|bz2|xz)$", "", name), content, kind)._replace(compressed=True)
+
+
+def _unpacked(name: str, data: bytes, kind: str) -> Recognised:
+    why = foreign.binary(data) or too_large("", data)
+    if why:
+        return Recognised("", why)
+    found = Recognised(kind, "", data, data)
+    if _may_be_altered(data):
+        from hadoctor.inputs.restore import restore
+
+        text, alterations = restore(data)
+        if alterations and not foreign.structured(_text(data[:_HEAD])):
+            found = found._replace(restored=text.encode("latin-1"), alterations=alterations)
+    if not kind:
+        kind, why, *_ = _identify(name, _text(found.restored))
+    why = why or too_large(kind, found.restored)
+    return Recognised("", why) if why else found._replace(kind=kind)
+
+
+def too_large(kind: str, data: bytes) -> str:
+    """The limit that a text exceeds, if any."""
+    if len(data) < _HEAD:
+        return ""
+    from hadoctor.inputs.limits import exceeded
+
+    return exceeded(kind, data)
+
+
+def _may_be_altered(data: bytes) -> bool:
+    """A quick look that spares plain files the work of restoring."""
+    ends = data if len(data) < 2 * _HEAD else data[:_HEAD] + b" " + data[-_HEAD:]
+    bare = ends.strip()
+    return (
+        any(trace in ends for trace in _TRACES)
+        or b"\n" not in bare
+        or (b"<configuration" in ends and bare[:1] + bare[-1:] != b"<>")
+        or re.search(_ALTERED, b"\n" + ends) is not None
+    )
+
+
+def template_tag(name: str, data: bytes, kind: str) -> tuple[int, bool] | None:
+    """The position of the first Jinja or ERB tag outside comments, and whether it makes the text a
+    template. If not, it may be a placeholder that was left in a real file, or part of a value."""
+    if not any(tag in data for tag in (b"{{", b"{%", b"<%")):
+        return None
+
+    def first(pattern: bytes) -> int | None:
+        found = re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, data)
+        return next((match.start() for match in found if match[1]), None)
+
+    at = first(_TAG)
+    if at is None:
+        return None
+    if name.endswith(TEMPLATES) or first(rb"^[ \t]*(\{%|<%)") is not None:
+        return at, True
+    if kind == CONF:
+        return at, not name.endswith(".conf")
+    return at, first(rb"(?:passw\w*|secret)=[\"'].*?[\"']|(\{\{ ?\w[^{}\n]*\}\}|<%=)") is not None
+
+
+def _identify(name: str, text: str) -> Recognised:
+    if is_saved(text):
+        return Recognised(FACTS)
+    base = name.rpartition("/")[2]
+    named = CONF if base.startswith(CONF) else CRM if base.endswith(CRM_NAMES) else ""
+    if _is_xml(text) and not (named == CONF and re.search(_SECTION, text)):
+        other = foreign.xml(text)
+        return Recognised("" if other else CIB, other)
+    other = _foreign(text, named)
+    if other:
+        return Recognised("", other)
+    kind = named or _language(text.replace("\xc2\xa0", " "))
+    # The content counts more than the name, where it leaves no doubt.
+    if named == CRM and "totem" in text and _language(text) == CONF and not _is_crm(text[:_ENDS]):
+        kind = CONF
+    elif named == CONF and "{" not in text and _is_crm(text[:_ENDS]):
+        kind = CRM
+    other = "" if named else foreign.around(base, text, kind)
+    if kind and not other:
+        return Recognised(kind)
+    return Recognised("", other or foreign.other_file(base, text))
+
+
+def _foreign(text: str, named: str) -> str:
+    """What a text is if it is clearly something else. If its name is that of a configuration, the
+    content has to be even clearer."""
+    other = foreign.structured(text)
+    if other:
+        return other
+    other = foreign.printed(text)
+    if other and not re.search(_SECTION, text):
+        return other
+    if named:
+        return foreign.BINARY if foreign.is_noise(text) and not _language(text) else ""
+    return foreign.unreadable(text) or foreign.playbook(text) or foreign.surrounded(text)
+
+
+def clearly(name: str, head: bytes) -> str:
+    """The kind of a file in a folder, by its beginning; empty if there is any doubt."""
+    if foreign.is_packed(head):
+        return ""
+    text = _text(_unpacked(name, head, CIB).restored)
+    if _is_xml(text):
+        return CIB if re.search(r"<(?:cib|crm_config)[\s/>]", text) else ""
+    # If the keys are sorted, the format comes last.
+    if re.match(rf'\s*\{{\s*"(?:format"\s*:\s*"{SAVED}|facts"\s*:\s*\{{)', text):
+        return FACTS
+    if foreign.structured(text) or foreign.printed(text):
+        return ""
+    if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
+        return "" if foreign.around(name, text, CONF) else CONF
+    return CRM if _is_crm(text) else ""
+
+
+def _is_xml(text: str) -> bool:
+    head = text[:_HEAD].lstrip()
+    return head.startswith("<") and bool(re.match("<[?!A-Za-z_]", head))
+
+
+def is_saved(text: str) -> bool:
+    """Whether a text contains the saved facts of a node, in any order of keys."""
+    return text.lstrip().startswith("{") and bool(re.search(rf'"format"\s*:\s*"{SAVED}', text))
+
+
+def _text(data: bytes) -> str:
+    """The text with one character per byte, as everywhere."""
+    return data.removeprefix(b"\xef\xbb\xbf").decode("latin-1")
+
+
+def _language(text: str) -> str:
+    text = text if len(text) < 2 * _ENDS else f"{text[:_ENDS]}\n{text[-_ENDS:]}"
+    if re.search(_SECTION, text):
+        return CONF
+    if _is_crm(text):
+        return CRM
+    if _is_damaged_conf(text):
+        return CONF
+    return CRM if _has_statements(text) else ""
+
+
+def _is_crm(text: str) -> bool:
+    """Whether a text contains statements or commands that exist only in the crm shell."""
+    if text.startswith("#!"):
+        # Comments in a script may mention commands that it does not run.
+        text = re.sub(r"(?m)^[ \t]*#.*", "", text)
+    return bool(re.search(_CRM_ONLY, text) or ("crm" in text and re.search(_COMMAND, text)))
+
+
+def _is_damaged_conf(text: str) -> bool:
+    """Whether a text is a corosync.conf even though none of its own sections is written correctly."""
+    if not re.search(_BRACE, text) or re.search(
+        r'(?m)^[ \t]*"[^"\n]+"\s*:', text
+    ):  # JSON with comments
+        return False
+    from hadoctor.model.options import OPTIONS
+
+    keys, text = {option.key for option in OPTIONS}, text[:_HEAD]
+    if any(found in keys for found in re.findall(_PAIR, text)) or re.search(
+        r"\bring\d_addr\b", text
+    ):
+        return True
+    if any(found in keys for found in re.findall(_SHARED_SECTION, text)):
+        return True
+    sections = set(re.findall(_ANY_SECTION, text))
+    return any(suggest(section, _OWN_SECTIONS) for section in sections)
+
+
+def _has_statements(text: str) -> bool:
+    """Whether most lines are statements of the crm shell."""
+    lines = re.sub(r"\\\r?\n", " ", text[:_HEAD]).splitlines()
+    lines = [line for line in lines if line.strip() and not line.lstrip().startswith("#")]
+    lines = [line for line in lines if line.strip() not in ("configure", "verify", "commit")]
+    return bool(lines) and 2 * sum(bool(re.match(_STATEMENT, line)) for line in lines) >= len(lines)

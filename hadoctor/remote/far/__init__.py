@@ -1,8 +1,0 @@
-"""What runs on a remote node: in memory, as root, with only the standard library of Python 3.6.
-
-`loader` receives the modules, `server` calls the functions of a far program, and `wire` is the format
-of the messages. `questions` is the far program for the probes; it reads the kernel with `probe.procfs`, and
-removes secrets with `masking`.
-
-These modules, and all that they import, may use any annotation, but otherwise only Python 3.6.
-"""

@@ -1,0 +1,142 @@
+"""# CLU002 authkey-differs
+
+The nodes of a cluster have different corosync keys.
+
+## Why
+
+A node with another key cannot read the messages of the other nodes, and they cannot read its messages.
+corosync runs on each of them, but every side forms its own ring (`Digest does not match`, `Received message
+has invalid digest... ignoring`). With fencing the sides then fence each other; without fencing they start the
+same services twice.
+
+Running daemons keep the key that they have read. So a replaced key takes effect at the next start or reload,
+and splits the cluster then. Only hashes are compared: the saved facts do not contain the key itself.
+
+## When to ignore it
+
+Never. Without `crypto_cipher` and `crypto_hash` the key is not used, but only until someone turns encryption
+on.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+    crypto_cipher: aes256
+    crypto_hash: sha256
+}
+```
+```peers
+{
+  "n1": {"Authkey": {"file": {"path": "/etc/corosync/authkey", "kind": "file", "mode": 256, "owner": "root",
+                              "group": "root", "size": 256, "digest": "665779db09ae1d4c"}}},
+  "n2": {"Authkey": {"file": {"path": "/etc/corosync/authkey", "kind": "file", "mode": 256, "owner": "root",
+                              "group": "root", "size": 256, "digest": "02b1f44aa1d0c9e7"}}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+    crypto_cipher: aes256
+    crypto_hash: sha256
+}
+```
+```peers
+{
+  "n1": {"Authkey": {"file": {"path": "/etc/corosync/authkey", "kind": "file", "mode": 256, "owner": "root",
+                              "group": "root", "size": 256, "digest": "665779db09ae1d4c"}}},
+  "n2": {"Authkey": {"file": {"path": "/etc/corosync/authkey", "kind": "file", "mode": 256, "owner": "root",
+                              "group": "root", "size": 256, "digest": "665779db09ae1d4c"}}}
+}
+```
+
+## Sources
+
+* corosync-keygen(8): the same key has to be on all nodes
+* corosync.conf(5): keyfile, crypto_cipher, crypto_hash
+* two daemons with different keys
+"""
+
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.files import AUTHKEY, Authkey
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.rule import Findings, rule
+from hadoctor.source import Span
+
+from ._paths import names
+from ._sides import Side, nodes, odd, places, sides, tied
+
+FIX = Fix(
+    "copy the key of the nodes that work to the others, while those are stopped",
+    (),
+    Applicability.GUIDED,
+)
+
+
+@rule("CLU002", severity=Severity.ERROR, explains=("RUN028", "RUN029", "RUN010"))
+def authkey_differs(peers: Peers) -> Findings:
+    for peer in peers.members:
+        inline = peer.corosync.entry("totem.key")
+        if inline is not None:
+            yield Unchecked(
+                "the key is in corosync.conf, and saved facts do not contain it", inline.span
+            )
+            return
+    used = any(peer.corosync.crypto.on for peer in peers.members)
+    keys = [(peer, key.file) for peer, key in peers.each(Authkey)]
+    comparable = all(file.digest for _, file in keys)
+    found = sides((peer, (file.size, file.digest if comparable else "")) for peer, file in keys)
+    if found:
+        at, notes = places(found, _place)
+        yield Finding(
+            _message(found),
+            at,
+            notes,
+            why="each side forms its own ring"
+            if used
+            else "turning encryption on would split the cluster",
+            severity=None if used else Severity.WARNING,
+            fix=FIX,
+            about=odd(found),
+        )
+    elif not comparable and len(keys) > 1:
+        yield Unchecked(
+            "a key cannot be compared: it is too short for a hash, or was not readable",
+            _place(keys[0][0]),
+        )
+    for peer in peers.members:
+        fact = peer.get(Authkey)
+        if isinstance(fact, Unknown) and keys and fact.kind is Missing.NO_FILE:
+            yield Finding(
+                f"{peer.name} has no corosync key, unlike {', '.join(p.name for p, _ in keys)}",
+                peer.evidence(peer.corosync.text("totem.keyfile") or AUTHKEY, "does not exist"),
+                why="corosync does not start there"
+                if used
+                else "turning encryption on would cut that node off",
+                severity=None if used else Severity.WARNING,
+                fix=FIX,
+                about=nodes((peer,)),
+            )
+        elif isinstance(fact, Unknown):
+            yield Unchecked(f"{peer.name}: {fact.why}", peer.evidence("authkey", fact.why))
+
+
+def _message(found: tuple[Side, ...]) -> str:
+    if tied(found):
+        others = "".join(f", {side.names} another" for side in found[1:])
+        has = "have" if len(found[0].peers) > 1 else "has"
+        return f"the nodes have different corosync keys: {found[0].names} {has} one{others}"
+    few = names(peer for side in found[1:] for peer in side.peers)
+    return f"the authkey on {few} differs from the one on {names(found[0].peers)}"
+
+
+def _place(peer: Peer) -> Span:
+    key = peer.get(Authkey)
+    assert not isinstance(key, Unknown)
+    return peer.evidence(key.file.path, key.file.listed)

@@ -1,0 +1,93 @@
+"""# CLU004 crypto-or-timer-differs
+
+The nodes have the same corosync.conf, but corosync runs with different settings.
+
+## Why
+
+If the file does not set an option, the release decides: corosync 2 uses `udp` with encryption, 3.0 uses
+`knet` without it; the default of `token` was 1000 ms and is now 3000 ms. So one file gives different settings
+on nodes with different releases. A daemon also keeps the settings that it has read: after a change that one
+node has not loaded, the files are equal but the daemons are not.
+
+With another transport or cipher the nodes cannot communicate. With another `token` one node declares others
+lost while the rest still waits for them.
+
+## When to ignore it
+
+During an upgrade, if the file sets the transport and the cipher.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Identity": {"corosync": "2.4.5"}},
+  "n2": {"Identity": {"corosync": "3.1.7"}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Identity": {"corosync": "3.1.7"}, "RunningMap": {"keys": {"runtime.config.totem.token": "3000"}}},
+  "n2": {"Identity": {"corosync": "3.1.6"}, "RunningMap": {"keys": {"runtime.config.totem.token": "3000"}}}
+}
+```
+
+## Sources
+
+* corosync.conf(5) of 2.4, 3.0 and 3.1; cmap_keys(7): runtime.config
+* the daemon: exec/totemconfig.c
+"""
+
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, rule
+
+from ._effective import WRITTEN, by_file, running, written
+from ._sides import odd, places, sides, table
+
+APART = ("transport", "crypto_cipher", "crypto_hash")
+"""With another one of these the nodes do not hear each other."""
+DEAF = "the nodes do not hear each other"
+
+
+@rule("CLU004", severity=Severity.ERROR, explains=("RUN028", "RUN029", "RUN010"))
+def crypto_or_timer_differs(peers: Peers) -> Findings:
+    told: set[str] = set()
+    for where, of in (("corosync-cmapctl", running), ("corosync.conf", by_file)):
+        known = {peer: one for peer in peers.members if (one := of(peer)) is not None}
+        for name, keys in WRITTEN.items():
+            # What the files themselves say differently is CLU001's.
+            same = len({written(peer, keys) for peer in known}) < 2
+            found = sides((peer, one[name]) for peer, one in known.items() if name in one)
+            if not found or not same or name in told or (name == "consensus" and "token" in told):
+                continue
+            told.add(name)
+            said = {
+                p: p.evidence(where, f"{name}: {one.get(name, '')}") for p, one in known.items()
+            }
+            at, notes = places(found, said.__getitem__)
+            yield Finding(
+                f"{name} differs between nodes with the same corosync.conf: {table(found)}",
+                at,
+                notes,
+                why=DEAF
+                if name in APART
+                else "one node declares others lost while the rest still waits for them",
+                severity=None if name in APART else Severity.WARNING,
+                fix=Fix(f"set {name} in all files and reload them", (), Applicability.GUIDED),
+                about=odd(found),
+            )

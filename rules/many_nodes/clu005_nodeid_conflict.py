@@ -1,0 +1,93 @@
+"""# CLU005 nodeid-conflict
+
+Two hosts use the same entry of the nodelist.
+
+## Why
+
+corosync looks for its own entry in the nodelist, first by host name, then by address. A host that was cloned
+with its name, or that has the address of another host, finds the entry of the other host. Then two daemons
+send with one node ID: the ring breaks again and again, and Pacemaker considers both hosts as one node.
+Comparing the files does not show this, because they are equal.
+
+## When to ignore it
+
+Never.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}}}
+}
+```
+
+## Sources
+
+* corosync.conf(5): nodeid, name
+* the daemon: exec/main.c and exec/totemconfig.c, the search for the local node
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.rule import Findings, rule
+from hadoctor.source import Span
+
+from ._sides import nodes
+
+FIX = Fix("give each host the name and the addresses of its own entry", (), Applicability.GUIDED)
+
+
+@rule("CLU005", severity=Severity.ERROR, explains=("RUN028", "RUN029", "RUN010"))
+def nodeid_conflict(peers: Peers) -> Findings:
+    owners: dict[int, list[tuple[Peer, Span]]] = {}
+    for peer in peers.members:
+        nodeid, at = _nodeid(peer)
+        if nodeid:
+            owners.setdefault(nodeid, []).append((peer, at))
+    for nodeid, hosts in owners.items():
+        if len(hosts) > 1:
+            (_, first), *others = hosts
+            yield Finding(
+                f"{len(hosts)} hosts use node ID {nodeid}: "
+                + ", ".join(peer.name for peer, _ in hosts),
+                others[-1][1],
+                (Note(first, hosts[0][0].name), *(Note(at, p.name) for p, at in others[:-1])),
+                why="both send with this ID, and the ring breaks again and again",
+                fix=FIX,
+                about=nodes(peer for peer, _ in hosts),
+            )
+
+
+def _nodeid(peer: Peer) -> tuple[int, Span]:
+    """The id that the daemon has, else the one that it would find."""
+    running = peer.get(RunningMap)
+    if not isinstance(running, Unknown) and running.own_id:
+        text = f"runtime.votequorum.this_node_id = {running.own_id}"
+        return running.own_id, peer.evidence("corosync-cmapctl", text)
+    node = peer.taken_for
+    nodeid = 0 if node is None else node.nodeid or 0
+    return nodeid, peer.evidence("hostname", peer.hostname)

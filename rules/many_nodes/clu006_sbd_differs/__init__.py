@@ -1,0 +1,27 @@
+"""# CLU006 sbd-differs
+
+SBD has different settings on the nodes.
+"""
+
+from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.model.distributions import DEBIAN
+from hadoctor.source import Span
+
+
+def disks(peers: Peers) -> dict[Peer, frozenset[str]]:
+    """The names of the disks on each node whose settings are known."""
+    found = {peer: frozenset(file.sbd.devices) for peer, file in peers.each(SbdFile)}
+    # Without a file there are no disks; a file that was not readable may name some.
+    return found | {p: frozenset() for p in peers.members if not p.facts.applies_to(SbdFile)}
+
+
+def place(peer: Peer, file: SbdFile | None, name: str) -> Span:
+    """A setting of SBD on a node."""
+    if file is None:
+        identity = peer.facts.get(Identity)
+        row = identity.distribution if isinstance(identity, Identity) else None
+        return peer.evidence(f"{(row or DEBIAN).settings}/sbd", "there is no such file")
+    written = file.sbd.get(name)
+    return written.at if written is not None else file.sbd.source.span(0, 0)

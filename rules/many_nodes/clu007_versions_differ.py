@@ -1,0 +1,99 @@
+"""# CLU007 versions-differ
+
+The nodes have different releases of the cluster software.
+
+## Why
+
+corosync 2 and corosync 3 cannot communicate. Nodes with different releases of Pacemaker work together during
+a rolling upgrade. But the oldest release limits the features of the whole cluster, and once the CIB is
+written for the new release, an old node may not be able to join again.
+
+Resource agents of different releases have different parameters and defaults, so a resource can behave
+differently after a failover.
+
+## When to ignore it
+
+During a rolling upgrade.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Identity": {"corosync": "3.1.7", "pacemaker": "2.1.5"}},
+  "n2": {"Identity": {"corosync": "2.4.5", "pacemaker": "2.1.5"}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Identity": {"corosync": "3.1.7", "pacemaker": "2.1.5", "os_id": "debian"}},
+  "n2": {"Identity": {"corosync": "3.1.7", "pacemaker": "2.1.5", "os_id": "ubuntu"}}
+}
+```
+
+## Sources
+
+* Pacemaker Administration, Upgrading a Pacemaker Cluster
+* corosync: the packets of 2.x and 3.x
+"""
+
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Finding, Severity
+from hadoctor.rule import Findings, rule
+
+from ._sides import odd, places, sides, table
+
+DAEMONS = ("corosync", "pacemaker")
+
+
+@rule(
+    "CLU007",
+    severity=Severity.WARNING,
+    layer="host",
+    explains=("RUN029", "RUN034"),
+    advice="upgrade the older nodes, one at a time",
+)
+def versions_differ(peers: Peers) -> Findings:
+    yield from peers.silent(Identity)
+    hosts = peers.each(Identity)
+    releases = {peer: _releases(host) for peer, host in hosts}
+    for name in dict.fromkeys(name for one in releases.values() for name in one):
+        # What a node does not have at all is not said here: it may have it under another name.
+        found = sides((peer, one[name]) for peer, one in releases.items() if name in one)
+        if not found:
+            continue
+        series = {str(side.value).partition(".")[0] for side in found}
+        apart = name == "corosync" and len(series) > 1
+        asked = f"{name} --version" if name in DAEMONS else f"package {name}"
+        said = {peer: peer.evidence(asked, one.get(name, "")) for peer, one in releases.items()}
+        at, notes = places(found, said.__getitem__)
+        yield Finding(
+            f"the nodes have different releases of {name}: {table(found)}",
+            at,
+            notes,
+            why="they cannot communicate, and form separate clusters"
+            if apart
+            else "this is supported only during an upgrade",
+            severity=Severity.ERROR if apart else None if name in DAEMONS else Severity.INFO,
+            about=odd(found),
+        )
+
+
+def _releases(host: Identity) -> dict[str, str]:
+    own = {"corosync": host.corosync, "pacemaker": host.pacemaker, **host.packages}
+    return {name: release for name, release in own.items() if release}

@@ -1,0 +1,96 @@
+"""# CLU008 agent-missing-on-node
+
+A service that the cluster runs is missing on some nodes.
+
+## Why
+
+Pacemaker checks on every node whether a resource runs there. If the unit is missing, it reports `not
+installed` and never starts the resource on that node. The cluster looks healthy until the node fails that has
+the service.
+
+Missing OCF and fence agents are reported by RES001, for each node.
+
+## When to ignore it
+
+If the resource cannot run on that node for a reason that is not in a location constraint.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"UnitFiles": {"states": {"shop.service": "disabled", "ssh.service": "enabled"}},
+         "cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='shop' class='systemd' type='shop'/></resources><constraints/></configuration></cib>"},
+  "n2": {"UnitFiles": {"states": {"ssh.service": "enabled"}}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"UnitFiles": {"states": {"shop.service": "disabled", "ssh.service": "enabled"}},
+         "cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='shop' class='systemd' type='shop'/></resources><constraints><rsc_location id='l' rsc='shop' node='n2' score='-INFINITY'/></constraints></configuration></cib>"},
+  "n2": {"UnitFiles": {"states": {"ssh.service": "enabled"}}}
+}
+```
+
+## Sources
+
+* Pacemaker Administration: probes, the exit code 5 (not installed)
+"""
+
+from hadoctor.facts.node.units import UnitFiles
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.model.pacemaker.placement import kept_from
+from hadoctor.model.pacemaker.unit import units
+from hadoctor.rule import Findings, rule
+from hadoctor.thing import resources
+
+from ._sides import nodes
+
+
+@rule("CLU008", severity=Severity.ERROR, layer="resources", explains=("RUN006",))
+def agent_missing_on_node(peers: Peers) -> Findings:
+    if peers.configuration is None:
+        return
+    owner, configuration = peers.configuration
+    services = [r for r in configuration.services if r.agent and r.agent.class_ == "systemd"]
+    if services:
+        yield from peers.silent(UnitFiles)
+    known = [(peer, files.states) for peer, files in peers.each(UnitFiles) if files.states]
+    kept = {peer: kept_from(configuration, peer.names) for peer, _ in known}
+    for resource in services:
+        (unit,) = units(resource)
+        if "@" in unit:
+            continue
+        wanted = [(peer, states) for peer, states in known if not kept[peer](resource)]
+        have = [peer for peer, states in wanted if unit in states]
+        lack = [peer for peer, states in wanted if unit not in states]
+        if have and lack:
+            listed = [peer.evidence("systemctl list-unit-files", f"no {unit}") for peer in lack]
+            yield Finding(
+                f"'{resource.id}': {unit} is missing on {', '.join(p.name for p in lack)},"
+                f" but installed on {', '.join(p.name for p in have)}",
+                owner.place(resource.id_at),
+                tuple(Note(at, "not installed") for at in listed),
+                why="the resource cannot run there if the other nodes fail",
+                fix=Fix(
+                    "install it on all nodes, or ban the resource from the others",
+                    (),
+                    Applicability.GUIDED,
+                ),
+                about=(*nodes(lack), *resources(resource.id)),
+            )

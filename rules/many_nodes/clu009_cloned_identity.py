@@ -1,0 +1,118 @@
+"""# CLU009 cloned-identity
+
+Two hosts share something that must be unique.
+
+## Why
+
+A host that was copied from another one (a template, a snapshot, a replicated image) keeps its identity:
+
+* host name: corosync considers both as the same node
+* IP or hardware address: the network delivers packets to one host or the other at random
+* initiator name of iSCSI or NVMe: the storage considers both as one host, so a reservation does not lock a
+  fenced node out
+* machine ID: both request the same DHCP lease
+
+## When to ignore it
+
+For the machine ID, if no host uses DHCP.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Identity": {"machine": "fec94ff8b444130a"}},
+  "n2": {"Identity": {"machine": "fec94ff8b444130a"}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Identity": {"machine": "fec94ff8b444130a", "container": true}},
+  "n2": {"Identity": {"machine": "fec94ff8b444130a", "container": true}}
+}
+```
+
+## Sources
+
+* machine-id(5); systemd.network(5): DUIDType
+* RFC 7143: the name of an initiator is unique
+"""
+
+from collections.abc import Iterator
+
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.model.address import Literal, parse
+from hadoctor.rule import Findings, rule
+from hadoctor.source import Span
+
+from ._sides import nodes
+
+MACHINE = "machine-id"
+FIX = Fix("give each host its own", (), Applicability.GUIDED)
+
+
+@rule("CLU009", severity=Severity.ERROR, explains=("RUN028", "RUN029"))
+def cloned_identity(peers: Peers) -> Findings:
+    owners: dict[tuple[str, str], dict[Peer, Span]] = {}
+    for peer in peers.members:
+        for kind, value, at in _own(peer):
+            owners.setdefault((kind, value), {})[peer] = at
+    # Of a copy many things are the same: one defect.
+    copies: dict[tuple[Peer, ...], list[tuple[str, str]]] = {}
+    for what, hosts in owners.items():
+        if len(hosts) > 1:
+            copies.setdefault(tuple(hosts), []).append(what)
+    for copied, things in copies.items():
+        shown = [kind if kind == MACHINE else f"{kind} '{value}'" for kind, value in things]
+        *others, last = copied
+        notes = tuple(Note(owners[things[0]][peer], peer.name) for peer in others)
+        notes += tuple(Note(owners[what][last], "this, too") for what in things[1:])
+        yield Finding(
+            f"{', '.join(peer.name for peer in copied)} have the same {', '.join(shown)}",
+            owners[things[0]][last],
+            notes,
+            why="one host is probably a copy of the other",
+            severity=Severity.WARNING if {kind for kind, _ in things} == {MACHINE} else None,
+            fix=FIX,
+            about=nodes(copied),
+        )
+
+
+def _own(peer: Peer) -> Iterator[tuple[str, str, Span]]:
+    """What no other host may have. Each once: an interface can carry several links."""
+    identity, known = peer.get(Identity), peer.get(Interfaces)
+    if isinstance(identity, Identity):
+        yield "host name", identity.hostname, peer.evidence("hostname", identity.hostname)
+        if identity.machine and not identity.container:
+            yield MACHINE, identity.machine, peer.evidence("/etc/machine-id", "")
+        for kind, name, path in (
+            ("iSCSI initiator name", identity.initiator, "/etc/iscsi/initiatorname.iscsi"),
+            ("NVMe host name", identity.host_nqn, "/etc/nvme/hostnqn"),
+        ):
+            if name:
+                yield kind, name, peer.evidence(path, name)
+    for mac, name in {one.mac: one.name for _, one in peer.interfaces() if one.mac}.items():
+        yield "hardware address", mac, peer.evidence("ip addr", f"{name}: {mac}")
+    if isinstance(known, Interfaces):
+        entries = (e.text for node in peer.corosync.nodes for e in node.addresses.values())
+        for text in dict.fromkeys(entries):
+            literal = parse(text)
+            if isinstance(literal, Literal) and known.own(literal) is not None:
+                yield "address", text, peer.evidence("ip addr", str(known.own(literal)))

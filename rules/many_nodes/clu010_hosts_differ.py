@@ -1,0 +1,125 @@
+"""# CLU010 hosts-differ
+
+The nodes resolve a cluster name to different addresses.
+
+## Why
+
+If the nodelist contains names, each node resolves them with its own hosts file or name server. If the answers
+differ, a node sends to an address that its peer does not listen on, and rejects packets from the correct one:
+some nodes see it as a member, others as lost.
+
+Names that are not ring addresses are used by ssh, pcs and crmsh, which then connect to the wrong host.
+
+## When to ignore it
+
+If the name is not a ring address and the nodes should reach each other over different networks.
+
+## Bad
+
+```corosync n1-n2
+nodelist {
+    node {
+        ring0_addr: db1
+        name: n1
+        nodeid: 1
+    }
+    node {
+        ring0_addr: db2
+        name: n2
+        nodeid: 2
+    }
+}
+```
+```peers
+{
+  "n1": {"Names": {"answers": [{"name": "db1", "addresses": ["10.0.0.1"]}, {"name": "db2", "addresses": ["10.0.0.2"]}]}},
+  "n2": {"Names": {"answers": [{"name": "db1", "addresses": ["10.0.0.1"]}, {"name": "db2", "addresses": ["192.168.7.2"]}]}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+nodelist {
+    node {
+        ring0_addr: db1
+        name: n1
+        nodeid: 1
+    }
+    node {
+        ring0_addr: db2
+        name: n2
+        nodeid: 2
+    }
+}
+```
+```peers
+{
+  "n1": {"Names": {"answers": [{"name": "db1", "addresses": ["127.0.1.1"]}, {"name": "db2", "addresses": ["10.0.0.2"]}]}},
+  "n2": {"Names": {"answers": [{"name": "db1", "addresses": ["10.0.0.1"]}, {"name": "db2", "addresses": ["10.0.0.2"]}]}}
+}
+```
+
+## Sources
+
+* corosync.conf(5): ringX_addr; hosts(5)
+"""
+
+from collections.abc import Iterator
+
+from hadoctor.facts.node.names import Answer, Names
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.model.address import Literal, Name, parse
+from hadoctor.rule import Findings, rule
+
+from ._sides import odd, places, sides, table
+
+FIX = Fix("write the same lines into the hosts file of all nodes", (), Applicability.GUIDED)
+
+
+@rule("CLU010", severity=Severity.ERROR, layer="names", explains=("RUN028", "RUN029", "RUN010"))
+def hosts_differ(peers: Peers) -> Findings:
+    yield from peers.silent(Names)
+    members = [member for peer in peers.members for member in peer.corosync.members]
+    used = {m.address.text: m for m in members if isinstance(m.address, Name)}
+    named = [n.name.text for peer in peers.members for n in peer.corosync.nodes if n.name]
+    asked = [(p, {a.name.lower(): a for a in names.answers}) for p, names in peers.each(Names)]
+    for name in dict.fromkeys((*used, *named)):
+        all_ = [(p, tuple(_addresses(known.get(name.lower())))) for p, known in asked]
+        answers = [(peer, literals) for peer, literals in all_ if literals]
+        # Of a name that corosync does not use any common address will do.
+        shared = set.intersection(*(set(literals) for _, literals in answers)) if answers else None
+        found = sides((p, _taken(p, literals)) for p, literals in answers)
+        if not found or (shared and name not in used):
+            continue
+        said = {p: p.evidence(f"getent ahosts {name}", str(literals[0])) for p, literals in answers}
+        at, notes = places(found, said.__getitem__)
+        yield Finding(
+            f"'{name}' resolves to different addresses: {table(found)}",
+            at,
+            notes,
+            why="a node sends to an address that its peer does not listen on"
+            if name in used
+            else "ssh, pcs and crmsh connect to the wrong host",
+            severity=None if name in used else Severity.WARNING,
+            fix=FIX,
+            about=odd(found),
+        )
+
+
+def _addresses(answer: Answer | None) -> Iterator[Literal]:
+    """What a node's resolver says, without what means only that the host is the node itself."""
+    for text in answer.addresses if answer is not None and not answer.timeout else ():
+        literal = parse(text)
+        if isinstance(literal, Literal) and not literal.loopback:
+            yield literal
+
+
+def _taken(peer: Peer, literals: tuple[Literal, ...]) -> str:
+    """The one that corosync takes."""
+    for family in peer.corosync.families:
+        for literal in literals:
+            if literal.family == family:
+                return str(literal)
+    return "none"

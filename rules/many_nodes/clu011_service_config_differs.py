@@ -1,0 +1,106 @@
+"""# CLU011 service-config-differs
+
+The configuration of a clustered service differs between nodes.
+
+## Why
+
+The cluster moves a service, but not its files. If `haproxy.cfg` or `drbd.d` is missing or outdated on a node,
+the service starts with old settings there, or not at all, and this shows only during a failover.
+
+Only hashes are compared. Comments, blank lines, lines that may contain a secret, and the host's own names and
+addresses are left out.
+
+## When to ignore it
+
+If the file must differ in more than the host's own names and addresses, or if the service reads another file.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='proxy' class='systemd' type='haproxy'/></resources><constraints/></configuration></cib>",
+         "ServiceConfigs": {"files": [{"path": "/etc/haproxy/haproxy.cfg", "digest": "a3f0"}]}},
+  "n2": {"ServiceConfigs": {"files": [{"path": "/etc/haproxy/haproxy.cfg", "digest": "77b1"}]}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='proxy' class='systemd' type='haproxy'/></resources><constraints/></configuration></cib>",
+         "ServiceConfigs": {"files": [{"path": "/etc/haproxy/haproxy.cfg", "digest": "a3f0"}, {"path": "/etc/nfs.conf", "digest": "1111"}]}},
+  "n2": {"ServiceConfigs": {"files": [{"path": "/etc/haproxy/haproxy.cfg", "digest": "a3f0"}, {"path": "/etc/nfs.conf", "digest": "2222"}]}}
+}
+```
+
+## Sources
+
+* drbd.conf(5): the same file on both nodes; haproxy(1); exports(5)
+"""
+
+from hadoctor.facts.node.service_configs import ServiceConfigs
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.model.pacemaker.placement import kept_from
+from hadoctor.model.pacemaker.service_files import service_files
+from hadoctor.rule import Findings, rule
+
+from ._sides import odd, places, sides
+
+FIX = Fix("copy the correct file to all nodes that can run the service", (), Applicability.GUIDED)
+
+
+@rule("CLU011", severity=Severity.WARNING, layer="resources")
+def service_config_differs(peers: Peers) -> Findings:
+    if peers.configuration is None:
+        return
+    owner, configuration = peers.configuration
+    known = {p: {f.path: f.digest for f in fs.files} for p, fs in peers.each(ServiceConfigs)}
+    kept = {peer: kept_from(configuration, peer.names) for peer in known}
+    told: set[str] = set()
+    asked: set[tuple[frozenset[str], frozenset[Peer]]] = set()
+    for resource in configuration.services:
+        here = {peer: files for peer, files in known.items() if not kept[peer](resource)}
+        wanted = frozenset(service_files(resource))
+        question = (wanted, frozenset(here))
+        if not wanted or question in asked:
+            continue
+        asked.add(question)
+        paths = sorted({path for files in here.values() for path in files})
+        for path in paths:
+            folder = path.rpartition("/")[0] + "/"
+            found = sides((peer, files.get(path, "")) for peer, files in here.items())
+            if path in told or not found or not {path, folder} & wanted:
+                continue
+            told.add(path)
+            missing = [side.names for side in found if not side.value]
+            others = [side.names for side in found if side.value]
+            words = [f"is missing on {names}" for names in missing]
+            if len(others) > 1:
+                words.append("differs between " + " and ".join(others))
+            said = {
+                peer: peer.evidence(path, files.get(path, "missing"))
+                for peer, files in here.items()
+            }
+            at, notes = places(found, said.__getitem__)
+            yield Finding(
+                f"'{path}' {' and '.join(words)}",
+                at,
+                (*notes, Note(owner.place(resource.id_at), "the resource that reads it")),
+                why="after a failover the service runs with other settings, or not at all",
+                fix=FIX,
+                about=odd(found),
+            )

@@ -1,0 +1,88 @@
+"""# CLU012 mtu-differs
+
+The interfaces of a link have different MTUs.
+
+## Why
+
+A node sends packets up to the MTU of its own interface. A peer with a smaller MTU silently drops the larger
+ones. Small packets arrive, so the nodes see each other until a large message is sent, such as the CIB.
+
+`udp` and `udpu` do not detect this. knet tests every 30 seconds which packet size arrives and adapts; in a
+test this took four minutes. After that corosync works, but other programs on the link (DRBD, live migration)
+may not.
+
+## When to ignore it
+
+If a router between the nodes handles the difference.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"ip-addr.json": [{"ifname": "eth0", "mtu": 9000, "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}]},
+  "n2": {"ip-addr.json": [{"ifname": "ens3", "mtu": 1500, "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}]}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"ip-addr.json": [{"ifname": "eth0", "mtu": 9000, "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}]},
+  "n2": {"ip-addr.json": [{"ifname": "ens3", "mtu": 9000, "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}]}
+}
+```
+
+## Sources
+
+* ip-link(8); corosync.conf(5): netmtu, knet_pmtud_interval
+"""
+
+from hadoctor.facts.interfaces import Interface, Interfaces
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, rule
+from hadoctor.thing import links
+
+from ._sides import nodes, odd, places, sides, table, tied
+
+FIX = Fix("give the interfaces and the switch between them one MTU", (), Applicability.GUIDED)
+
+
+@rule("CLU012", severity=Severity.WARNING, layer="network", explains=("CLU023", "NET022", "RUN013"))
+def mtu_differs(peers: Peers) -> Findings:
+    yield from peers.silent(Interfaces)
+    by_link: dict[int, dict[Peer, Interface]] = {}
+    for peer in peers.members:
+        for link, interface in peer.interfaces():
+            if interface.mtu:
+                by_link.setdefault(link, {})[peer] = interface
+    for link, known in sorted(by_link.items()):
+        found = sides((peer, one.mtu) for peer, one in known.items())
+        if not found:
+            continue
+        said = {p: p.evidence("ip addr", f"{one.name}: mtu {one.mtu}") for p, one in known.items()}
+        at, notes = places(found, said.__getitem__)
+        # Without a majority, blame the nodes that drop the packets.
+        least = min(one.mtu for one in known.values())
+        smallest = nodes(peer for peer, one in known.items() if one.mtu == least)
+        yield Finding(
+            f"link {link} has different MTUs: {table(found)}",
+            at,
+            notes,
+            why="larger packets are silently dropped",
+            fix=FIX,
+            about=(*(smallest if tied(found) else odd(found)), *links(link)),
+        )

@@ -1,0 +1,104 @@
+"""# CLU020 boot-differs
+
+Some nodes rejoin the cluster after a reboot, others do not.
+
+## Why
+
+After a power failure, or after it has been fenced, a node without corosync at boot stays away until somebody starts it.
+As long as nobody notices, the cluster has one node less. Either way can be right, but rarely both in one cluster.
+
+The same goes for pacemaker, and for sbd and corosync-qdevice if they run on any node.
+
+## When to ignore it
+
+While a node is under repair.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Services": {"services": [{"name": "corosync", "enabled": true}]}},
+  "n2": {"Services": {"services": [{"name": "corosync", "enabled": false}]}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Services": {"services": [{"name": "corosync", "enabled": false}]}},
+  "n2": {"Services": {"services": [{"name": "corosync", "enabled": false}]}}
+}
+```
+
+## Sources
+
+* systemctl(1): enable
+"""
+
+from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.wording import listed
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, rule
+from hadoctor.thing import daemon
+
+from ._sides import Side, nodes, places, sides
+
+WITHOUT = {
+    "corosync": "stays out of the cluster",
+    "pacemaker": "runs no resources",
+    "sbd": "cannot fence itself",
+    "corosync-qdevice": "gets no vote from the quorum device",
+}
+OPTIONAL = ("sbd", "corosync-qdevice")
+"""Often installed but not used."""
+
+
+@rule("CLU020", severity=Severity.WARNING, layer="host")
+def boot_differs(peers: Peers) -> Findings:
+    known = peers.each(Services)
+    differing: dict[tuple[Side, ...], list[str]] = {}
+    for name in WITHOUT:
+        units = (services.get(name) for _, services in known)
+        if name in OPTIONAL and not any(one and one.active == "active" for one in units):
+            continue
+        answers = ((peer, _starts(services, name)) for peer, services in known)
+        if found := sides((peer, starts) for peer, starts in answers if starts is not None):
+            differing.setdefault(found, []).append(name)
+    for found, names in differing.items():
+        yield _finding(found, names)
+
+
+def _finding(found: tuple[Side, ...], names: list[str]) -> Finding:
+    off, on = sorted(found, key=lambda side: bool(side.value))
+    command = f"systemctl is-enabled {names[0]}"
+    return Finding(
+        f"{listed(names)} start{'s' if len(names) == 1 else ''} at boot on {on.names},"
+        f" but not on {off.names}",
+        *places(found, lambda p: p.evidence(command, "enabled" if p in on.peers else "disabled")),
+        why=f"after a reboot the node {WITHOUT[names[0]]} until somebody starts {listed(names)}",
+        fix=Fix(f"on {off.names}: systemctl enable {' '.join(names)}", (), Applicability.GUIDED),
+        about=(*nodes(off.peers), *map(daemon, names)),
+    )
+
+
+def _starts(services: Services, name: str) -> bool | None:
+    """Whether it starts at boot; Pacemaker's unit also starts corosync."""
+    service = services.get(name)
+    if service is None or service.enabled is None:
+        return None
+    pulled = name == "corosync" and services.systemd and _starts(services, "pacemaker")
+    return service.enabled or bool(pulled)

@@ -1,0 +1,101 @@
+"""# CLU021 clocks-differ
+
+The clocks of the nodes are more than half a second apart.
+
+## Why
+
+Logs of different nodes can no longer be put in order, and time-based rules and failure timeouts depend on which
+node evaluates them. Each time service may still report success, for example if they follow different sources.
+
+`--all` and `--on` read each clock over ssh. A reading is uncertain by half a round trip, and only a difference
+beyond that is reported. More than five seconds is an error.
+
+## When to ignore it
+
+Shortly after a boot, while the time service is still correcting the clock.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"ClockOffset": {"seconds": 0.0, "error": 0.001, "reference": "admin"}},
+  "n2": {"ClockOffset": {"seconds": 12.5, "error": 0.001, "reference": "admin"}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"ClockOffset": {"seconds": 0.0, "error": 0.001, "reference": "admin"}},
+  "n2": {"ClockOffset": {"seconds": 0.002, "error": 0.001, "reference": "admin"}}
+}
+```
+
+## Sources
+
+* chronyc(1): tracking, sources
+"""
+
+from hadoctor.facts.node.offset import ClockOffset
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.rule import Findings, rule
+from hadoctor.source import Span
+
+from ._paths import names
+from ._sides import nodes
+
+TOLERATED = 0.5
+FAR = 5.0
+FIX = Fix("let all nodes follow the same time sources", (), Applicability.GUIDED)
+
+
+@rule("CLU021", severity=Severity.WARNING, layer="time")
+def clocks_differ(peers: Peers) -> Findings:
+    clocks = dict(peers.each(ClockOffset))
+    if len(clocks) < 2:
+        return
+    agree = {a: [b for b in clocks if _gap(clocks[a], clocks[b]) <= TOLERATED] for a in clocks}
+    # A vague reading agrees with everything, so it makes a poor base.
+    base = max(clocks, key=lambda peer: (clocks[peer].error <= TOLERATED, len(agree[peer])))
+    majority = 2 * len(agree[base]) > len(clocks)
+    for peer, clock in clocks.items():
+        ahead, error = clock.seconds - clocks[base].seconds, clock.error + clocks[base].error
+        at = _place(peer, clock)
+        if clock.reference != clocks[base].reference:
+            yield Unchecked(f"the clocks of {names((base, peer))} were not read together", at)
+        elif peer not in agree[base]:
+            yield Finding(
+                f"the clock of {peer.name} is {abs(ahead):.1f} s (±{max(error, 0.001):.3f} s)"
+                f" {'ahead of' if ahead > 0 else 'behind'} {names(agree[base])}",
+                at,
+                (Note(_place(base, clocks[base]), ""),),
+                why="logs, failure timeouts and time-based rules disagree between the nodes",
+                severity=Severity.ERROR if _gap(clock, clocks[base]) > FAR else None,
+                fix=FIX,
+                about=nodes((peer,) if majority else clocks),
+            )
+        elif clock.error > TOLERATED:
+            yield Unchecked(f"the clock of {peer.name} is only known to ±{clock.error:.1f} s", at)
+
+
+def _gap(one: ClockOffset, other: ClockOffset) -> float:
+    """The part of the difference that the measurement cannot have caused."""
+    return abs(one.seconds - other.seconds) - one.error - other.error
+
+
+def _place(peer: Peer, clock: ClockOffset) -> Span:
+    return peer.evidence("clock", f"{clock.seconds:+.3f} s from the computer that ran hadoctor")

@@ -1,0 +1,176 @@
+"""# CLU022 path-broken
+
+Corosync runs on both ends of a link, but its packets do not get through.
+
+## Why
+
+Each node only sees that another one is silent. Together they show where the fault is: at the one node that nobody
+reaches, between two nodes, or in the whole network. With knet they also show whether only one direction is lost.
+
+If a node's firewall, interface or key explains it, `diagnose --all` lists this finding under that cause. Otherwise
+look between the nodes: at cables, switch ports, VLANs, or the security groups of a cloud. If the logs on both ends show
+rejected packets, the network works and the daemons run with different keys: CLU029.
+
+It is a warning as long as another link keeps the nodes in one cluster.
+
+## When to ignore it
+
+For a few seconds after corosync has started.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
+         "KnetLinks": {"links": [{"nodeid": 2, "link": 0, "connected": false, "one_way": true}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}},
+         "KnetLinks": {"links": [{"nodeid": 1, "link": 0, "connected": false}]}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
+         "KnetLinks": {"links": [{"nodeid": 2, "link": 0, "connected": true}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}},
+         "KnetLinks": {"links": [{"nodeid": 1, "link": 0, "connected": true}]}}
+}
+```
+
+## Sources
+
+* cmap_keys(7): stats.knet
+"""
+
+from collections.abc import Iterator
+from itertools import combinations
+from typing import NamedTuple
+
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import listed
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import links
+
+from .._symptoms import CUT_OFF
+from ._paths import (
+    Break,
+    Pair,
+    breaks,
+    connected,
+    knet_states,
+    names,
+    not_simultaneous,
+    pings,
+    rejecting,
+    separated,
+    without_ring,
+)
+from ._sides import nodes
+
+
+class Clue(NamedTuple):
+    """What shows that a path is broken."""
+
+    command: str
+    line: str
+
+
+KNET = Clue("corosync-cmapctl -m stats", "connected = 0")
+PING = Clue("ping", "no answer, although both nodes answer others")
+MEMBERS = Clue("corosync-cmapctl", "the nodes list different members")
+
+
+@rule(
+    "CLU022", severity=Severity.ERROR, layer="network", when=When.NOW, explains=(*CUT_OFF, "RUN010")
+)
+def path_broken(peers: Peers) -> Findings:
+    if not peers.simultaneous:
+        yield not_simultaneous(peers)
+        return
+    apart, rejected = separated(peers), set(rejecting(peers))
+    found: dict[tuple[Break, Clue, tuple[Pair, ...]], list[int]] = {}
+    for link in peers.links:
+        pairs, clue = _broken(peers, link, apart)
+        for one in breaks([pair for pair in pairs if pair not in rejected]):
+            found.setdefault((one, clue, _one_way(peers, link, one)), []).append(link)
+    split = {peer for pair in apart for peer in pair} | set(without_ring(peers))
+    for (one, clue, lost), numbers in found.items():
+        serious = not split.isdisjoint(one.ends) and not connected(peers).issuperset(one.pairs)
+        why, fix = _advice(peers, one, numbers[0])
+        yield Finding(
+            _message(one, lost, numbers),
+            one.ends[0].evidence(*clue),
+            why=why,
+            severity=None if serious else Severity.WARNING,
+            fix=Fix(fix, (), Applicability.GUIDED),
+            about=(*nodes(one.blamed), *links(*numbers)),
+            data=one.paths(apart, exact=clue is not MEMBERS),
+        )
+
+
+def _broken(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair], Clue]:
+    pairs = list(combinations((peer for peer, _ in peers.each(RunningMap)), 2))
+    states = knet_states(peers, link)
+    if states:
+        down = {pair for pair, state in states.items() if not state.connected}
+        return [(a, b) for a, b in pairs if {(a, b), (b, a)} <= down], KNET
+    silent = list(_silent(peers, link, pairs)) if apart or without_ring(peers) else []
+    return (silent, PING) if silent else (apart, MEMBERS)
+
+
+def _silent(peers: Peers, link: int, pairs: list[Pair]) -> Iterator[Pair]:
+    """A lost ping only counts if its receiver does not filter all of them."""
+    sent = pings(peers, link)
+    answering = {receiver for (_, receiver), ping in sent.items() if ping.answered}
+    lost = {pair for pair, ping in sent.items() if not ping.answered and pair[1] in answering}
+    return ((a, b) for a, b in pairs if {(a, b), (b, a)} <= lost)
+
+
+def _one_way(peers: Peers, link: int, one: Break) -> tuple[Pair, ...]:
+    """Senders and receivers of the lost packets, if the opposite direction works."""
+    hears = {pair for pair, state in knet_states(peers, link).items() if state.one_way}
+    back = tuple((b, a) for a, b in one.pairs)
+    for lost, opposite in ((one.pairs, back), (back, one.pairs)):
+        if hears.issuperset(lost) and hears.isdisjoint(opposite):
+            return lost
+    return ()
+
+
+def _message(one: Break, lost: tuple[Pair, ...], numbers: list[int]) -> str:
+    where = f"on link{'s' if len(numbers) > 1 else ''} {listed(map(str, numbers))}"
+    if lost:
+        senders, receivers = names(a for a, _ in lost), names(b for _, b in lost)
+        return f"packets from {senders} do not reach {receivers} {where}; the other direction works"
+    if one.center:
+        return f"{one.center.name} is cut off from {names(one.ends[1:])} {where}"
+    return f"corosync's packets are lost {one.between} {where}"
+
+
+def _advice(peers: Peers, one: Break, link: int) -> tuple[str, str]:
+    """The likely reason, and what to do."""
+    sent = pings(peers, link)
+    if all(pair in sent and sent[pair].answered for pair in one.pairs):
+        return (
+            "ping gets through, so something probably filters corosync's port",
+            f"check the firewalls and security groups {one.between}",
+        )
+    return (
+        "corosync runs on both ends, so the packets are lost on the way",
+        f"check the cable, switch port and VLAN of {names(one.blamed)}, and any firewall in between",
+    )

@@ -1,0 +1,94 @@
+"""# CLU023 large-packets-lost
+
+Small packets pass between two nodes, but full-sized ones vanish.
+
+## Why
+
+A switch, tunnel or interface on the way has a smaller MTU and does not report it. The cluster looks healthy until
+it sends a large message, such as the CIB. knet adapts after a while; `udp` and `udpu` never do.
+
+With `--all` or `--on`, each node pings the others with packets as large as its interface allows. Nothing is
+reported if small pings are lost too, or if a router answers that the packet is too large.
+
+## When to ignore it
+
+If a firewall drops large pings on purpose, but lets large UDP packets pass.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Pings": {"pings": [{"link": 0, "peer": "10.0.0.2", "size": 9000, "answered": true, "large_lost": true}]}},
+  "n2": {"Pings": {"pings": [{"link": 0, "peer": "10.0.0.1", "size": 9000, "answered": true, "large_lost": true}]}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"Pings": {"pings": [{"link": 0, "peer": "10.0.0.2", "size": 9000, "answered": true}]}},
+  "n2": {"Pings": {"pings": [{"link": 0, "peer": "10.0.0.1", "size": 9000, "answered": true}]}}
+}
+```
+
+## Sources
+
+* ping(8): -M do; corosync.conf(5): netmtu
+"""
+
+from itertools import combinations
+
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.pings import Pings
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import links
+
+from ._paths import breaks, names, pings
+from ._sides import nodes
+
+
+@rule(
+    "CLU023",
+    severity=Severity.WARNING,
+    layer="network",
+    when=When.NOW,
+    explains=("NET022", "RUN013", "RUN036", "RUN076"),
+)
+def large_packets_lost(peers: Peers) -> Findings:
+    for peer in peers.members:
+        fact = peer.get(Pings)
+        if isinstance(fact, Unknown) and fact.kind is not Missing.NOT_GIVEN:
+            yield Unchecked(f"{peer.name}: {fact.why}", peer.evidence("ping"))
+    for link in peers.links:
+        sent = pings(peers, link)
+        silent = [receiver for (_, receiver), ping in sent.items() if not ping.answered]
+        if silent:
+            why = f"pings to {names(silent)} get no answer on link {link}"
+            yield Unchecked(why, silent[0].evidence("ping"))
+        lost = {frozenset(pair): (pair[0], ping) for pair, ping in sent.items() if ping.large_lost}
+        for one in breaks([p for p in combinations(peers.members, 2) if frozenset(p) in lost]):
+            sender, ping = lost[frozenset(one.pairs[0])]
+            fix = f"raise the MTU of the switch ports of {names(one.blamed)}, or lower it on all nodes"
+            yield Finding(
+                f"packets of {ping.size} bytes are lost {one.between} on link {link}, but small ones arrive",
+                sender.evidence(f"ping -M do -s {ping.payload} {ping.peer}", "100% packet loss"),
+                why="the cluster can stall when it sends a large message, such as the CIB",
+                fix=Fix(fix, (), Applicability.GUIDED),
+                about=(*nodes(one.blamed), *links(link)),
+                data=one.paths(),
+            )

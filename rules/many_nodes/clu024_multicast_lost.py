@@ -1,0 +1,100 @@
+"""# CLU024 multicast-lost
+
+Nodes that use multicast can ping each other, but do not form one ring.
+
+## Why
+
+With transport `udp`, nodes find each other and send their messages by multicast. A switch with IGMP snooping stops
+forwarding it after a few minutes if the network has no querier, and most clouds never forward it.
+
+hadoctor sends no multicast itself: it concludes this from the pings of `--all` or `--on`. An idle ring survives
+without multicast, so the fault only shows once the cluster has something to send.
+
+## When to ignore it
+
+If a firewall between the nodes blocks corosync's port, which looks the same.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+    transport: udp
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
+         "Pings": {"pings": [{"link": 0, "peer": "10.0.0.2", "size": 9000, "answered": true}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}},
+         "Pings": {"pings": [{"link": 0, "peer": "10.0.0.1", "size": 9000, "answered": true}]}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+    transport: udp
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1", "runtime.members.2.status": "joined"}},
+         "Pings": {"pings": [{"link": 0, "peer": "10.0.0.2", "size": 9000, "answered": true}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2", "runtime.members.1.status": "joined"}},
+         "Pings": {"pings": [{"link": 0, "peer": "10.0.0.1", "size": 9000, "answered": true}]}}
+}
+```
+
+## Sources
+
+* corosync.conf(5): transport, mcastaddr
+"""
+
+from itertools import combinations
+
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import links
+
+from .._symptoms import CUT_OFF
+from ._paths import breaks, not_simultaneous, pings, separated, without_ring
+from ._sides import nodes
+
+FIX = Fix(
+    "enable an IGMP querier on the switch, or change to a unicast transport (knet, udpu)",
+    (),
+    Applicability.GUIDED,
+)
+
+
+@rule(
+    "CLU024", severity=Severity.ERROR, layer="network", when=When.NOW, explains=(*CUT_OFF, "RUN013")
+)
+def multicast_lost(peers: Peers) -> Findings:
+    running = dict(peers.each(RunningMap))
+    files = [peer.corosync for peer in running]
+    if any(one.transport != "udp" or any(link.broadcast for link in one.links) for one in files):
+        return
+    if not peers.simultaneous:
+        yield not_simultaneous(peers)
+        return
+    answered = {pair for pair, ping in pings(peers, 0).items() if ping.answered}
+    if not answered.issuperset(combinations(running, 2)):
+        return
+    for one in breaks(separated(peers) or list(combinations(without_ring(peers), 2))):
+        group = running[one.ends[0]].keys.get("totem.interface.0.mcastaddr")
+        yield Finding(
+            f"multicast{f' to {group}' if group else ''} is probably filtered {one.between}",
+            one.ends[0].evidence("ping", "the other nodes answer"),
+            why="corosync runs on these nodes and unicast gets through, but they do not form one ring",
+            fix=FIX,
+            about=(*nodes(one.blamed), *links(*peers.links)),
+            data=one.paths(exact=False),
+        )

@@ -1,0 +1,90 @@
+"""# CLU025 port-differs
+
+The running daemons use different ports for the same link.
+
+## Why
+
+Corosync sends to the port that it listens on, so a node with another port neither hears the others nor is heard.
+Correcting the file is not enough: the daemon keeps its port until it is restarted.
+
+## When to ignore it
+
+Never.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"totem.interface.0.mcastport": "5405"}}},
+  "n2": {"RunningMap": {"keys": {"totem.interface.0.mcastport": "5415"}}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"totem.interface.0.mcastport": "5405"}}},
+  "n2": {"RunningMap": {"keys": {"totem.interface.0.mcastport": "5405"}}}
+}
+```
+
+## Sources
+
+* corosync.conf(5): mcastport
+"""
+
+from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.model.links import DEFAULT_PORT
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import links, option
+
+from .._symptoms import CUT_OFF
+from ._sides import odd, places, sides, table
+
+FIX = Fix(
+    "set the same mcastport on all nodes, and restart the cluster services where it changes",
+    (),
+    Applicability.GUIDED,
+)
+
+
+@rule("CLU025", severity=Severity.ERROR, when=When.NOW, explains=CUT_OFF)
+def port_differs(peers: Peers) -> Findings:
+    for link in peers.links:
+        key = f"totem.interface.{link}.mcastport"
+        ports = {
+            peer: number(running.keys.get(key)) or _default(peer, link)
+            for peer, running in peers.each(RunningMap)
+            if key in running.keys or link in running.links
+        }
+        found = sides(ports.items())
+        if found:
+            said = {
+                p: p.evidence("corosync-cmapctl", f"mcastport {port}") for p, port in ports.items()
+            }
+            yield Finding(
+                f"corosync uses different ports on link {link}: {table(found)}",
+                *places(found, said.__getitem__),
+                why="each node sends to its own port number, where the other side does not listen",
+                fix=FIX,
+                about=(*odd(found), *links(link), option(key)),
+            )
+
+
+def _default(peer: Peer, link: int) -> int:
+    return DEFAULT_PORT + (link if peer.corosync.target.since("3.0") else 0)

@@ -1,0 +1,117 @@
+"""# CLU026 address-taken
+
+Another host answers for the address of a node.
+
+## Why
+
+A node sends its packets to the hardware address that answered for its peer's IP address. If none of the peer's
+interfaces has that hardware address, the packets go to another host: often a copy of the virtual machine, or a
+device that got the address by DHCP.
+
+Some clouds and routers answer for all hosts. So this is only reported while the link fails, and only if other
+hardware addresses on the link are the real ones.
+
+## When to ignore it
+
+If a router answers for this node on purpose (proxy ARP).
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
+         "ip-addr.json": [{"ifname": "eth0", "link_type": "ether", "address": "52:54:00:00:00:01", "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}],
+         "Routes": {"routes": [{"link": 0, "own": "10.0.0.1", "peer": "10.0.0.2", "mac": "52:54:00:00:00:99"}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}},
+         "ip-addr.json": [{"ifname": "eth0", "link_type": "ether", "address": "52:54:00:00:00:02", "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}],
+         "Routes": {"routes": [{"link": 0, "own": "10.0.0.2", "peer": "10.0.0.1", "mac": "52:54:00:00:00:01"}]}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
+         "ip-addr.json": [{"ifname": "eth0", "link_type": "ether", "address": "52:54:00:00:00:01", "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}],
+         "Routes": {"routes": [{"link": 0, "own": "10.0.0.1", "peer": "10.0.0.2", "mac": "52:54:00:00:00:02"}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}},
+         "ip-addr.json": [{"ifname": "eth0", "link_type": "ether", "address": "52:54:00:00:00:02", "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}],
+         "Routes": {"routes": [{"link": 0, "own": "10.0.0.2", "peer": "10.0.0.1", "mac": "52:54:00:00:00:01"}]}}
+}
+```
+
+## Sources
+
+* ip-neighbour(8)
+"""
+
+from collections.abc import Iterator
+
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.routes import Route, Routes
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import address, links
+
+from .._symptoms import CUT_OFF
+from ._paths import knet_states, names, not_simultaneous, separated, without_ring
+from ._sides import nodes
+
+
+@rule("CLU026", severity=Severity.ERROR, layer="network", when=When.NOW, explains=CUT_OFF)
+def address_taken(peers: Peers) -> Findings:
+    if not peers.simultaneous:
+        yield not_simultaneous(peers)
+        return
+    # Linux answers for its addresses on any of its interfaces.
+    macs = {peer: {one.mac for one in known.interfaces} for peer, known in peers.each(Interfaces)}
+    for link in peers.links:
+        entries = list(_neighbours(peers, link))
+        if not any(route.mac in macs[owner] for _, owner, route in entries):
+            continue
+        misled: dict[tuple[Peer, str, str], list[Peer]] = {}
+        for peer, owner, route in entries:
+            if route.mac not in macs[owner] and _fails(peers, link, peer, owner):
+                misled.setdefault((owner, route.peer, route.mac), []).append(peer)
+        for (owner, ip, mac), senders in misled.items():
+            own = dict(owner.interfaces())[link]
+            other = next((peer for peer in macs if mac in macs[peer]), None)
+            yield Finding(
+                f"{other.name if other else 'another host'} ({mac}) answers for {ip},"
+                f" the address of {owner.name}",
+                senders[0].evidence("ip neigh", f"{ip} lladdr {mac}"),
+                (Note(owner.evidence("ip addr", f"{own.name}: {own.mac}"), ""),),
+                why=f"packets from {names(senders)} go there instead of to {owner.name}",
+                fix=Fix(f"remove {ip} from the host with {mac}", (), Applicability.GUIDED),
+                about=(*nodes((other or owner,)), *links(link), address(ip)),
+            )
+
+
+def _neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, Route]]:
+    """What each node has learned about its peers on Ethernet. Fixed entries are NET024."""
+    owners = peers.owners(link)
+    wired = {p for p in peers.members if any(n == link and one.mac for n, one in p.interfaces())}
+    for peer, routes in peers.each(Routes):
+        for route in routes.routes:
+            learned = route.mac and not route.gateway and route.neighbour != "PERMANENT"
+            if route.link == link and learned and owners.get(route.peer) in wired:
+                yield peer, owners[route.peer], route
+
+
+def _fails(peers: Peers, link: int, peer: Peer, owner: Peer) -> bool:
+    state = knet_states(peers, link).get((peer, owner))
+    return not state.connected if state else bool(separated(peers) or without_ring(peers))

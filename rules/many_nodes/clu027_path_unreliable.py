@@ -1,0 +1,113 @@
+"""# CLU027 path-unreliable
+
+A link between nodes is slow, or keeps going down.
+
+## Why
+
+If one node has a bad cable or an overloaded switch port, all nodes complain about their links (RUN074, RUN075).
+The node that all these links have in common is the place to look. If all paths suffer alike, it is the network.
+
+## When to ignore it
+
+After maintenance on the network, until the outages have aged out of the log.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1", "runtime.members.2.status": "joined", "runtime.config.totem.token": "1000"}},
+         "KnetLinks": {"links": [{"nodeid": 2, "link": 0, "connected": true, "latency": 300000}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2", "runtime.members.1.status": "joined", "runtime.config.totem.token": "1000"}},
+         "KnetLinks": {"links": [{"nodeid": 1, "link": 0, "connected": true, "latency": 300000}]}}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1", "runtime.members.2.status": "joined", "runtime.config.totem.token": "1000"}},
+         "KnetLinks": {"links": [{"nodeid": 2, "link": 0, "connected": true, "latency": 400}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2", "runtime.members.1.status": "joined", "runtime.config.totem.token": "1000"}},
+         "KnetLinks": {"links": [{"nodeid": 1, "link": 0, "connected": true, "latency": 400}]}}
+}
+```
+
+## Sources
+
+* cmap_keys(7): stats.knet
+"""
+
+from itertools import combinations
+
+from hadoctor.facts.node.flapping import flapping, slow_links
+from hadoctor.facts.node.links import KnetLinks, LinkState
+from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.peers import Peer, Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import links
+
+from ._paths import breaks, knet_states, names
+from ._sides import nodes
+
+
+@rule(
+    "CLU027",
+    severity=Severity.WARNING,
+    layer="network",
+    when=When.NOW,
+    explains=("RUN005", "RUN036"),
+)
+def path_unreliable(peers: Peers) -> Findings:
+    running = dict(peers.each(RunningMap))
+    bad = {
+        "keeps going down": {peer: _flapping(peer, one) for peer, one in running.items()},
+        "is slow": {peer: _slow(peer, one) for peer, one in running.items()},
+    }
+    for link in peers.links:
+        states = knet_states(peers, link)
+        hit = {
+            frozenset(pair): defect
+            for defect, by_peer in bad.items()
+            for pair, state in states.items()
+            if state in by_peer.get(pair[0], ())
+        }
+        for one in breaks([pair for pair in combinations(running, 2) if frozenset(pair) in hit]):
+            if not any(states[pair].connected for pair in one.pairs if pair in states):
+                continue  # CLU022
+            defects = " or ".join(sorted({hit[frozenset(pair)] for pair in one.pairs}))
+            fix = f"check the load, cable and switch port of {names(one.blamed)}"
+            yield Finding(
+                f"link {link} {defects} {one.between}",
+                one.ends[0].evidence("corosync-cmapctl -m stats"),
+                why="if it gets worse while the cluster depends on this link, nodes drop out",
+                fix=Fix(fix, (), Applicability.GUIDED),
+                about=(*nodes(one.blamed), *links(link)),
+                data=one.paths(),
+            )
+
+
+def _flapping(peer: Peer, running: RunningMap) -> list[LinkState]:
+    knet, log = peer.get(KnetLinks), peer.get(Log)
+    if isinstance(knet, KnetLinks) and isinstance(log, Log):
+        return [one.state for one in flapping(running, knet, log)]
+    return []
+
+
+def _slow(peer: Peer, running: RunningMap) -> list[LinkState]:
+    knet = peer.get(KnetLinks)
+    return slow_links(running, knet) if isinstance(knet, KnetLinks) else []

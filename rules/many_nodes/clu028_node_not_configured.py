@@ -1,0 +1,72 @@
+"""# CLU028 node-not-configured
+
+A host is in the nodelist of the others, but has no corosync.conf.
+
+## Why
+
+Seen alone, such a host is simply not a cluster node. The others count its vote and wait for it. This happens after
+a reinstallation, or when a new node was only added to the files of the existing ones.
+
+## When to ignore it
+
+While the node is being set up.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {},
+  "n2": {"ip-addr.json": [{"ifname": "eth0", "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}],
+         "corosync.conf": null}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {},
+  "n2": {"ip-addr.json": [{"ifname": "eth0", "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}]}
+}
+```
+
+## Sources
+
+* corosync.conf(5): nodelist
+"""
+
+from hadoctor.facts.node.stack import CONF, Stack
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, When, rule
+
+from ._paths import names
+from ._sides import nodes
+
+
+@rule("CLU028", severity=Severity.ERROR, when=When.NOW, explains=("RUN002", "RUN029", "RUN031"))
+def node_not_configured(peers: Peers) -> Findings:
+    for peer in peers.unconfigured:
+        stack = peer.get(Stack)
+        if isinstance(stack, Stack) and stack.corosync is not None:
+            continue  # RUN027
+        fix = f"copy corosync.conf and the authkey to {peer.name}, or remove it from the nodelist"
+        yield Finding(
+            f"{peer.name} has no corosync.conf, but is in the nodelist of {names(peers.members)}",
+            peer.evidence(CONF, "does not exist"),
+            why="it cannot join, and its vote is missing",
+            fix=Fix(fix, (), Applicability.GUIDED),
+            about=nodes((peer,)),
+        )

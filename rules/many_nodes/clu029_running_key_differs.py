@@ -1,0 +1,100 @@
+"""# CLU029 running-key-differs
+
+The daemons of the nodes run with different keys or ciphers, and reject each other's packets.
+
+## Why
+
+Corosync keeps the key that it has read, even if the file is replaced. So the files can be the same on all nodes while
+each side still forms a cluster of its own. The logs on both ends show that the packets arrive: the network works.
+
+Corosync does not say which key it uses, so of two nodes both are named.
+
+## When to ignore it
+
+For a few seconds after the restart that loads the right key.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
+         "Log": {"now": 10000.0, "symptoms": [
+           {"kind": "key-differs", "times": 42, "first": 9000.0, "last": 9999.0, "origin": "journalctl",
+            "line": "corosync: [KNET  ] rx: Unable to decrypt packet from 10.0.0.2:5405 (size 80)!"}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}},
+         "Log": {"now": 10000.0, "symptoms": [
+           {"kind": "key-differs", "times": 42, "first": 9000.0, "last": 9999.0, "origin": "journalctl",
+            "line": "corosync: [KNET  ] rx: Unable to decrypt packet from 10.0.0.1:5405 (size 80)!"}]}}
+}
+```
+
+## Good
+
+No packet has been rejected for a while:
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
+         "Log": {"now": 10000.0, "symptoms": [
+           {"kind": "key-differs", "times": 42, "first": 9000.0, "last": 9100.0, "origin": "journalctl",
+            "line": "corosync: [KNET  ] rx: Unable to decrypt packet from 10.0.0.2:5405 (size 80)!"}]}},
+  "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}},
+         "Log": {"now": 10000.0, "symptoms": [
+           {"kind": "key-differs", "times": 42, "first": 9000.0, "last": 9100.0, "origin": "journalctl",
+            "line": "corosync: [KNET  ] rx: Unable to decrypt packet from 10.0.0.1:5405 (size 80)!"}]}}
+}
+```
+
+## Sources
+
+* the daemon, started with another key than its peers, which was then replaced by theirs
+"""
+
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.rule import Findings, When, rule
+
+from .._symptoms import CUT_OFF
+from ._paths import breaks, names, not_simultaneous, rejecting, rejections, separated
+from ._sides import nodes
+
+
+@rule(
+    "CLU029",
+    severity=Severity.ERROR,
+    layer="corosync",
+    when=When.NOW,
+    explains=(*CUT_OFF, "RUN010"),
+)
+def running_key_differs(peers: Peers) -> Findings:
+    if not peers.simultaneous:
+        yield not_simultaneous(peers)
+        return
+    for one in breaks(rejecting(peers)):
+        logged = rejections(peers)[one.ends[0]]
+        odd = one.center.name if one.center else "the node that runs with the old ones"
+        fix = (
+            f"give all nodes the same key and settings, then restart the cluster services on {odd}"
+        )
+        yield Finding(
+            f"corosync on {odd} runs with another key or cipher than on {names(one.ends[1:])}"
+            if one.center
+            else f"corosync runs with different keys or ciphers on {names(one.ends)}",
+            one.ends[0].evidence(logged.origin, logged.line),
+            why="the packets arrive but are rejected; copying a key does not change a running daemon",
+            fix=Fix(fix, (), Applicability.GUIDED),
+            about=nodes(one.blamed),
+            data=one.paths(separated(peers)),
+        )

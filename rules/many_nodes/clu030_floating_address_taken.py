@@ -1,0 +1,93 @@
+"""# CLU030 floating-address-taken
+
+Another host answers for an IP address that the cluster runs.
+
+## Why
+
+Clients reach whichever host answered last, so connections break at random. The cluster does not notice, because the
+address is on its node too. Often the other host is the server that the cluster replaced, or it got the address by DHCP.
+
+A host that also answers for the node's fixed address is assumed to be a router, and is not reported. Neither is any
+answer in a cloud.
+
+## When to ignore it
+
+If a router or load balancer answers for this address on purpose.
+
+## Bad
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"cib.xml": "<cib><configuration><resources><primitive id='vip' class='ocf' provider='heartbeat' type='IPaddr2'><instance_attributes id='a'><nvpair id='b' name='ip' value='10.0.0.100'/></instance_attributes></primitive></resources></configuration></cib>",
+         "ArpAnswers": {"answers": [{"address": "10.0.0.100", "interface": "eth0", "mac": "52:54:00:00:00:99"}]}},
+  "n2": {"ip-addr.json": [{"ifname": "eth0", "link_type": "ether", "address": "52:54:00:00:00:02", "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}]}
+}
+```
+
+## Good
+
+```corosync n1-n2
+totem {
+    version: 2
+    cluster_name: shop
+}
+```
+```peers
+{
+  "n1": {"cib.xml": "<cib><configuration><resources><primitive id='vip' class='ocf' provider='heartbeat' type='IPaddr2'><instance_attributes id='a'><nvpair id='b' name='ip' value='10.0.0.100'/></instance_attributes></primitive></resources></configuration></cib>",
+         "ArpAnswers": {"answers": []}},
+  "n2": {"ip-addr.json": [{"ifname": "eth0", "link_type": "ether", "address": "52:54:00:00:00:02", "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}]}
+}
+```
+
+## Sources
+
+* arping(8) of iputils: -D
+"""
+
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.arp import ArpAnswers
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.peers import Peers
+from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.model.pacemaker.vip import addresses
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import resources
+
+from ._sides import nodes
+
+
+@rule("CLU030", severity=Severity.ERROR, layer="network", when=When.NOW)
+def floating_address_taken(peers: Peers) -> Findings:
+    if peers.configuration is None or any(one.cloud for _, one in peers.each(Identity)):
+        return
+    floating = {
+        str(vip.literal): vip.resource.id
+        for vip in addresses(peers.configuration[1])
+        if not (vip.lvs or vip.resource.clone)
+    }
+    # An address on two nodes is RUN007.
+    ours = {one.mac for _, known in peers.each(Interfaces) for one in known.interfaces}
+    for peer in peers.members if floating else ():
+        found = peer.get(ArpAnswers)
+        if isinstance(found, Unknown):
+            if found.kind is not Missing.NOT_GIVEN:
+                yield Unchecked(found.why, peer.evidence("arping"))
+            continue
+        routers = {one.mac for one in found.answers if one.address not in floating}
+        for ip, interface, mac in found.answers:
+            if mac not in ours | routers:
+                yield Finding(
+                    f"another host ({mac}) answers for {ip}, the address of '{floating[ip]}'",
+                    peer.evidence(f"arping -D -I {interface} {ip}", mac),
+                    why=f"some clients reach that host instead of {peer.name}",
+                    fix=Fix(f"remove {ip} from the host with {mac}", (), Applicability.GUIDED),
+                    about=(*nodes((peer,)), *resources(floating[ip])),
+                )

@@ -1,0 +1,79 @@
+"""# FEN053 sbd-delay-exceeds-start-timeout
+
+SBD waits longer at its start than systemd allows.
+
+## Why
+
+Unless TimeoutStartSec is set, systemd gives a service 90 s to start. It stops SBD if that waits longer, and Pacemaker
+doesn't start without SBD.
+
+## When to ignore it
+
+Never.
+
+## Bad
+
+```corosync two-nodes
+totem {
+    version: 2
+}
+```
+```file sysconfig/sbd
+SBD_DELAY_START=120
+```
+```facts
+{"Services": {"services": [{"name": "sbd", "enabled": true, "start_seconds": 90}]}}
+```
+
+## Good
+
+```corosync two-nodes
+totem {
+    version: 2
+}
+```
+```file sysconfig/sbd
+SBD_DELAY_START=120
+```
+```facts
+{"Services": {"services": [{"name": "sbd", "enabled": true, "start_seconds": 150}]}}
+```
+
+## Sources
+
+* sbd 1.5.2 under systemd 252: "start operation timed out"
+"""
+
+from hadoctor import thing
+from hadoctor.facts import Unknown
+from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.sbd_disks import SbdDisks
+from hadoctor.facts.node.services import Services
+from hadoctor.finding import Finding, Note, Severity
+from hadoctor.rule import Findings, rule
+
+
+@rule(
+    "FEN053",
+    severity=Severity.ERROR,
+    explains=("RUN018", "RUN020"),
+    advice="raise TimeoutStartSec above the delay: systemctl edit sbd",
+)
+def sbd_delay_exceeds_start_timeout(
+    sbd: SbdFile, services: Services | Unknown, disks: SbdDisks | Unknown
+) -> Findings:
+    delay = sbd.sbd.get("SBD_DELAY_START")
+    unit = None if isinstance(services, Unknown) else services.get("sbd")
+    if delay is None or unit is None or not unit.enabled:
+        return
+    first = None if isinstance(disks, Unknown) else disks.first
+    wait, limit = sbd.sbd.delay(first.msgwait if first is not None else None), unit.start_seconds
+    if wait and limit and wait >= limit:
+        yield Finding(
+            f"SBD_DELAY_START is '{delay.value}': SBD waits {wait} s, but systemd stops it after {limit:g} s",
+            delay.at,
+            (Note(evidence("systemctl show sbd", f"TimeoutStartUSec={limit:g}s"), "the limit"),),
+            why="SBD does not start, and Pacemaker needs it",
+            about=(thing.unit("sbd"),),
+        )
