@@ -16,6 +16,7 @@ import copy
 import os
 import re
 import resource
+import select
 import signal
 import subprocess
 import tempfile
@@ -82,6 +83,8 @@ class Scheduler:
         trace: TracebackType | None,
     ) -> None:
         self._folder.cleanup()
+        if isinstance(error, OSError):  # a full disk, or a limit on file sizes or processes
+            raise SchedulerError(f"cannot run {NAME}: {error.strerror}") from None
 
     @property
     def left(self) -> float:
@@ -130,6 +133,9 @@ class Scheduler:
         with ThreadPoolExecutor(min(os.cpu_count() or 1, WORKERS_MAX)) as pool:
             try:
                 return list(pool.map(one, nodes))
+            except RuntimeError:  # The limits of this process leave no room for a thread.
+                pool.shutdown(cancel_futures=True)
+                return [ask(self, node) for node in nodes]
             except BaseException:
                 # Ctrl-C reaches neither the threads nor their processes.
                 self._cancelled.set()
@@ -187,7 +193,7 @@ class Scheduler:
         with open(self._path("stdout"), "w+b") as out, open(self._path("stderr"), "w+b") as err:
             process = subprocess.Popen(
                 [path, *arguments],
-                stdin=subprocess.DEVNULL,
+                stdin=subprocess.PIPE,
                 stdout=out,
                 stderr=err,
                 env={**ENVIRONMENT, "TMPDIR": self._folder.name},
@@ -205,6 +211,8 @@ class Scheduler:
                 raise SchedulerError(f"{name} did not answer in {limit:.0f} s") from None
             finally:
                 self._running.discard(process)
+            if code in (-signal.SIGXFSZ, -signal.SIGXCPU):
+                raise SchedulerError(f"{name} was stopped: {signal.strsignal(-code)}")
             out.seek(0)
             err.seek(0)
             return code, out.read(SIZE_MAX), err.read(SIZE_MAX)
@@ -219,19 +227,28 @@ class Scheduler:
 
 
 def _limits() -> None:
-    """Runs in the child process: disables core dumps, which could contain passwords. It must not
-    import or lock anything, as the parent may have threads."""
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    resource.setrlimit(resource.RLIMIT_AS, (MEMORY_MAX, MEMORY_MAX))
-    resource.setrlimit(resource.RLIMIT_FSIZE, (SIZE_MAX, SIZE_MAX))
+    """Runs in the child process: disables core dumps, which could contain passwords, and never
+    raises an inherited limit. It must not import or lock anything, as the parent may have threads."""
+    for kind, most in (
+        (resource.RLIMIT_CORE, 0),
+        (resource.RLIMIT_AS, MEMORY_MAX),
+        (resource.RLIMIT_FSIZE, SIZE_MAX),
+    ):
+        inherited, _ = resource.getrlimit(kind)
+        limit = most if inherited == resource.RLIM_INFINITY else min(most, inherited)
+        resource.setrlimit(kind, (limit, limit))
 
 
 def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
-    """Like `process.wait(limit)`, which polls and so loses up to 50 ms in every run."""
-    waiter = threading.Thread(target=process.wait, daemon=True)
-    waiter.start()
-    waiter.join(limit)
-    return process.wait(0)
+    """Like `process.wait(limit)`, which polls and so loses up to 50 ms in every run. The pipe to
+    its input breaks when it exits."""
+    assert process.stdin is not None
+    until = time.monotonic() + limit
+    with process.stdin:
+        broken = select.poll()
+        broken.register(process.stdin, select.POLLERR)
+        broken.poll(limit * 1000)
+    return process.wait(until - time.monotonic())
 
 
 def _end(process: subprocess.Popen[bytes]) -> None:

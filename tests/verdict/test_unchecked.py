@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 from pathlib import Path
 
@@ -47,6 +48,24 @@ def test_the_time_is_bounded() -> None:
     available.require()
     with Scheduler(0.0) as scheduler, pytest.raises(SchedulerError, match="timeout"):
         scheduler.version()
+
+
+@pytest.mark.parametrize(
+    ("limits", "said"),
+    [
+        pytest.param("-v 2000000 -f 10000", "without bob: survives", id="lower than ours"),
+        pytest.param("-v 2000000 -s 4000000", "without bob: survives", id="no room for a thread"),
+        pytest.param("-f 1", "not checked: cannot run crm_simulate: File too large", id="files"),
+    ],
+)
+def test_inherited_limits(limits, said):
+    available.require()
+    large = TWO + FENCED + "".join(f"primitive p{number} Dummy\n" for number in range(20))
+    command = f'ulimit {limits}; exec "$0" -B -m hadoctor check --no-config --verdict -'
+    done = subprocess.run(
+        ["bash", "-c", command, sys.executable], input=large, capture_output=True, text=True
+    )
+    assert said in done.stdout, done.stderr
 
 
 def test_nodes_that_there_is_no_time_for_are_named(monkeypatch: pytest.MonkeyPatch) -> None:
