@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from hadoctor.bundle import layouts
+from hadoctor.bundle.layouts import supportconfig
 from hadoctor.bundle.logs import condensed
 from hadoctor.bundle.tree import LINKS_MAX, File, Tree
 from hadoctor.inputs.archive import Budget, Entry, entries, inside, is_archive, tar_entries
@@ -24,7 +25,10 @@ NESTING_MAX = 2
 _ARCHIVE = (".tar", ".tar.gz", ".tar.bz2", ".tar.xz", ".tgz", ".tbz", ".tbz2", ".txz")
 _OF_NODE = re.compile(r"/(?:etc|var|usr|sos_commands)/")
 _FACTS = re.compile(r"(?:[^/]+/)?[^/]+\.json")
-_FILES, _LOGS = (re.compile(f"/(?:{'|'.join(one)})$") for one in (layouts.FILES, layouts.LOGS))
+_FILES, _LOGS, _TOPICS = (
+    re.compile(f"/(?:{'|'.join(one)})$")
+    for one in (layouts.FILES, layouts.LOGS, supportconfig.FILES)
+)
 
 
 def load(path: str) -> tuple[Tree, list[str]]:
@@ -77,23 +81,23 @@ class _Kept:
             self.problems.append(f"{prefix[:-1]}: {error}" if prefix else str(error))
 
     def _keep(self, entry: Entry, prefix: str) -> None:
-        log = _LOGS.search(f"/{entry.name}")
-        wanted = log or _FILES.search(f"/{entry.name}") or _FACTS.fullmatch(entry.name)
+        path = f"/{entry.name}"
+        wanted = _LOGS.search(path) or _FILES.search(path) or _FACTS.fullmatch(entry.name)
         if not wanted or entry.kind == "folder":
-            return
-        if entry.size > FILE_MAX and not log:
-            self.problems.append(f"{entry.name} is larger than {FILE_MAX // MIB} MiB")
             return
         file: File | None
         if entry.kind == "hard link":
             file = self.files.get(prefix + inside(entry.target))
         elif entry.kind == "link":
             file = File(link=entry.target)
+        elif (data := _needed(entry)) is None:
+            self.problems.append(f"{entry.name} is larger than {FILE_MAX // MIB} MiB")
+            return
         else:
             state = FileStat(
                 "file", entry.mode, entry.owner, entry.group, entry.size, entry.modified
             )
-            file = File(condensed(entry.content) if log else b"".join(entry.content), state)
+            file = File(data, state)
         if file:
             self.count(OVERHEAD + len(file.data))
             self.files[prefix + entry.name] = file
@@ -102,6 +106,20 @@ class _Kept:
         self._size += size
         if self._size > KEPT_MAX:
             raise UnpackError(f"has more than {KEPT_MAX // MIB} MiB of cluster data")
+
+
+def _needed(entry: Entry) -> bytes | None:
+    """The content of a file, with logs condensed. None if it is too large."""
+    if _LOGS.search(f"/{entry.name}"):
+        return condensed(entry.content)
+    if not _TOPICS.search(f"/{entry.name}"):
+        return b"".join(entry.content) if entry.size <= FILE_MAX else None
+    data = bytearray()
+    for piece in supportconfig.shortened(entry.content):
+        data += piece
+        if len(data) > FILE_MAX:
+            return None
+    return bytes(data)
 
 
 def _linked(files: dict[str, File]) -> int:

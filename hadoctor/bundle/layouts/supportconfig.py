@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable, Iterator
+from itertools import chain, groupby, islice
+from operator import itemgetter
 
 from hadoctor.bundle.collected import Collected, command_name, field, sections
+from hadoctor.bundle.logs import condensed
 from hadoctor.bundle.times import stated_zone, wall_time
 from hadoctor.bundle.tree import File, Tree
 
@@ -15,6 +19,34 @@ _TOPICS = (
 ).split()
 FILES = (rf"(?:{'|'.join(_TOPICS)})\.txt",)
 LOGS = (r"messages\.txt",)
+_HEADING = b"#==[ "
+_OF_LOG = re.compile(rb"#==\[ (?:Log|.*\n# (?:/var/log/|\S*journalctl ))")
+
+
+def shortened(content: Iterable[bytes]) -> Iterator[bytes]:
+    """The file of a topic with its logs condensed: `supportconfig -l` includes them in full."""
+    for _, numbered in groupby(_by_section(content), itemgetter(0)):
+        pieces = map(itemgetter(1), numbered)
+        start = b"".join(islice(pieces, 2))
+        if _OF_LOG.match(start) and start.count(b"\n") > 1:
+            heading, title, log = start.split(b"\n", 2)
+            yield b"\n".join((heading, title, condensed(chain([log], pieces))))
+        else:
+            yield from chain([start], pieces)
+
+
+def _by_section(content: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
+    """Pieces that end with a line, each with the number of its section."""
+    number, rest = 0, b""
+    for chunk in content:
+        data = rest + chunk
+        end = data.rfind(b"\n") + 1 or len(data)
+        (first, *others), rest = (b"\n" + data[:end]).split(b"\n" + _HEADING), data[end:]
+        text = [(first + b"\n")[1:], *(_HEADING + one + b"\n" for one in others)]
+        text[-1] = text[-1][:-1]
+        yield from enumerate(text, number)
+        number += len(others)
+    yield number, rest
 
 
 def read(tree: Tree) -> Collected:
