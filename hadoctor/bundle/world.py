@@ -47,6 +47,7 @@ _PROGRAMS = {"/usr/sbin/pacemakerd": "pacemaker", "/usr/sbin/pcs": "pcs"}
 
 class BundleWorld(Direct):
     root = True
+    instant = True
 
     def __init__(self, node: Collected, events: Sequence[Event]) -> None:
         self._node = node

@@ -14,6 +14,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, NoReturn
 
 from hadoctor.cli.exit import Exit
+from hadoctor.util.memory import exhausted
 
 if TYPE_CHECKING:
     import typer
@@ -63,7 +64,7 @@ def main(argv: list[str] | None = None) -> None:
         if isinstance(error, OSError) and error.errno in UNWRITTEN:
             print(f"hadoctor: the output cannot be written: {error.strerror}", file=sys.stderr)
             _end(Exit.USAGE)
-        if isinstance(error, MemoryError):
+        if exhausted(error):
             print("hadoctor: not enough memory for this input", file=sys.stderr)
             sys.exit(Exit.INPUT)
         from hadoctor.engine.run import describe

@@ -8,6 +8,7 @@ from typing import Any
 from hadoctor.facts import OF_NODES, Facts, Unknown
 from hadoctor.finding import Applicability, Finding, Fix, Unchecked
 from hadoctor.rule import Rule
+from hadoctor.util.memory import exhausted
 from hadoctor.util.record import NamedTuple
 
 MOST = 1000
@@ -55,9 +56,9 @@ def apply(rule: Rule, facts: Facts) -> Iterator[Answer]:
                 yield _advised(_named(_bounded(answer), arguments), rule)
             else:
                 yield answer
-    except MemoryError:
-        raise
     except Exception as error:  # a broken rule must not stop the others
+        if exhausted(error):
+            raise MemoryError from error
         yield Failure(describe(error))
 
 

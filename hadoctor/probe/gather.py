@@ -13,6 +13,7 @@ from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.world import World
+from hadoctor.util.memory import exhausted
 
 T = TypeVar("T")
 WHOLE = 30.0
@@ -38,6 +39,8 @@ def attempt(ask: Callable[[], T]) -> T | Unknown:
     try:
         return ask()
     except Exception as error:  # one broken probe must not stop the others
+        if exhausted(error):
+            raise MemoryError from error
         return Unknown(f"the probe failed: {type(error).__name__}: {error}")
 
 
@@ -55,14 +58,22 @@ def gather(
 
     def work(probe: Probe) -> None:
         start = time.monotonic()
-        found = attempt(lambda: probe.ask(world))
+        try:
+            found = attempt(lambda: probe.ask(world))
+        except MemoryError:
+            if world.instant:
+                raise
+            found = Unknown("not enough memory")
         with ended:
             facts[probe.kind] = found
             seconds[probe.name] = time.monotonic() - start
             ended.notify()
 
     for probe in probes:
-        threading.Thread(target=work, args=(probe,), daemon=True).start()
+        if world.instant:
+            work(probe)
+        else:
+            threading.Thread(target=work, args=(probe,), daemon=True).start()
     deadline = time.monotonic() + whole
     told: set[str] = set()
     with ended:

@@ -23,8 +23,8 @@ def names(world: World) -> Names | Unknown:
     conf = corosync(world)
     wanted = [own, *(() if isinstance(conf, Unknown) else _named(conf))]
     several = list(dict.fromkeys(n.lower() for n in wanted if isinstance(parse(n), Name)))[:MOST]
-    if not several:
-        return Names(())
+    if world.instant or not several:
+        return Names(tuple(_ask(world, name) for name in several))
     with ThreadPoolExecutor(16) as pool:
         return Names(tuple(pool.map(lambda name: _ask(world, name), several)))
 

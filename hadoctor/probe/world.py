@@ -146,6 +146,10 @@ class World(Protocol):
     def root(self) -> bool:
         """Whether all of them can be read."""
 
+    @property
+    def instant(self) -> bool:
+        """Whether no answer has to be waited for. Threads then gain nothing, but cost memory."""
+
     def reads(self, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
         """Many small files in one request."""
 
@@ -158,6 +162,8 @@ class World(Protocol):
 
 class Direct:
     """The last three methods of `World`, for all worlds without a network in between."""
+
+    instant = False
 
     def reads(self: Any, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
         return tuple(self.read(path, size) for path in paths)

@@ -42,6 +42,8 @@ LATEST = 2.0**34
 class Remote:
     """Raises LostError if the agent does not start. After that, failures are Unknown."""
 
+    instant = False
+
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
         self._common: dict[str, Any] = {}

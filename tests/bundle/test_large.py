@@ -1,5 +1,10 @@
 """Bundles with long logs, and machines with little memory."""
 
+import subprocess
+import sys
+
+import pytest
+
 from hadoctor.bundle.layouts.supportconfig import shortened
 from hadoctor.bundle.nodes import read
 from hadoctor.facts.node.log import Log
@@ -22,3 +27,14 @@ def test_sections_do_not_depend_on_how_the_file_is_read():
     for size in range(1, len(text)):
         chunks = (text[at : at + size] for at in range(0, len(text), size))
         assert b"".join(shortened(chunks)) == text
+
+
+@pytest.mark.parametrize("mib", [27, 36, 60, 400])
+def test_little_memory(mib):
+    command = [sys.executable, "-m", "hadoctor", "diagnose", bundle("fenced-sos2")]
+    limited = ["sh", "-c", f'ulimit -v {mib * 1024}; exec "$@"', "sh", *command]
+    done = subprocess.run(limited, capture_output=True, text=True, timeout=60)
+    if mib == 400 or done.stdout:
+        assert (done.returncode, done.stderr, "FW001" in done.stdout) == (1, "", True)
+    else:
+        assert (done.returncode, "memory" in done.stderr) == (3, True)
