@@ -5,7 +5,8 @@ Both nodes of a two-node cluster wait equally long before they fence.
 ## Why
 
 A fixed delay decides a race only if it differs between the two sides. If both devices have the same delay, or
-one device fences both nodes, both nodes wait and then both fence.
+one device fences both nodes, both nodes wait and then both fence. A fixed delay is `pcmk_delay_base`, the agent's own
+`delay`, or the sum of both.
 
 ## When to ignore it
 
@@ -32,7 +33,8 @@ property stonith-enabled=true
 ```
 
 ## Sources
-Pacemaker Explained, "Fencing": pcmk_delay_base, pcmk_delay_max
+* Pacemaker Explained, "Fencing": pcmk_delay_base, pcmk_delay_max
+* fencing.py of fence-agents: delay
 """
 
 from hadoctor.facts import Unknown
@@ -41,6 +43,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.fence_device import (
+    DELAYS,
     KDUMP,
     RESERVATION,
     FenceDevice,
@@ -74,7 +77,9 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
         return  # It fences one of them; FEN009 says that the other cannot be fenced.
     if not size or (len(devices) == 2 and (len(each) != 2 or any(len(t) != 1 for t in each))):
         return
-    settings = [s for d in devices if (s := d.param("pcmk_delay_base")) is not None]
+    settings = [device.delay for device in devices if device.delay is not None]
+    if not settings:
+        return  # Less than a second is no delay at all: FEN004.
     yield Finding(
         "both fence devices have the same delay"
         if len(devices) == 2
@@ -92,11 +97,13 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
 
 def _fixed(device: FenceDevice) -> int | None:
     """Milliseconds of a fixed delay for all nodes, where that is all."""
-    others = ("pcmk_delay_max", "delay")
-    if any(device.depends(n) or device.resource.param(n) is not None for n in others):
+    if any(map(device.depends, DELAYS)):
         return None
-    base = device.param("pcmk_delay_base")
-    times = delays(base.value or "").times if base is not None else ()
+    if values.interval(device.text("pcmk_delay_max") or "0", device.target):
+        return None
+    times = delays(device.text("pcmk_delay_base") or "0").times
     if len(times) != 1 or times[0][0]:
         return None
-    return values.interval(times[0][1], device.target)
+    fencer = values.interval(times[0][1], device.target)
+    agent = values.integer(device.text("delay") or "0", device.target)
+    return None if fencer is None or agent is None else fencer + 1000 * agent

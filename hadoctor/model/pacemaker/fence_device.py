@@ -24,6 +24,8 @@ RESERVATION = ("fence_scsi", "fence_mpath")
 KDUMP = "fence_kdump"
 """This agent only checks whether the node is writing a crash dump."""
 WATCHDOG = "fence_watchdog"
+DELAYS = ("pcmk_delay_max", "pcmk_delay_base", "delay")
+"""The parameters that delay fencing: two of the fencer, and that of the agent."""
 BOARDS = re.compile(
     r"fence_(?:ipmilan(?:plus)?|idrac|drac5?|ilo[2-5]?(?:_ssh)?|ilo_mp|imm|redfish|rsa|rsb|amt|amt_ws|alom)"
 )
@@ -107,7 +109,7 @@ class FenceDevice:
     @property
     def delay(self) -> Setting | None:
         """The delay before the device fences: the first such setting that is not 0."""
-        for name in ("pcmk_delay_max", "pcmk_delay_base", "delay"):
+        for name in DELAYS:
             setting = self.resource.param(name)
             if setting is not None and self._waits(name, setting.value or ""):
                 return setting
@@ -116,8 +118,7 @@ class FenceDevice:
     @property
     def may_delay(self) -> bool:
         """Whether it has a delay, or a rule may set one."""
-        names = ("pcmk_delay_max", "pcmk_delay_base", "delay")
-        return self.delay is not None or any(self.depends(name) for name in names)
+        return self.delay is not None or any(map(self.depends, DELAYS))
 
     def _waits(self, name: str, text: str) -> bool:
         if name == "delay":
