@@ -40,7 +40,7 @@ SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 """
 
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
 
 from . import joined
@@ -48,7 +48,7 @@ from . import joined
 MOST = 3
 
 
-@rule("FEN051", severity=Severity.ERROR, advice="list one to three different disks")
+@rule("FEN051", severity=Severity.ERROR)
 def sbd_disk_count(sbd: SbdFile) -> Findings:
     written, devices = sbd.sbd.get("SBD_DEVICE"), sbd.sbd.devices
     if written is None or joined(sbd.sbd):
@@ -59,17 +59,20 @@ def sbd_disk_count(sbd: SbdFile) -> Findings:
             f"SBD_DEVICE contains '{repeated}' twice",
             written.at,
             why="it is still only one disk, and fails as one",
+            fix=Fix("list each disk once", (), Applicability.GUIDED),
         )
     elif len(devices) > MOST:
         yield Finding(
             f"SBD_DEVICE has {len(devices)} disks; the maximum is {MOST}",
             written.at,
             why="SBD does not start",
+            fix=Fix("keep three of them", (), Applicability.GUIDED),
         )
     elif len(devices) == 2:
         yield Finding(
             "SBD_DEVICE has two disks",
             written.at,
-            why="if one of them fails, no node can be fenced; use one disk or three",
+            why="if one of them fails, no node can be fenced",
             severity=Severity.WARNING,
+            fix=Fix("add a third disk", (), Applicability.GUIDED),
         )
