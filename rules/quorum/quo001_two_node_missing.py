@@ -54,7 +54,10 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
         return
     if two_node is None and not corosync.absent("quorum.two_node"):
         return
-    if votes.nodes == 2 and votes.node_votes == 2 and votes.quorum == 2:
+    # Corosync 2 also runs without a nodelist. Then only expected_votes tells the size of the cluster.
+    unlisted = not corosync.sections("nodelist") and corosync.target.before("3.0")
+    two = votes.expected_votes == 2 if unlisted else votes.nodes == votes.node_votes == 2
+    if two and votes.quorum == 2:
         yield Finding(
             "two-node cluster without a quorum device"
             if proxmox.present
