@@ -48,10 +48,10 @@ def time_service_down(clock: Clock) -> Findings:
     if clock.helpers:
         words = listed(clock.helpers)
         yield Unchecked(f"whether {words} sets the clock", evidence("/proc", words))
+    elif clock.container:  # It cannot set the clock, even with a time service installed.
+        yield Unchecked("whether the host of this container sets the clock", evidence("/proc"))
     elif clock.daemons:
         yield _stopped(clock.daemons)
-    elif clock.container:
-        yield Unchecked("whether the host of this container sets the clock", evidence("/proc"))
     else:
         yield Finding(
             "no time service is installed (chronyd, ntpd or systemd-timesyncd)",
