@@ -1,12 +1,16 @@
 """# TOT130 slower-than-proxmox-watchdog
 
-Corosync takes longer to exclude a failed node than the watchdog of Proxmox VE waits.
+Corosync takes too long to exclude a failed node for the watchdog of Proxmox VE.
 
 ## Why
 
 After a node fails, the others need the token and consensus timeouts to form a new membership. Until then they
-cannot renew their HA locks. After 60 seconds the watchdog resets them, so one failure reboots every node with HA
-guests. The token timeout grows with each node, by `token_coefficient`.
+cannot renew their HA locks. The watchdog resets them 60 seconds after its last update, which can be 10 seconds old
+when the node fails. So from 50 seconds on, one failure can reboot every node with HA guests. This rule warns from
+45 seconds on, as the nodes also need time to synchronize.
+
+The token timeout grows with each node, by `token_coefficient`. Its default of 650 ms is too much for about 30 nodes;
+Proxmox VE now creates clusters with 125 ms.
 
 ## When to ignore it
 
@@ -43,14 +47,20 @@ totem {
 ## Sources
 
 * Proxmox VE Administration Guide: High Availability (fencing); Changing the Token Coefficient
+* pve-ha-manager: watchdog-mux.c, LRM.pm
 """
 
 from hadoctor.facts.node.proxmox import Proxmox
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.timers import TOKEN_COEFFICIENT
 from hadoctor.rule import Findings, rule
 
 WATCHDOG = 60_000
+LOOP = 10_000
+"""The longest time between two updates of the watchdog."""
+MARGIN = 5_000
+COEFFICIENT = 125
 
 
 @rule("TOT130", severity=Severity.WARNING, covers=("TOT023",))
@@ -58,10 +68,23 @@ def slower_than_proxmox_watchdog(corosync: Corosync, proxmox: Proxmox) -> Findin
     if not proxmox.present or len(corosync.nodes) < 2:
         return
     wait, entry = corosync.timers.token + corosync.timers.consensus, corosync.entry("totem.token")
-    if wait >= WATCHDOG:
+    if wait >= WATCHDOG - LOOP - MARGIN:
         yield Finding(
-            f"a new membership takes {wait // 1000} s, but the HA watchdog fires after {WATCHDOG // 1000} s",
+            f"a new membership takes {wait // 1000} s, but the HA watchdog fires after"
+            f" {(WATCHDOG - LOOP) // 1000} to {WATCHDOG // 1000} s",
             at=entry.span if entry else corosync.place("totem"),
-            why="if one node fails, Proxmox VE resets all nodes that have HA guests",
-            fix=Fix("lower token, token_coefficient or consensus", (), Applicability.GUIDED),
+            why=f"if one node fails, Proxmox VE {'resets' if wait >= WATCHDOG else 'may reset'}"
+            " all nodes that have HA guests",
+            fix=Fix(_advice(corosync), (), Applicability.GUIDED),
         )
+
+
+def _advice(corosync: Corosync) -> str:
+    """Proxmox's own coefficient, if that is enough."""
+    written = corosync.number("totem.token_coefficient")
+    less = (TOKEN_COEFFICIENT if written is None else written) - COEFFICIENT
+    token = corosync.timers.token - less * (len(corosync.nodes) - 2)
+    consensus = corosync.number("totem.consensus") or 1.2 * token
+    if token + consensus < WATCHDOG - LOOP - MARGIN:
+        return f"set token_coefficient: {COEFFICIENT}"
+    return "lower token, token_coefficient or consensus"

@@ -88,3 +88,23 @@ def test_no_missing_line_brings_advice_for_pacemaker() -> None:
         for one in check("".join(lines[:number] + lines[number + 1 :]), name=CONF).findings:
             found = one.finding
             assert "pacemaker" not in f"{found.why} {found.fix and found.fix.title}".lower()
+
+
+@pytest.mark.parametrize(
+    ("nodes", "setting", "advice"),
+    [
+        (28, "", None),
+        (30, "", "set token_coefficient: 125"),
+        (39, "token_coefficient: 125", None),
+        (39, "token: 20000", "lower token, token_coefficient or consensus"),
+    ],
+)
+def test_large_clusters_and_the_watchdog(nodes: int, setting: str, advice: str | None) -> None:
+    text = base("proxmox").text.replace("totem {", f"totem {{\n  {setting}")
+    more = "".join(
+        f"  node {{\n    name: n{n}\n    nodeid: {n}\n    quorum_votes: 1\n    ring0_addr: 10.0.0.{n}\n  }}\n"
+        for n in range(100 + text.count("nodeid"), 100 + nodes)
+    )
+    report = check(text.replace("nodelist {\n", f"nodelist {{\n{more}"), name=CONF)
+    found = [one.finding.fix.title for one in report.findings if one.code == "TOT130"]
+    assert found == ([advice] if advice else [])
