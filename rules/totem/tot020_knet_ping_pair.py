@@ -1,6 +1,6 @@
 """# TOT020 knet-ping-pair
 
-The knet ping times do not match each other or the token timeout.
+The knet ping times are too short, or do not match each other or the token timeout.
 
 ## Why
 
@@ -12,6 +12,9 @@ next link.
 
 Both times default to a fraction of the token timeout (token/4 and token/2, with knet_pong_count 2). If you
 set only one of them, it does not match the other: set both or none.
+
+knet's timers tick every 200 ms. A shorter interval has no effect, a shorter timeout makes the link unstable, and
+newer releases of knet reject that timeout. pcs refuses both since 0.12.2.
 
 ## When to ignore it
 
@@ -48,6 +51,7 @@ totem {
 ## Sources
 
 * corosync.conf(5): knet_ping_interval, knet_ping_timeout
+* libknet: KNET_THREADS_TIMER_RES; the change log of pcs
 * two nodes, two links, token 3000: with 1500 and 1500, and with 2000 and 1000, "link: 0 is down" and
   "host: 2 has no active links" again and again, until the other node had left; with 500 and 5000 the token
   was lost when the first link was cut, with neither it was not
@@ -59,6 +63,8 @@ from hadoctor.model.timers import pings
 from hadoctor.rule import Findings, rule
 
 KEYS = INTERVAL, TIMEOUT = "knet_ping_interval", "knet_ping_timeout"
+TICK = 200
+"""The resolution of knet's timers in milliseconds."""
 
 
 @rule("TOT020", severity=Severity.ERROR)
@@ -85,8 +91,17 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
         elif times.timeout >= token and passive and link is not last and len(corosync.nodes) > 1:
             why, severity = "the token is lost before another link takes over", Severity.WARNING
             message = f"{said[1]}, but the token timeout is {token} ms"
+        elif short := [key for key, entry in given.items() if (entry.number or 0) < TICK]:
+            at, *others = (given[key].span for key in short)
+            effect = "the link is unstable" if TIMEOUT in short else "knet cannot ping that often"
+            why, severity = (
+                f"{effect}, and newer releases of pcs refuse the value",
+                Severity.WARNING,
+            )
+            message = f"{said[KEYS.index(short[0])]}, but knet's timers tick only every {TICK} ms"
         else:
             continue
+        interval = max(token // 4, TICK)
         yield Finding(
             message,
             at=at,
@@ -94,7 +109,7 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
             why=why,
             severity=severity,
             fix=Fix(
-                f"set both, e.g. {INTERVAL}: {token // 4} and {TIMEOUT}: {token // 2}, or neither",
+                f"set both, e.g. {INTERVAL}: {interval} and {TIMEOUT}: {max(token // 2, 2 * TICK)}, or neither",
                 (),
                 Applicability.GUIDED,
             ),
