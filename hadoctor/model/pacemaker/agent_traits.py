@@ -22,6 +22,8 @@ class Traits(NamedTuple):
     monitor: Literal["needed", "optional", "forbidden"] = "needed"
     failure_timeout: int | None = None
     """The shortest failure-timeout in the vendor's guides, in milliseconds."""
+    timeouts: tuple[tuple[str, int], ...] = ()
+    """Actions for which the vendor's guides set a shorter timeout than the meta-data, in milliseconds."""
     sets: tuple[str, ...] = ()
     """Patterns for the node attributes that it sets, except those that a parameter names in full. `{name}`
     is the value of a parameter, `{id}` the id of the resource."""
@@ -69,7 +71,9 @@ TRAITS: Mapping[str, Traits] = {
     "ocf:pacemaker:remote": Traits(monitor="optional"),
     "ocf:rabbitmq:rabbitmq-server-ha": Traits("promotable clone", sets=("rabbit-*",)),
     "ocf:suse:SAPHana": Traits(
-        "promotable clone", (Need("clone-max", ("2",)), *_ONE_PER_NODE, _ONE_PROMOTED)
+        "promotable clone",
+        (Need("clone-max", ("2",)), *_ONE_PER_NODE, _ONE_PROMOTED),
+        timeouts=(("stop", 600_000), ("promote", 900_000)),
     ),
     "ocf:suse:SAPHanaController": Traits("promotable clone", (*_ONE_PER_NODE, _ONE_PROMOTED)),
     "ocf:suse:SAPHanaFilesystem": Traits("clone"),

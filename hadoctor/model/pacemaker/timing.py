@@ -35,7 +35,8 @@ class Allowed(NamedTuple):
     """`op`, `op_defaults` or `default`."""
     operation: Operation | None
     advised: int | None
-    """The milliseconds that the agent recommends; None if unknown."""
+    """The milliseconds that the agent recommends, or its vendor's guide if the timeout meets that; None if
+    unknown."""
     default: Setting | None = None
     """The value in op_defaults that applies."""
 
@@ -102,21 +103,20 @@ def _is_promotable(resource: Resource) -> bool:
 def _allowed(
     pacemaker: Pacemaker, resource: Resource, name: str, operation: Operation | None
 ) -> Allowed | None:
-    target = pacemaker.target
-    advised = advice(resource, name, operation)
     text = None if operation is None else operation.get("timeout")
-    if text is not None and operation is not None:
-        size = _timeout(text, target)
-        return Allowed(resource, name, size, text, "op", operation, advised)
-    if pacemaker.op_defaults.depends("timeout"):
-        return None
-    default = pacemaker.op_defaults.get("timeout")
-    if default is not None and default.value is not None:
-        size = _timeout(default.value, target)
-        return Allowed(
-            resource, name, size, default.value, "op_defaults", operation, advised, default
-        )
-    return Allowed(resource, name, STANDARD, None, "default", operation, advised)
+    source, default = "op", None
+    if text is None:
+        if pacemaker.op_defaults.depends("timeout"):
+            return None
+        setting = pacemaker.op_defaults.get("timeout")
+        text = None if setting is None else setting.value
+        source, default = ("default", None) if text is None else ("op_defaults", setting)
+    size = STANDARD if text is None else _timeout(text, pacemaker.target)
+    advised = advice(resource, name, operation)
+    for action, guide in resource.traits.timeouts:
+        if action == name and size >= guide:
+            advised = min(advised or guide, guide)
+    return Allowed(resource, name, size, text, source, operation, advised, default)
 
 
 def advice(resource: Resource, name: str, operation: Operation | None = None) -> int | None:
