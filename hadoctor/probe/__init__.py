@@ -4,6 +4,7 @@
   node, with `command` (programs, the resolver) and `local` (the kernel, by psutil); `frozen` records answers
   and gives them again. Another source, such as a remote node, is another World.
 * `node` runs all probes: `gather` at once, each in its own thread.
+* `watched` makes a fact Unknown if one of its questions got no answer.
 * `query`, `reply`, `systemctl`, `processes`, `configuration`, `dropins` and `sample` help the probes.
 * All other modules have the probes of one topic, in `PROBES`.
 """

@@ -10,6 +10,7 @@ from hadoctor.facts.node.agents import BrokenAgent, InstalledAgents
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.texts import CIB_PATH
 from hadoctor.probe.units import PRIMITIVE
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World, absent
 
 OCF = "/usr/lib/ocf/resource.d"
@@ -29,9 +30,9 @@ def agents(world: World) -> InstalledAgents | Unknown:
         types = world.names(f"{OCF}/{provider}")
         found += [f"{provider}:{t}" for t in (() if isinstance(types, Unknown) else types)]
     installed = InstalledAgents(tuple(found), tuple(p for p in programs if p.startswith("fence_")))
-    stored = world.read(CIB_PATH)
+    stored = optional(world).read(CIB_PATH)
     used = {} if isinstance(stored, Unknown) else dict(_used(stored, installed))
-    broken = (_broken(world, agent, path) for agent, path in used.items())
+    broken = (_broken(optional(world), agent, path) for agent, path in used.items())
     return installed._replace(broken=tuple(one for one in broken if one))
 
 

@@ -11,6 +11,7 @@ from hadoctor.facts.node.arp import ArpAnswer, ArpAnswers
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.routes import own_interfaces
+from hadoctor.probe.watched import expecting
 from hadoctor.probe.world import World
 
 MOST = 32
@@ -40,7 +41,7 @@ def arp_answers(world: World) -> ArpAnswers | Unknown:
 def _ask(world: World, own: Local) -> ArpAnswer | Unknown | None:
     # Only the arping of iputils has -f. For the other one, -D means something else.
     arping = ("arping", "-f", "-D", "-w", "1", "-I", own.interface, str(own.literal))
-    ran = world.run(*arping, limit=WAIT)
+    ran = expecting(world, Missing.NO_ANSWER).run(*arping, limit=WAIT)
     if isinstance(ran, Unknown):
         return None if ran.kind is Missing.NO_ANSWER else ran
     if reply := _REPLY.search(ran.out):

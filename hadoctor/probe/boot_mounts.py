@@ -8,6 +8,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.boot_mounts import BootMounts
 from hadoctor.model import fstab
 from hadoctor.probe.gather import Probe
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 UNITS = "/etc/systemd/system"
@@ -20,7 +21,8 @@ def boot_mounts(world: World) -> BootMounts | Unknown:
     if isinstance(data, Unknown):
         return data
     lines = fstab.read(data.decode("utf-8", "replace"))
-    return BootMounts((*lines, *(fstab.of_unit(unit) for unit in dict.fromkeys(_units(world)))))
+    units = dict.fromkeys(_units(optional(world)))
+    return BootMounts((*lines, *map(fstab.of_unit, units)))
 
 
 def _units(world: World) -> Iterator[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.clock import Synchronization
 from hadoctor.probe.query import ask
+from hadoctor.probe.watched import missed, optional
 from hadoctor.probe.world import World
 
 TRACKING = ("chronyc", "-n", "-c", "tracking")
@@ -18,17 +19,20 @@ def state(world: World) -> Synchronization | Unknown:
     if isinstance(ran, Unknown):
         return ran
     found = read_tracking(ran.out)
-    sources = world.run("chronyc", "-n", "-c", "sources")
-    if isinstance(found, Unknown) or isinstance(sources, Unknown) or not sources.ok:
+    sources = ask(world, "chronyc", "-n", "-c", "sources")
+    if isinstance(found, Unknown) or isinstance(sources, Unknown):
         return found
     counted = read_sources(sources.out)
+    if sources.out.strip() and not counted:
+        missed(world, Unknown("unexpected output of 'chronyc sources'"))
+        return found
     return found.with_sources(counted)
 
 
 def refusal(world: World) -> str:
     """The error in chronyd's configuration; empty if there is none, or if chronyd cannot check it
     (before 4.1)."""
-    ran = world.run("chronyd", "-p")
+    ran = optional(world).run("chronyd", "-p")
     said = "" if isinstance(ran, Unknown) else ran.err
     fatal = (line.partition(_FATAL)[2] for line in said.splitlines())
     return next((why for why in fatal if " in file " in why), "")

@@ -11,6 +11,7 @@ from hadoctor.probe.gather import Probe
 from hadoctor.probe.identity import CONTAINERS, virtualization
 from hadoctor.probe.processes import running
 from hadoctor.probe.systemctl import enabled, show
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 UNITS = {
@@ -31,7 +32,7 @@ def clock(world: World) -> Clock | Unknown:
     if isinstance(processes, Unknown):
         return processes
     daemons = _daemons(world, {PROCESSES[p] for p in processes if p in PROCESSES})
-    state = _state(world, [d.kind for d in daemons if d.running])
+    state = _state(optional(world), [d.kind for d in daemons if d.running])
     kind = virtualization(world)
     starts = [one.started for name, one in processes.items() if name in PROCESSES]
     return Clock(
@@ -39,7 +40,7 @@ def clock(world: World) -> Clock | Unknown:
         tuple(sorted(p for p in processes if p in HELPERS)),
         state if isinstance(state, Synchronization) else None,
         state.why if isinstance(state, Unknown) else "",
-        steps(world, [d.kind for d in daemons if d.running or d.enabled]),
+        steps(optional(world), [d.kind for d in daemons if d.running or d.enabled]),
         min((world.now() - start for start in starts if start is not None), default=None),
         kind in CONTAINERS,
         kind not in ("none", "") and kind not in CONTAINERS,

@@ -14,6 +14,7 @@ from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.query import ask
 from hadoctor.probe.sample import grown, twice
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 LEFT_OUT = ("internal_configuration.", "runtime.services.", "runtime.connections.", "stats.")
@@ -95,13 +96,13 @@ def read_quorum(text: str) -> QuorumState | None:
 
 
 def links(world: World) -> KnetLinks | Unknown:
-    before, after, _ = twice(world, lambda: _links(world))
+    before, after, _ = twice(world, lambda: _links(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
     known = {(one.nodeid, one.link): one for one in before.links}
     if not all(one.connected for one in after.links):
         world.pause(PING)
-        later = _links(world)
+        later = _links(optional(world))
         after = after if isinstance(later, Unknown) else later
     return KnetLinks(
         tuple(
@@ -172,7 +173,7 @@ def read_links(text: str) -> KnetLinks | None:
 
 
 def ring(world: World) -> Ring | Unknown:
-    before, after, seconds = twice(world, lambda: _counters(world))
+    before, after, seconds = twice(world, lambda: _counters(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
     more = grown({"": before.retransmitted}, {"": after.retransmitted})
@@ -186,7 +187,7 @@ def _counters(world: World) -> Ring | Unknown:
         ran = ask(world, "corosync-cmapctl", "runtime.totem.pg.mrp.srp.")
     if isinstance(ran, Unknown):
         return ran
-    return read_ring(ran.out) if ran.out else Unknown("corosync has no totem counters")
+    return read_ring(ran.out) if any(_lines(ran.out)) else Unknown("corosync has no totem counters")
 
 
 def read_ring(text: str) -> Ring:
@@ -202,7 +203,10 @@ def read_ring(text: str) -> Ring:
 
 def addresses(world: World) -> RingAddresses | Unknown:
     ran = ask(world, "corosync-cfgtool", "-s")
-    return ran if isinstance(ran, Unknown) else read_addresses(ran.out)
+    if isinstance(ran, Unknown):
+        return ran
+    found = read_addresses(ran.out)
+    return found if any(found) else Unknown("unexpected output of corosync-cfgtool")
 
 
 def read_addresses(text: str) -> RingAddresses:
@@ -221,7 +225,10 @@ def read_addresses(text: str) -> RingAddresses:
 
 def qdevice(world: World) -> QdeviceState | Unknown:
     ran = ask(world, "corosync-qdevice-tool", "-s")
-    return ran if isinstance(ran, Unknown) else read_qdevice(ran.out)
+    if isinstance(ran, Unknown):
+        return ran
+    found = read_qdevice(ran.out)
+    return found if any(found) else Unknown("unexpected output of corosync-qdevice-tool")
 
 
 def read_qdevice(text: str) -> QdeviceState:

@@ -9,7 +9,8 @@ from hadoctor.facts.node.cpu import CpuTime, Quota
 from hadoctor.probe.configuration import lines
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.sample import grown, twice
-from hadoctor.probe.stack import stack
+from hadoctor.probe.stack import daemons
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import ProcessorTimes, World
 
 GROUPS = "/sys/fs/cgroup"
@@ -33,8 +34,9 @@ class _Look(NamedTuple):
 
 
 def cpu_time(world: World) -> CpuTime | Unknown:
-    processes = stack(world)
-    daemon = None if isinstance(processes, Unknown) else processes.corosync
+    processes = daemons(optional(world))
+    running = () if isinstance(processes, Unknown) else processes
+    daemon = next((one for one in running if one.name == "corosync"), None)
     groups = _groups(world, daemon.pid) if daemon is not None else ()
     before, after, seconds = twice(world, lambda: _look(world, groups))
     if isinstance(after, Unknown):

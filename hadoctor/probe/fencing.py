@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from hadoctor.facts import Unknown
+from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
 from hadoctor.probe.gather import Probe
-from hadoctor.probe.query import refused
+from hadoctor.probe.query import ask, refused
 from hadoctor.probe.reply import error, reply, text
+from hadoctor.probe.watched import missed, optional
 from hadoctor.probe.world import World
 from hadoctor.syntax.element import Element
 
@@ -24,9 +25,10 @@ def devices(world: World) -> FenceDevices | Unknown:
         return found
     registered = _items(found)
     coverage: list[Coverage] = []
-    start = world.now()
+    world, start = optional(world), world.now()
     for node in _members(world) if registered else ():
         if world.now() - start > PATIENCE:
+            missed(world, Unknown(f"no time left to ask who can fence {node}", Missing.NO_ANSWER))
             break
         able = _ask(world, "-l", node)
         if isinstance(able, Unknown):
@@ -36,10 +38,8 @@ def devices(world: World) -> FenceDevices | Unknown:
 
 
 def _members(world: World) -> tuple[str, ...]:
-    ran = world.run("crm_node", "-l")
-    if isinstance(ran, Unknown) or not ran.ok:
-        return ()
-    return read_members(ran.out)[:MOST]
+    ran = ask(world, "crm_node", "-l")
+    return () if isinstance(ran, Unknown) else read_members(ran.out)[:MOST]
 
 
 def read_members(said: str) -> tuple[str, ...]:

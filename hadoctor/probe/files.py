@@ -12,6 +12,7 @@ from hadoctor.probe.configuration import corosync, lines
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.pmxcfs import pmxcfs
 from hadoctor.probe.tasks import KeySummary, key_summary
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import FileStat, World
 
 FOLDERS = (
@@ -56,11 +57,11 @@ def cluster_files(world: World) -> ClusterFiles:
     found: list[FileState] = []
     paths = [*FOLDERS, *PLAIN, *log_folders(world)]
     gone = []
-    for folder, names in zip(BELOW, world.each(world.names, BELOW), strict=True):
+    for folder, names in zip(BELOW, world.each(optional(world).names, BELOW), strict=True):
         paths += [f"{folder}/{n}" for n in (() if isinstance(names, Unknown) else names)][:MOST]
     paths = list(dict.fromkeys(paths))
     asked = list({*paths, SHARED, *WANTED, *(path for some in WANTED.values() for path in some)})
-    stats = dict(zip(asked, world.each(world.stat, asked), strict=True))
+    stats = dict(zip(asked, world.each(optional(world).stat, asked), strict=True))
     lacking = {
         path
         for path, said in stats.items()
@@ -73,7 +74,7 @@ def cluster_files(world: World) -> ClusterFiles:
         elif path in lacking:
             gone.append(path)
     key = remote_key(world)
-    remote = _key(world, key)
+    remote = _key(optional(world), key)
     if not isinstance(remote, Unknown):
         found.append(remote[0])
     elif remote.kind is Missing.NO_FILE:
@@ -93,7 +94,7 @@ def cluster_files(world: World) -> ClusterFiles:
         _users(world),
         key,
         None if isinstance(shared, Unknown) else _state(SHARED, shared),
-        pmxcfs(world),
+        pmxcfs(optional(world)),
     )
 
 
@@ -116,7 +117,7 @@ def log_folders(world: World) -> list[str]:
     """The folders of corosync's log files."""
     from hadoctor.model.logging import logfiles
 
-    conf = corosync(world)
+    conf = corosync(optional(world))
     if isinstance(conf, Unknown):
         return []
     paths = [e.text for e in logfiles(conf) if e.text.startswith("/")]
@@ -161,7 +162,7 @@ def _key(world: World, path: str) -> tuple[FileState, KeySummary] | Unknown:
         return said
     if said.kind != "file":
         return Unknown(f"{path} is not a regular file", Missing.NOT_A_FILE)
-    key = world.on_node(key_summary, path)
+    key = optional(world).on_node(key_summary, path)
     return (
         key if isinstance(key, Unknown) else (_state(path, said)._replace(digest=key.digest), key)
     )

@@ -9,6 +9,7 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.processes import running
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 _COMMANDS = {
@@ -27,11 +28,12 @@ def firewall(world: World) -> Firewall | Unknown:
     blind: list[str] = []
     installed = False
     for name, command in _COMMANDS.items():
-        ran = world.run(*command)
+        ran = optional(world).run(*command)
         if isinstance(ran, Unknown):
             # A missing tool has no rules; one that hangs leaves a doubt. firewalld creates its rules
             # without nft, and Debian's package does not install nft.
             if ran.kind is not Missing.NOT_INSTALLED:
+                installed = True
                 blind.append(ran.why)
             elif name == "nft" and _firewalld(world):
                 blind.append("nft is not installed, but only nft shows firewalld's rules")

@@ -11,6 +11,7 @@ from hadoctor.model.firewall.managers import zones
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.query import ask
 from hadoctor.probe.systemctl import enabled, show
+from hadoctor.probe.watched import missed, optional
 from hadoctor.probe.world import World
 
 UFW = "/etc/ufw/ufw.conf"
@@ -25,12 +26,14 @@ def firewall_units(world: World) -> FirewallUnits | Unknown:
     shown = loaders(world)
     if isinstance(shown, Unknown):
         return shown
-    found = [_with_files(world, read_unit(name, told), told) for name, told in shown.items()]
-    runs = any(u.name == "firewalld" and u.active for u in found)
-    if not runs:
-        return FirewallUnits(tuple(found))
-    now, then = _listed(world), _listed(world, "--permanent")
-    return FirewallUnits(tuple(found), tuple(_ACTIVE.findall(now)), zones(now), zones(then))
+    world = optional(world)
+    found = tuple(_with_files(world, read_unit(name, told), told) for name, told in shown.items())
+    if any(u.name == "firewalld" and u.active for u in found):
+        now, then = _listed(world), _listed(world, "--permanent")
+        # One listing alone would look like a difference between the two.
+        if isinstance(now, str) and isinstance(then, str):
+            return FirewallUnits(found, tuple(_ACTIVE.findall(now)), zones(now), zones(then))
+    return FirewallUnits(found)
 
 
 def loaders(world: World) -> dict[str, dict[str, str]] | Unknown:
@@ -80,9 +83,13 @@ def ufw_enabled(text: str) -> bool | None:
     return {"yes": True, "no": False}.get(said[-1].lower()) if said else None
 
 
-def _listed(world: World, *options: str) -> str:
+def _listed(world: World, *options: str) -> str | Unknown:
     said = ask(world, "firewall-cmd", *options, "--list-all-zones")
-    return "" if isinstance(said, Unknown) else said.out
+    if isinstance(said, Unknown):
+        return said
+    if "target:" not in said.out:
+        return missed(world, Unknown("unexpected output of firewall-cmd"))
+    return said.out
 
 
 PROBES = (Probe(FirewallUnits, "firewall units", firewall_units),)

@@ -9,6 +9,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.probe.configuration import lines
 from hadoctor.probe.gather import Probe
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 PACKAGES = ("corosync", "pacemaker", "crmsh")
@@ -31,30 +32,30 @@ def identity(world: World) -> Identity | Unknown:
     if isinstance(hostname, Unknown):
         return hostname
     system = read_os_release(lines(_os_release(world)))
-    packages = package_versions(world, PACKAGES)
+    packages = package_versions(optional(world), PACKAGES)
     kind = virtualization(world)
     paths = ("/proc/sys/kernel/osrelease", "/etc/hostname", "/etc/nvme/hostnqn")
-    kernel, stored, nqn = map(lines, world.reads(paths, 1024))
+    kernel, stored, nqn = map(lines, optional(world).reads(paths, 1024))
     commands = (("corosync", "-v"), ("pacemakerd", "--version"))
     corosync, pacemaker = world.each(lambda command: _said(world, *command), commands)
     return Identity(
         hostname=hostname.decode("utf-8", "replace").strip(),
         stored_hostname=_first(stored),
-        machine=_machine(world),
+        machine=_machine(optional(world)),
         os_id=system.get("ID", ""),
         os_version=system.get("VERSION_ID", ""),
         os_name=system.get("PRETTY_NAME", ""),
         support_end=system.get("SUPPORT_END"),
         kernel=kernel[0] if kernel else "",
         virtualization=kind,
-        cloud=cloud(world),
+        cloud=cloud(optional(world)),
         container=kind in CONTAINERS,
         systemd=runs_systemd(world),
         corosync=corosync or packages.get("corosync"),
         pacemaker=pacemaker or packages.get("pacemaker"),
         crmsh=packages.get("crmsh"),
-        packages=package_versions(world, OTHERS),
-        initiator=_initiator(world),
+        packages=package_versions(optional(world), OTHERS),
+        initiator=_initiator(optional(world)),
         host_nqn=_first(nqn),
         taken=world.now(),
         os_like=tuple(system.get("ID_LIKE", "").split()),
@@ -69,7 +70,7 @@ def runs_systemd(world: World) -> bool:
 
 def virtualization(world: World) -> str:
     """The output of systemd-detect-virt, which gives exit code 1 if it finds nothing."""
-    ran = world.run("systemd-detect-virt")
+    ran = optional(world).run("systemd-detect-virt")
     if not isinstance(ran, Unknown):
         return ran.out.strip()
     if lines(world.read("/run/systemd/container", 64)):
@@ -123,7 +124,7 @@ def _machine(world: World) -> str | None:
 
 
 def _said(world: World, *command: str) -> str | None:
-    ran = world.run(*command)
+    ran = optional(world).run(*command)
     number = None if isinstance(ran, Unknown) or not ran.ok else _NUMBER.search(ran.out)
     return number[1] if number else None
 

@@ -8,6 +8,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.kernel import Confinement, Sysctls
 from hadoctor.probe.configuration import lines
 from hadoctor.probe.gather import Probe
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 NET = "/proc/sys/net"
@@ -53,7 +54,7 @@ def confinement(world: World) -> Confinement:
     selinux = "none" if isinstance(enforcing, Unknown) else words.get(enforcing.strip(), "none")
     profiles = [
         line.rpartition(" (")[0]
-        for line in lines(world.read(PROFILES))
+        for line in lines(optional(world).read(PROFILES))
         if line.endswith("(enforce)") and _CLUSTER.search(line)
     ]
     return Confinement(selinux, tuple(profiles[:50]))

@@ -29,6 +29,7 @@ from hadoctor.probe.logtimes import Line, in_file, in_journal
 from hadoctor.probe.processes import running
 from hadoctor.probe.stack import daemons
 from hadoctor.probe.tasks import utc_offset
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 HOUR = 3600.0
@@ -45,7 +46,7 @@ PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
 
 def log(world: World) -> Log | Unknown:
     now = world.now()
-    start = corosync_start(world)
+    start = corosync_start(optional(world))
     since = now - HOUR if start is None else max(now - HOUR, start - 1)
     found: list[Symptom] = []
     down: list[LinkDowns] = []
@@ -55,7 +56,7 @@ def log(world: World) -> Log | Unknown:
     read: list[str] = []
     why = "no journal and no log file found"
     cut = False
-    for origin, text in _sources(world, since):
+    for origin, text in _sources(optional(world), since):
         if isinstance(text, Unknown):
             why = text.why
             continue

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import partial
 from importlib import import_module
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.probe.gather import Probe, attempt, gather
 from hadoctor.probe.pacemaker import confirmed, glance
 from hadoctor.probe.texts import Texts, texts
+from hadoctor.probe.watched import Watched
 from hadoctor.probe.world import World
 
 MODULES: tuple[str, ...] = (
@@ -72,13 +75,26 @@ def ask(
 ) -> Asked:
     """The current state of the node. `progress` is called with the name of each finished probe."""
     before = attempt(lambda: glance(world))
-    gathered = gather(world, probes(together=together), progress)
-    facts = dict(gathered.facts)
+    watched = {probe: Watched(world) for probe in probes(together=together)}
+    guarded = (probe._replace(ask=partial(one.fact, probe.ask)) for probe, one in watched.items())
+    gathered = gather(world, guarded, progress)
+    facts = {**gathered.facts, Gaps: _gaps(watched, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = attempt(lambda: confirmed(world, state, before))
     found = facts.pop(Texts)
     by_name = {} if isinstance(found, Unknown) else found.by_name
     return Asked(NodeSnapshot(_name(world), world.now(), by_name, facts), dict(gathered.seconds))
+
+
+def _gaps(watched: dict[Probe, Watched], facts: dict[type, Any]) -> Gaps:
+    found = {}
+    for probe, one in watched.items():
+        fact = facts[probe.kind]
+        late = [gap for gap in (fact, *one.needed, *one.gaps) if timed_out(gap)]
+        # A fact that is Unknown has no gaps. But a timeout is always reported.
+        if gaps := late or ([] if isinstance(fact, Unknown) else one.gaps):
+            found[probe.kind.__name__] = gaps[0]
+    return Gaps(found)
 
 
 def _name(world: World) -> str:

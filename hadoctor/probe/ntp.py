@@ -20,8 +20,8 @@ def state(world: World) -> Synchronization | Unknown:
     if isinstance(ran, Unknown):
         return ran
     found = read_variables(ran.out)
-    peers = world.run("ntpq", "-n", "-p")
-    if isinstance(found, Unknown) or isinstance(peers, Unknown) or not peers.ok:
+    peers = ask(world, "ntpq", "-n", "-p")
+    if isinstance(found, Unknown) or isinstance(peers, Unknown):
         return found
     counted = read_peers(peers.out)
     return found.with_sources(counted)

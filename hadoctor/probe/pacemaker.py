@@ -24,6 +24,7 @@ from hadoctor.probe.idle import IDLE
 from hadoctor.probe.processes import running
 from hadoctor.probe.query import ask, refused
 from hadoctor.probe.reply import error, reply
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 from hadoctor.syntax.element import Element
 from hadoctor.target import PACEMAKERS
@@ -47,7 +48,7 @@ def cluster(world: World) -> ClusterState | Unknown:
     state = _shown(world)
     if isinstance(state, Unknown):
         return state
-    return state._replace(at_work=_at_work(world, state), starting=starting(world, state))
+    return state._replace(at_work=_at_work(optional(world), state), starting=starting(world, state))
 
 
 def glance(world: World) -> ClusterState | Unknown:
@@ -92,7 +93,11 @@ def dc_state(world: World, cluster: ClusterState) -> str:
 def live_cib(world: World) -> bytes | Unknown:
     """The configuration and status that the cluster uses now."""
     ran = ask(world, "cibadmin", "--query", limit=8.0)
-    return ran if isinstance(ran, Unknown) else ran.out.encode("utf-8", "replace")
+    if isinstance(ran, Unknown):
+        return ran
+    if "<cib" not in ran.out:
+        return Unknown("unexpected output of cibadmin")
+    return ran.out.encode("utf-8", "replace")
 
 
 def _at_work(world: World, cluster: ClusterState) -> bool:

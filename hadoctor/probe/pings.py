@@ -11,6 +11,7 @@ from hadoctor.facts.node.routes import Route
 from hadoctor.probe.configuration import corosync
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.routes import own_interfaces, pairs
+from hadoctor.probe.watched import missed, optional
 from hadoctor.probe.world import Ran, World
 
 MOST = 31 * 8
@@ -31,7 +32,7 @@ def pings(world: World) -> Pings | Unknown:
         str(own.literal): min(one.mtu, LARGEST) for one in here.interfaces for own in one.addresses
     }
     routes = [route for route in islice(pairs(world, conf, here), MOST) if sizes.get(route.own)]
-    found = world.each(lambda route: ping(world, route, sizes[route.own]), routes)
+    found = world.each(lambda route: ping(optional(world), route, sizes[route.own]), routes)
     known = tuple(one for one in found if isinstance(one, Ping))
     failures = [one for one in found if isinstance(one, Unknown)]
     return failures[0] if failures and not known else Pings(known)
@@ -66,7 +67,7 @@ def _send(world: World, route: Route, *options: str) -> Ran | Unknown:
     ran = world.run("ping", "-n", "-M", "do", "-i", "0.2", *options, "-I", route.own, route.peer)
     if isinstance(ran, Ran) and "transmitted" not in ran.out:
         reason = ran.err.strip().partition("\n")[0]
-        return Unknown(f"cannot ping {route.peer}: {reason}")
+        return missed(world, Unknown(f"cannot ping {route.peer}: {reason}"))
     return ran
 
 

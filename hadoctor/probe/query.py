@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.facts import Missing, Unknown
+from hadoctor.probe.watched import missed
 from hadoctor.probe.world import LIMIT, Ran, World
 
 BUSY = ("TRY_AGAIN", "error 6", "timed out")
@@ -24,7 +25,8 @@ def ask(
 def refused(world: World, command: tuple[str, ...], why: str) -> Unknown:
     """The daemons reject other users in many ways, and rarely mention missing permissions."""
     rights = "" if world.root else " (not asked as root)"
-    return Unknown(f"{' '.join(command)}: {why}{rights}", _kind(why, root=world.root))
+    found = Unknown(f"{' '.join(command)}: {why}{rights}", _kind(why, root=world.root))
+    return missed(world, found)
 
 
 def _kind(why: str, *, root: bool) -> Missing:

@@ -19,11 +19,13 @@ from hadoctor.probe.configuration import corosync
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.names import names
 from hadoctor.probe.query import ask
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 from hadoctor.source import Source
 
 MOST = 32
 """Maximum number of peers to check."""
+_UNEXPECTED = Unknown("unexpected output of ip")
 
 
 def routes(world: World) -> Routes | Unknown:
@@ -33,8 +35,10 @@ def routes(world: World) -> Routes | Unknown:
     here = own_interfaces(world)
     if isinstance(here, Unknown):
         return here
-    neighbours = ask(world, "ip", "-j", "neigh")
+    neighbours = ask(optional(world), "ip", "-j", "neigh")
     known = {} if isinstance(neighbours, Unknown) else read_neighbours(neighbours.out)
+    if isinstance(known, Unknown):
+        return known
     found = []
     wanted = list(islice(pairs(world, conf, here), MOST))
     said = world.each(
@@ -43,9 +47,11 @@ def routes(world: World) -> Routes | Unknown:
     for route, ran in zip(wanted, said, strict=True):
         if isinstance(ran, Unknown):
             return ran
-        route = read_route(route, ran.out) if ran.ok else _refused(route, ran.err)
-        state, mac = known.get((route.gateway or route.peer, route.interface), ("", ""))
-        found.append(route._replace(neighbour=state, mac=mac))
+        way = read_route(route, ran.out) if ran.ok else _refused(route, ran.err)
+        if isinstance(way, Unknown):
+            return way
+        state, mac = known.get((way.gateway or way.peer, way.interface), ("", ""))
+        found.append(way._replace(neighbour=state, mac=mac))
     return Routes(tuple(found))
 
 
@@ -82,7 +88,7 @@ def pairs(world: World, conf: Corosync, interfaces: Interfaces) -> Iterator[Rout
                 yield Route(link, str(own), str(peer), expected=expected, written=written)
 
 
-def read_route(route: Route, said: str) -> Route:
+def read_route(route: Route, said: str) -> Route | Unknown:
     """The first route in the output of `ip -j route get`."""
     import json
 
@@ -93,17 +99,17 @@ def read_route(route: Route, said: str) -> Route:
             interface=str(first.get("dev", "")), gateway=str(first.get("gateway", ""))
         )
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
-        return route._replace(why="unexpected output of ip")
+        return _UNEXPECTED
 
 
-def read_neighbours(said: str) -> dict[tuple[str, str], tuple[str, str]]:
+def read_neighbours(said: str) -> dict[tuple[str, str], tuple[str, str]] | Unknown:
     """State and hardware address, by address and interface."""
     import json
 
     try:
         found = json.loads(said or "[]")
     except (ValueError, RecursionError):
-        return {}
+        return _UNEXPECTED
     known = {}
     for one in found if isinstance(found, list) else []:
         if isinstance(one, dict) and isinstance(one.get("state"), list):
@@ -112,10 +118,12 @@ def read_neighbours(said: str) -> dict[tuple[str, str], tuple[str, str]]:
     return known
 
 
-def _refused(route: Route, said: str) -> Route:
-    """`RTNETLINK answers: Network is unreachable`"""
-    last = said.strip().splitlines()[-1:] or ["no route"]
-    why = last[0].rpartition(": ")[2].lower()
+def _refused(route: Route, said: str) -> Route | Unknown:
+    """`RTNETLINK answers: Network is unreachable`. Other errors are not about the route."""
+    last = said.strip().rpartition("\n")[2]
+    if not last.startswith(("RTNETLINK answers: ", "Error: ")):
+        return Unknown(f"ip route get: {last or 'no answer'}")
+    why = last.rpartition(": ")[2].lower()
     # The kernel's message for a route of type blackhole.
     return route._replace(
         why="a blackhole route" if why == "invalid argument" else why,
@@ -130,20 +138,21 @@ def networks(world: World) -> NetworkRoutes | Unknown:
         ("ip", "-j", "-6", "route", "show"),
     ):
         ran = ask(world, *command)
-        if isinstance(ran, Unknown):
-            return ran
-        found += read_networks(ran.out)
+        some = ran if isinstance(ran, Unknown) else read_networks(ran.out)
+        if isinstance(some, Unknown):
+            return some
+        found += some
     return NetworkRoutes(tuple(found))
 
 
-def read_networks(said: str) -> list[NetworkRoute]:
+def read_networks(said: str) -> list[NetworkRoute] | Unknown:
     """Without IPv6 the output is empty. A host route has no prefix length."""
     import json
 
     try:
         found = json.loads(said or "[]")
     except (ValueError, RecursionError):
-        return []
+        return _UNEXPECTED
     return [
         NetworkRoute(one["dst"], one["dev"])
         for one in (found if isinstance(found, list) else [])

@@ -9,7 +9,9 @@ from hadoctor.facts.node.running import number
 from hadoctor.facts.node.sbd_disks import SbdDisk, SbdDisks, SbdSlot
 from hadoctor.model.pacemaker.sbd import read
 from hadoctor.probe.gather import Probe
+from hadoctor.probe.query import ask
 from hadoctor.probe.texts import SBD_PATHS
+from hadoctor.probe.watched import expecting, optional
 from hadoctor.probe.world import World
 from hadoctor.source import Source
 
@@ -42,13 +44,13 @@ def sbd_disks(world: World) -> SbdDisks | Unknown:
 def _disk(world: World, device: str) -> SbdDisk | Unknown:
     if not device.startswith("/"):
         return SbdDisk(device, "it is not an absolute path")
-    there = world.stat(device)
+    there = expecting(world, Missing.OTHER).stat(device)
     if isinstance(there, Unknown):
         absent = there.kind is Missing.NO_FILE
         return SbdDisk(
             device, "it does not exist" if absent else f"it cannot be found: {there.why}"
         )
-    ran = world.run("sbd", "-d", device, "dump", limit=LIMIT)
+    ran = expecting(world, Missing.NO_ANSWER).run("sbd", "-d", device, "dump", limit=LIMIT)
     if isinstance(ran, Unknown):
         # Without sbd, nothing is known about the disk.
         return SbdDisk(device, ran.why) if ran.kind is Missing.NO_ANSWER else ran
@@ -58,10 +60,8 @@ def _disk(world: World, device: str) -> SbdDisk | Unknown:
             return SbdDisk(device, "it cannot be opened")
         return SbdDisk(device, "it has no header of sbd for blocks of its size", blank=True)
     disk = read_dump(device, ran.out)
-    ran = world.run("sbd", "-d", device, "list", limit=LIMIT)
-    return (
-        disk if isinstance(ran, Unknown) or not ran.ok else disk._replace(slots=read_list(ran.out))
-    )
+    ran = ask(optional(world), "sbd", "-d", device, "list", limit=LIMIT)
+    return disk if isinstance(ran, Unknown) else disk._replace(slots=read_list(ran.out))
 
 
 def read_dump(device: str, said: str) -> SbdDisk:

@@ -9,6 +9,7 @@ from hadoctor.facts.node.service_binds import ServiceBind, ServiceBinds
 from hadoctor.model.service_binds import FILES, NEEDED, binds
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.tasks import excerpts
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 SIZE_MAX = 1 << 20
@@ -20,7 +21,7 @@ MOST = 200
 def service_binds(world: World) -> ServiceBinds:
     found = []
     for program in FILES:
-        for bind in binds(program, _files(world, program)):
+        for bind in binds(program, _files(optional(world), program)):
             found.append(ServiceBind(program, bind.path, bind.line, str(bind.literal), bind.port))
     return ServiceBinds(tuple(found))
 

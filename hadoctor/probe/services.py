@@ -10,6 +10,7 @@ from hadoctor.probe.gather import Probe
 from hadoctor.probe.identity import runs_systemd
 from hadoctor.probe.systemctl import enabled, show
 from hadoctor.probe.unit_failure import with_reasons
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 NAMES = (
@@ -38,6 +39,7 @@ def services(world: World) -> Services | Unknown:
     shown = show(world, names, PROPERTIES)
     if isinstance(shown, Unknown):
         return shown
+    world = optional(world)
     found = [
         with_reasons(
             world, read_service(unit.removesuffix(".service"), p), p.get("Requires", "").split()

@@ -9,13 +9,14 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.sockets import Sockets, UdpSocket
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.query import ask
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 _USER = re.compile(r'users:\(\("([^"]*)",pid=(\d+)')
 
 
 def sockets(world: World) -> Sockets | Unknown:
-    ran = ask(world, "ss", "-H", "-a", "-u", "-n", "-p")
+    ran = ask(optional(world), "ss", "-H", "-a", "-u", "-n", "-p")
     if not isinstance(ran, Unknown):
         return Sockets(tuple(read_ss(ran.out)))
     # This source does not show the interfaces that sockets are bound to.

@@ -5,6 +5,7 @@ from __future__ import annotations
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.stack import DAEMONS, NSSDB, OTHERS, Process, Stack
 from hadoctor.probe.gather import Probe
+from hadoctor.probe.watched import expecting, optional
 from hadoctor.probe.world import VARIABLES, ProcessInfo, World, absent
 
 (CONFIGURATION,) = VARIABLES
@@ -25,11 +26,11 @@ def stack(world: World) -> Stack | Unknown:
         return found
     return Stack(
         tuple(Process(one.name, one.pid, _configuration(world, one), one.state) for one in found),
-        configured=not _no_file(world, "/etc/corosync/corosync.conf"),
+        configured=not _no_file(optional(world), "/etc/corosync/corosync.conf"),
         pacemaker_installed=not isinstance(world.stat("/usr/sbin/pacemakerd"), Unknown),
         pacemaker_used=_stored(world),
         # Older releases of NSS, which contains them, use another name.
-        device_certified=not all(absent(world, f"{NSSDB}/cert{n}.db") for n in (8, 9)),
+        device_certified=not all(absent(optional(world), f"{NSSDB}/cert{n}.db") for n in (8, 9)),
     )
 
 
@@ -46,7 +47,7 @@ def _no_file(world: World, path: str) -> bool:
 
 
 def _stored(world: World) -> bool:
-    found = world.stat("/var/lib/pacemaker/cib/cib.xml")
+    found = expecting(world, Missing.NO_PERMISSION).stat("/var/lib/pacemaker/cib/cib.xml")
     # Without root, the folder cannot be read; Pacemaker has probably been used then.
     return not isinstance(found, Unknown) or found.kind is Missing.NO_PERMISSION
 

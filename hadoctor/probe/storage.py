@@ -9,6 +9,7 @@ from hadoctor.facts.node.storage import Memory, Room, Storage
 from hadoctor.model.distributions import LOG_FOLDERS
 from hadoctor.probe.files import log_folders
 from hadoctor.probe.gather import Probe
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import Mounts, World
 
 PATHS = (
@@ -30,7 +31,7 @@ def storage(world: World) -> Storage | Unknown:
     mounts = {} if isinstance(known, Unknown) else known.types
     paths = [*PATHS, *log_folders(world)]
     found: dict[str, Room] = {}
-    for path, said in zip(paths, world.each(world.space, paths), strict=True):
+    for path, said in zip(paths, world.each(optional(world).space, paths), strict=True):
         if isinstance(said, Unknown) or not said.total:
             continue
         mount = mount_of(path, mounts)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import grp
 import os
 import pwd
@@ -102,7 +103,12 @@ def _unreadable(path: str, error: OSError) -> Unknown:
         return Unknown(f"{path} is a directory", Missing.NOT_A_FILE)
     if isinstance(error, PermissionError):
         return Unknown(f"{path} needs root to be read", Missing.NO_PERMISSION)
-    return Unknown(f"{path}: {(error.strerror or str(error)).lower()}")
+    why = f"{path}: {(error.strerror or str(error)).lower()}"
+    if isinstance(error, NotADirectoryError):
+        return Unknown(why, Missing.NOT_A_FILE)
+    # /proc and /sys have files for values that this kernel or driver does not provide.
+    lacking = error.errno in (errno.EINVAL, errno.EOPNOTSUPP)
+    return Unknown(why, Missing.NOT_SUPPORTED if lacking else Missing.OTHER)
 
 
 def _kind(mode: int) -> str:

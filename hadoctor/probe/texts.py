@@ -9,6 +9,7 @@ from hadoctor.inputs.snapshot import ADDRESSES, CIB, CONF, DEFAULTS, HOSTS, SBD,
 from hadoctor.model.distributions import settings_files
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.query import ask
+from hadoctor.probe.watched import optional, unanswered
 from hadoctor.probe.world import World
 
 CONF_PATH = "/etc/corosync/corosync.conf"
@@ -25,25 +26,28 @@ class Texts(NamedTuple):
 
 
 def texts(world: World) -> Texts:
+    """A text that cannot be read is Unknown; the others stay."""
+    world = optional(world)
     found: dict[str, Text | Unknown] = {
         CONF: _file(world, CONF_PATH),
         HOSTS: _file(world, "/etc/hosts"),
-        DEFAULTS: _file(world, _first(world, DEFAULTS_PATHS)),
+        DEFAULTS: _file(world, _first(world, DEFAULTS_PATHS) or DEFAULTS_PATHS[0]),
         ADDRESSES: _addresses(world),
         CIB: _cib(world),
     }
-    for path in SBD_PATHS:
-        if not isinstance(world.stat(path), Unknown):
-            found.setdefault(SBD, _file(world, path))
+    if path := _first(world, SBD_PATHS):
+        found[SBD] = _file(world, path)
     names = world.names(SERVICES_PATH)
     if not isinstance(names, Unknown):
         found |= {SERVICES + name: _file(world, f"{SERVICES_PATH}/{name}") for name in names}
     return Texts(found)
 
 
-def _first(world: World, paths: tuple[str, ...]) -> str:
-    """The first path that exists; the first one if none does."""
-    return next((p for p in paths if not isinstance(world.stat(p), Unknown)), paths[0])
+def _first(world: World, paths: tuple[str, ...]) -> str | None:
+    """The first path that exists, or else one that may exist."""
+    stats = {path: world.stat(path) for path in paths}
+    there = [path for path in paths if not isinstance(stats[path], Unknown)]
+    return next(iter(there or [path for path in paths if unanswered(stats[path])]), None)
 
 
 def _file(world: World, path: str) -> Text | Unknown:

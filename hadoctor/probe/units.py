@@ -15,6 +15,7 @@ from hadoctor.model.pacemaker.unit import CLASSES, SERVICES
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.query import ask
 from hadoctor.probe.texts import CIB_PATH
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 COMMAND = "systemctl list-unit-files --no-legend --no-pager --full".split()
@@ -31,7 +32,7 @@ def unit_files(world: World) -> UnitFiles | Unknown:
     if isinstance(world.stat("/run/systemd/system"), Unknown):
         return Unknown("systemd is not running", Missing.NOT_RUNNING)
     names = {name for names in SERVICES.values() for name in names.split()}
-    stored = world.read(CIB_PATH)
+    stored = optional(world).read(CIB_PATH)
     clustered = [] if isinstance(stored, Unknown) else sorted(set(of_cib(stored)))[:MOST]
     names.update(clustered)
     active = _active(world, clustered) if clustered else ()

@@ -96,8 +96,7 @@ def test_routes_answers_that_make_no_sense() -> None:
     asked = "ip -j route get 10.0.0.2 from 10.0.0.1"
     for said in ("", "[]", "[1]", "{}", "[" * 10000):
         found = routes(world(HOST, {"ip -j addr": ADDRESSES, asked: said}))
-        assert isinstance(found, Routes)
-        assert found.routes[0].why
+        assert found == Unknown("unexpected output of ip")
 
 
 def test_sockets_by_ss_and_by_the_kernel() -> None:

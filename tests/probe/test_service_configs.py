@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.routes import NetworkRoute
 from hadoctor.probe.routes import read_networks
 from hadoctor.probe.service_configs import service_configs
@@ -46,4 +47,4 @@ def test_networks() -> None:
     )
     assert read_networks(said) == [NetworkRoute("10.0.0.0/24", "eth0")]
     assert read_networks("") == []
-    assert read_networks("[" * 100_000) == []
+    assert isinstance(read_networks("[" * 100_000), Unknown)

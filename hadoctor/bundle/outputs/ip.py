@@ -79,10 +79,10 @@ def route(node: Collected, peer: str) -> Ran | None:
         if not isinstance(base, Literal) or network(base, length) == network(address, length):
             fitting.append(((length, -number(one.get("metric"))), one))
     if not fitting:
-        return Ran(2, "", "Network is unreachable")
+        return Ran(2, "", "RTNETLINK answers: Network is unreachable")
     best = max(fitting, key=lambda pair: pair[0])[1]
     if best["type"]:
-        return Ran(2, "", _REFUSALS[best["type"]])
+        return Ran(2, "", f"RTNETLINK answers: {_REFUSALS[best['type']]}")
     hop = {"dev": best.get("dev"), "gateway": best.get("via", "")}
     return Ran(0, json.dumps([hop]), "") if hop["dev"] else None
 

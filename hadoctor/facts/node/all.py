@@ -16,6 +16,7 @@ from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
 from hadoctor.facts.node.files import Authkey, ClusterFiles
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.firewall_units import FirewallUnits
+from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.ipsec import Ipsec
 from hadoctor.facts.node.kernel import Confinement, Sysctls
@@ -61,6 +62,7 @@ KINDS: tuple[type, ...] = (
     FenceHistory,
     Firewall,
     FirewallUnits,
+    Gaps,
     Identity,
     InstalledAgents,
     Ipsec,

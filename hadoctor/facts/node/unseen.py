@@ -10,6 +10,7 @@ from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.discarded import DiscardedCibs
 from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
@@ -26,6 +27,8 @@ class Part(Enum):
     CIB = "Pacemaker's configuration"
     RESOURCES = "nodes and resources"
     FENCING = "fencing"
+    OTHER = "parts of the host"
+    """Whatever else did not answer in time."""
 
 
 class Unseen(NamedTuple):
@@ -52,7 +55,14 @@ AT_WORK = Unknown("the cluster is still starting or moving them", Missing.NO_ANS
 
 def unseen(node: str, facts: Facts) -> Iterator[Unseen]:
     """`node`: the path of the input."""
-    return (one._replace(node=node) for one in _unseen(facts))
+    found = list(_unseen(facts)) or _late(facts)
+    return (one._replace(node=node) for one in found)
+
+
+def _late(facts: Facts) -> list[Unseen]:
+    gaps = facts.get(Gaps)
+    whys = () if isinstance(gaps, Unknown) else dict.fromkeys(gaps.by_fact.values())
+    return [Unseen(Part.OTHER, why) for why in whys if timed_out(why)]
 
 
 def clustered(facts: Facts) -> bool:

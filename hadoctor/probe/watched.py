@@ -1,0 +1,81 @@
+"""Keeps a probe from taking "no answer" for "nothing there".
+
+A probe may read a missing file as an empty one. But if a question times out, is denied or fails, the
+whole fact is Unknown, whatever the probe has made of it. A probe that can do without an answer says so
+with `optional`: its fact stays, and has a gap.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from copy import copy
+from typing import Any, cast
+
+from hadoctor.facts import Missing, Unknown
+from hadoctor.probe.world import Direct, World
+
+_DOUBTS = frozenset(
+    (Missing.NO_ANSWER, Missing.NO_PERMISSION, Missing.NOT_EXECUTABLE, Missing.OTHER)
+)
+"""The other kinds are answers: the thing is not there."""
+
+
+class Watched:
+    """Stands between one probe and its world, and notes the questions that get no answer."""
+
+    def __init__(self, world: World) -> None:
+        self._world = world
+        self.needed: list[Unknown] = []
+        self.gaps: list[Unknown] = []
+        self.doubts = _DOUBTS
+
+    def fact(self, ask: Callable[[World], Any], _: World) -> Any:
+        """Runs a probe."""
+        found = ask(cast("World", self))
+        return self.needed[0] if self.needed else found
+
+    def note(self, answer: Any) -> Any:
+        if isinstance(answer, Unknown) and answer.kind in self.doubts:
+            self.needed.append(answer)
+        return answer
+
+    def __getattr__(self, name: str) -> Any:
+        if name in ("read", "tail", "stat", "names", "space", "run", "processes", "measure"):
+            question = getattr(self._world, name)
+            return lambda *arguments, **options: self.note(question(*arguments, **options))
+        return getattr(object.__getattribute__(self, "_world"), name)
+
+    def reads(self, paths: list[str], size: int) -> tuple[Any, ...]:
+        return tuple(map(self.note, self._world.reads(paths, size)))
+
+    def on_node(self, task: Callable[..., Any], *arguments: Any) -> Any:
+        if isinstance(self._world, Direct):
+            return task(self, *arguments)
+        return self.note(self._world.on_node(task, *arguments))
+
+
+def optional(world: World) -> World:
+    """For questions without which the fact is incomplete, but still true."""
+    if isinstance(world, Watched):
+        world = copy(world)
+        world.needed = world.gaps
+    return world
+
+
+def expecting(world: World, kind: Missing) -> World:
+    """For questions to which this kind of failure is an answer, like a disk that does not respond."""
+    if isinstance(world, Watched):
+        world = copy(world)
+        world.doubts -= {kind}
+    return world
+
+
+def missed(world: World, why: Unknown) -> Unknown:
+    """For a failure that only the probe can see, such as an error message instead of an answer."""
+    if isinstance(world, Watched):
+        world.note(why)
+    return why
+
+
+def unanswered(answer: object) -> bool:
+    return isinstance(answer, Unknown) and answer.kind in _DOUBTS
