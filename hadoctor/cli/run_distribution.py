@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import shlex
 import sys
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -16,6 +15,7 @@ from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
 from hadoctor.cli.run_check import exit_code, outputs, rule_set
 from hadoctor.cli.run_repairs import Wanted, check_format
+from hadoctor.command import sh
 from hadoctor.distribute.afterwards import Remaining, remaining
 from hadoctor.distribute.copies import Host
 from hadoctor.distribute.messages import Result, Status
@@ -136,10 +136,10 @@ class _Run:
 
     def _told(self, transfer: Transfer, result: Result) -> None:
         if result.status is Status.KEPT:
-            undo = shlex.join(("hadoctor", "undo", result.entry))
+            undo = sh("hadoctor undo {}", result.entry)
             copy = ("cp", result.backup) if result.backup else ("rm",)
             self.say(f"  installed and verified; undo on {transfer.node}: {undo}")
-            self.say(f"  or without hadoctor: {shlex.join((*copy, transfer.order.path))}")
+            self.say(sh("  or without hadoctor: {} {}", copy, transfer.order.path))
             return
         self.say(f"  {_FAILED.get(result.status, _LOST)}: {result.why}")
         if result.status is Status.NO_ROUTE:

@@ -18,6 +18,7 @@ from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
 from hadoctor.cli.prompts import still_there, yes_or_no
 from hadoctor.cli.run_check import exit_code, outputs, rule_set
+from hadoctor.command import sh
 from hadoctor.engine.run import run
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
@@ -247,7 +248,9 @@ class Session:
     def _told(self, outcome: Applied) -> None:
         entry, reversible = outcome.entry, of_repair(outcome.repair).open
         if outcome.kept and entry is not None:
-            undo = f"undo: hadoctor undo {entry.identity}" if reversible else "cannot be undone"
+            undo = (
+                sh("undo: hadoctor undo {}", entry.identity) if reversible else "cannot be undone"
+            )
             self.say(f"  applied and verified; {undo}")
             return
         self.failed = True

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.distribute.copies import Host, encrypted
 from hadoctor.distribute.transfer import Transfer
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
+from hadoctor.repair.procedures.new_conf import RELOAD
 from hadoctor.repair.procedures.site import Site
-
-RELOAD = "corosync-cfgtool -R"
 
 
 class Remaining(NamedTuple):
@@ -47,10 +47,10 @@ def _needed(transfers: list[Transfer], host: Host, source: Host) -> tuple[str, s
     risk = "Services on this node move or stop"
     if together:
         risk += ", and the other nodes must have quorum without it"
-    units = "pacemaker corosync" if site.pacemaker else "corosync"
+    units = ["pacemaker"] * site.pacemaker + ["corosync"]
     return (
         f"corosync must be restarted there to use the new file. {risk}:",
-        f"systemctl stop {units} && {site.start}",
+        sh("systemctl stop {} && {}", units, site.start),
     )
 
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator
 
+from hadoctor.command import Command, sh
 from hadoctor.distribute.messages import Content
 from hadoctor.distribute.transfer import Transfer
-from hadoctor.repair.procedures.site import all_or_nothing
-from hadoctor.repair.step import FILE
+from hadoctor.repair.procedures.on_nodes import all_or_nothing, fetch
+from hadoctor.repair.step import for_file
 
 
 def commands(transfer: Transfer) -> tuple[str, str]:
@@ -16,28 +16,29 @@ def commands(transfer: Transfer) -> tuple[str, str]:
     one, so any other way of copying can replace it."""
     order = transfer.order
     node = order.origin.node
-    origin = f"root@{f'[{node}]' if ':' in node else node}:{order.origin.path}"
-    copy = shlex.join(("scp", "-p", origin, f"{order.path}.new"))
+    mode = f"{order.mode:o}"
+    copy = fetch([node], order.origin.path, f"{order.path}.new", node, mode)
     return copy, all_or_nothing(*_install(transfer))
 
 
-def _install(transfer: Transfer) -> Iterator[str]:
+def _install(transfer: Transfer) -> Iterator[Command]:
     order = transfer.order
-    yield f"f={shlex.quote(order.path)}"
-    yield from _expect('"$f.new"', order.after)
-    yield from _expect('"$f"', order.before) if order.before else ['test ! -e "$f"']
+    old, new = sh('"$f"'), sh('"$f.new"')
+    yield sh("f={}", order.path)
+    yield from _expect(new, order.after)
+    yield from _expect(old, order.before) if order.before else [sh('test ! -e "$f"')]
     if order.check:
-        yield " ".join(order.check).replace(FILE, '"$f.new"')
-    yield 'chown root: "$f.new"'
+        yield for_file(order.check, new)
+    yield sh('chown root: "$f.new"')
     # A corosync.conf keeps the mode of the original, as it may contain the key.
     if transfer.is_key:
-        yield f'chmod {order.mode:o} "$f.new"'
+        yield sh('chmod {} "$f.new"', f"{order.mode:o}")
     if order.before:
-        yield 'cp -p "$f" "$f.old"'
-    yield 'mv -f "$f.new" "$f"'
-    yield "echo installed"
+        yield sh('cp -p "$f" "$f.old"')
+    yield sh('mv -f "$f.new" "$f"')
+    yield sh("echo installed")
 
 
-def _expect(file: str, content: Content) -> Iterator[str]:
+def _expect(file: Command, content: Content) -> Iterator[Command]:
     if content.digest:
-        yield f"sha256sum {file} | grep -q ^{shlex.quote(content.digest[:16])}"
+        yield sh("sha256sum {} | grep -q ^{}", file, content.digest[:16])

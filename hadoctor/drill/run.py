@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.drill import guard, status
 from hadoctor.drill.floating import Floating, holders
 from hadoctor.drill.outcome import Gap, Leg, Outcome, Trip
@@ -167,7 +168,7 @@ class _Drill:
             self.say(f"'{self.plan.node}' cannot be brought online: {entry.why}")
             time.sleep(BETWEEN)
             entry = undo(self.journal, entry, OVER)
-        by_hand = " ".join(online(self.plan.node))
+        by_hand = sh("{}", online(self.plan.node))
         return f"{entry.why if entry is not None else ''}; by hand: {by_hand}"
 
     def _back(self, limit: float, *, broken: bool) -> None:
@@ -245,4 +246,4 @@ class _Drill:
         if status.configuration(cib) != status.configuration(self.before.cib):
             yield "somebody changed the configuration during the test"
         if status.standby(cib, self.plan.node) is not None:
-            yield f"'{self.plan.node}' still has the attribute: {' '.join(online(self.plan.node))}"
+            yield f"'{self.plan.node}' still has the attribute: {sh('{}', online(self.plan.node))}"

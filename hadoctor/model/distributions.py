@@ -12,6 +12,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeVar
 
+from hadoctor.command import Command, sh
+
 T = TypeVar("T")
 
 
@@ -54,8 +56,8 @@ class Distribution(NamedTuple):
     """The folder with the environment files of corosync, pacemaker and sbd."""
     logs: str
     """The folder for corosync's log."""
-    install: str
-    create_account: str
+    install: Command
+    create_account: Command
     """The command that creates the user hacluster and the group haclient."""
     chrony: Chrony
     boot_files: tuple[BootFile, ...]
@@ -93,10 +95,12 @@ DEBIAN = Distribution(
     # the packaged corosync.conf
     logs="/var/log/corosync",
     # apt-get(8)
-    install="apt-get install",
+    install=sh("apt-get install"),
     # The postinst of pacemaker-common. dpkg cannot reinstall it: its statoverride file names the user.
-    create_account="addgroup --system haclient && adduser --system hacluster --ingroup haclient"
-    " --home /var/lib/pacemaker --no-create-home",
+    create_account=sh(
+        "addgroup --system haclient && adduser --system hacluster --ingroup haclient"
+        " --home /var/lib/pacemaker --no-create-home"
+    ),
     # the files of the package chrony
     chrony=Chrony("chrony", "/etc/chrony/chrony.conf", ("/etc/chrony/conf.d",)),
     # nftables.service; the two plugins
@@ -130,9 +134,9 @@ RHEL = Distribution(
     settings="/etc/sysconfig",
     logs="/var/log/cluster",
     # dnf(8)
-    install="dnf install",
+    install=sh("dnf install"),
     # pacemaker.spec: %pre
-    create_account="dnf reinstall pacemaker pacemaker-libs",
+    create_account=sh("dnf reinstall pacemaker pacemaker-libs"),
     # chrony.spec
     chrony=Chrony("chronyd", "/etc/chrony.conf"),
     # nftables.service; iptables.service, iptables.spec
@@ -153,9 +157,9 @@ SUSE = Distribution(
     # crmsh: the template in corosync.py
     logs="/var/log/cluster",
     # zypper(8)
-    install="zypper install",
+    install=sh("zypper install"),
     # pacemaker.spec: %pre
-    create_account="zypper install --force pacemaker pacemaker-libs",
+    create_account=sh("zypper install --force pacemaker pacemaker-libs"),
     # chrony.spec
     chrony=Chrony("chronyd", "/etc/chrony.conf", ("/etc/chrony.d",)),
     # nftables.service(8), added in 2025
@@ -189,5 +193,5 @@ FIREWALL_UNITS = ("ufw", "firewalld", *dict.fromkeys(one.unit for one in BOOT_FI
 CHRONY_UNITS = anywhere(lambda row: [row.chrony.unit])
 CHRONY_FILES = anywhere(lambda row: [row.chrony.conf])
 LOG_FOLDERS = anywhere(lambda row: [row.logs])
-EDITOR = "${EDITOR:-vi}"
+EDITOR = sh("${EDITOR:-vi}")
 """Works everywhere; the command `editor` is Debian's."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 
+from hadoctor.command import sh
 from hadoctor.facts.unreachable import Failure, Unreachable
 from hadoctor.remote.route import CONNECT_LIMIT, NO_PYTHON, PROMPT, Route
 
@@ -43,19 +44,19 @@ _KNOWN = (
         "IDENTIFICATION HAS CHANGED",
         Failure.CHANGED_HOST_KEY,
         "its ssh host key has changed",
-        "it was reinstalled, or another host has its address: 'ssh {}' shows the new key",
+        "it was reinstalled, or another host has its address: '{}' shows the new key",
     ),
     (
         "Host key verification failed",
         Failure.UNKNOWN_HOST_KEY,
         "its ssh host key is unknown",
-        "run 'ssh {}' once, and compare the fingerprint",
+        "run '{}' once, and compare the fingerprint",
     ),
     (
         r"Permission denied \(|Too many authentication",
         Failure.LOGIN,
         "ssh login was denied",
-        "'ssh {}' must work without a prompt: use ssh-add or ssh-copy-id, or --on USER@NODE",
+        "'{}' must work without a prompt: use ssh-add or ssh-copy-id, or --on USER@NODE",
     ),
     (
         "Could not resolve hostname",
@@ -111,15 +112,16 @@ _BUSY = r"_exchange_identification|Connection (closed|reset) by \S+ port"
 
 
 def explain(route: Route, printed: str) -> LostError:
+    ssh = sh("ssh -- {}", route.destination)
     for pattern, kind, why, hint in _KNOWN:
         if re.search(pattern, printed):
             if kind is Failure.LOGIN and "SUDO_USER" in os.environ:
                 hint = "under sudo, ssh has only root's keys: run hadoctor without sudo"
-            return LostError(kind, why, hint.format(route.destination))
+            return LostError(kind, why, hint.format(ssh))
     return LostError(
         Failure.OTHER,
         last_line(printed.replace(PROMPT, "")) or "the login ended without a message",
-        f"try 'ssh {route.destination}'" if route.destination else "",
+        f"try '{ssh}'" if route.destination else "",
         busy=re.search(_BUSY, printed) is not None,
     )
 

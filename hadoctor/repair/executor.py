@@ -15,6 +15,7 @@ from collections.abc import Callable
 from functools import singledispatchmethod
 from typing import Any
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.probe.command import find
 from hadoctor.probe.world import Ran
@@ -95,7 +96,7 @@ class Executor:
     @look.register
     def _(self, step: Run, number: int) -> Record:
         if step.done and self._in_force(step.done):
-            raise RefusedError(f"{' '.join(step.do)}: already in effect")
+            raise RefusedError(f"{sh('{}', step.do)}: already in effect")
         touched = [
             FileRecord(path, self._saved(path, f"{number}.{n}"), None)
             for n, path in enumerate(step.touches)
@@ -292,7 +293,7 @@ class Executor:
             said = (ran.err.strip() or ran.out.strip()).splitlines()
             # The last line of systemctl only says where to read more.
             why = said[0 if command[0] == "systemctl" else -1] if said else "no error message"
-            raise RefusedError(f"{' '.join(command)}: exit code {ran.code}: {why}")
+            raise RefusedError(f"{sh('{}', command)}: exit code {ran.code}: {why}")
 
     def _run(self, command: Argv, limit: float) -> Ran | Unknown:
         from hadoctor.probe.command import run

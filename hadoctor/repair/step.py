@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from enum import Enum, IntEnum
 from typing import NamedTuple
 
+from hadoctor.command import Command, sh
 from hadoctor.thing import Thing
 
 Argv = tuple[str, ...]
@@ -163,6 +164,12 @@ class Procedure(NamedTuple):
     lines: tuple[str, ...]
     """The steps; a line that begins with `$ ` is a command."""
     turn: Turn = Turn.AFTER
+
+
+def for_file(check: Argv, path: str) -> Command:
+    """The check of a file as a command to print, with the path in place of FILE."""
+    words = (word.partition(FILE) for word in check)
+    return sh("{}", [sh("{}{}", a or [], path) if file else a for a, file, _ in words])
 
 
 def conditional(lines: Iterable[str]) -> list[str]:

@@ -4,10 +4,10 @@ failure stays cleared, and a folder that is in use stays."""
 from __future__ import annotations
 
 import os
-import shlex
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.repair.record import FileRecord, FolderRecord, Record, RunRecord
 from hadoctor.repair.step import Argv, Repair, Run
 
@@ -30,7 +30,7 @@ def of_repair(repair: Repair) -> WayBack:
     """As far as this is known in advance."""
     steps = [one for one in repair.steps if not (isinstance(one, Run) and _traceless(one.do))]
     lasting = [
-        shlex.join(one.do)
+        sh("{}", one.do)
         for one in steps
         if isinstance(one, Run) and _lasts(one.do, one.undo) and not one.touches
     ]
@@ -50,7 +50,7 @@ def _stays(record: Record, ours: set[str]) -> str:
     if isinstance(record, RunRecord) and _lasts(record.do, record.undo) and not record.touched:
         # A command that has failed may have had an effect all the same.
         stays = "stays" if record.ended else "may stay"
-        return f"{shlex.join(record.do)} {stays} in effect"
+        return f"{sh('{}', record.do)} {stays} in effect"
     if isinstance(record, FolderRecord) and os.path.isdir(record.folder):
         inside = {os.path.join(record.folder, name) for name in os.listdir(record.folder)}
         return "" if inside <= ours else f"{record.folder} is in use"

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.engine.fix import difference
 from hadoctor.repair.planners import cib_elements
 from hadoctor.repair.step import (
-    FILE,
     NOTHING,
     MakeFolder,
     NftRule,
@@ -17,6 +16,7 @@ from hadoctor.repair.step import (
     SetAccess,
     Step,
     WriteFile,
+    for_file,
 )
 
 
@@ -32,17 +32,23 @@ def _lines(step: Step) -> Iterator[str]:
         if _is_text(before + after):
             yield from difference(before, after, step.path, step.path, 1)
         if step.check:
-            yield f"$ {shlex.join(word.replace(FILE, step.path) for word in step.check)}"
+            yield "$ " + for_file(step.check, step.path)
     elif isinstance(step, SetAccess):
-        path, access = shlex.quote(step.path), step.after
-        yield f"$ chown {access.owner}:{access.group} {path}; chmod {access.mode:04o} {path}"
+        path, access = step.path, step.after
+        yield sh(
+            "$ chown {0}:{1} {2}; chmod {3} {2}",
+            access.owner,
+            access.group,
+            path,
+            f"{access.mode:04o}",
+        )
     elif isinstance(step, MakeFolder):
-        yield f"$ mkdir {shlex.quote(step.path)}    # {step.access}"
+        yield sh("$ mkdir {}    # {}", step.path, str(step.access))
     elif isinstance(step, Run) and (changes := cib_elements.difference(step)):
         yield "Change the CIB:"
         yield from (f"  {line}" for line in changes)
     elif isinstance(step, NftRule) or step.do != NOTHING:
-        yield f"$ {shlex.join(step.command if isinstance(step, NftRule) else step.do)}"
+        yield sh("$ {}", step.command if isinstance(step, NftRule) else step.do)
 
 
 def _is_text(data: bytes) -> bool:

@@ -3,13 +3,14 @@ it is verified and how it is undone."""
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
+from hadoctor.command import sh
 from hadoctor.phrase import PREDICTS
 from hadoctor.repair.step import (
     NOTHING,
+    Argv,
     Disruption,
     MakeFolder,
     NftRule,
@@ -143,8 +144,8 @@ def step_lines(step: Step) -> list[str]:
     return [f"$ {_command(step.do)}"]
 
 
-def _command(words: Iterable[str]) -> str:
-    return printable(_safe(shlex.join(words)))
+def _command(words: Argv) -> str:
+    return printable(_safe(sh("{}", words)))
 
 
 def _safe(text: str) -> str:

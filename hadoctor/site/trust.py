@@ -7,8 +7,8 @@ user also has to name the file, on the command line or once in the list of trust
 from __future__ import annotations
 
 import os
-import shlex
 
+from hadoctor.command import sh
 from hadoctor.config import NAMED, Config
 from hadoctor.util.ownership import exposure
 
@@ -39,7 +39,7 @@ def refusal(config: Config) -> str:
         return why
     if config.origin == NAMED or _entry(config.path) in _trusted():
         return ""
-    return f"they are code; if they are yours, run: hadoctor rule trust {shlex.quote(config.path)}"
+    return sh("they are code; if they are yours, run: hadoctor rule trust -- {}", config.path)
 
 
 def unsafe(path: str) -> str:

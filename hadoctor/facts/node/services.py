@@ -3,6 +3,7 @@ init scripts in /etc/rc?.d."""
 
 from __future__ import annotations
 
+from hadoctor.command import sh
 from hadoctor.util.record import NamedTuple
 
 
@@ -76,7 +77,10 @@ class Service(NamedTuple):
     @property
     def mending(self) -> str:
         """What to do if systemd cannot load it."""
-        return f"systemd-analyze verify {self.name}.service names the mistake; then systemctl daemon-reload"
+        return sh(
+            "systemd-analyze verify -- {}.service names the mistake; then systemctl daemon-reload",
+            self.name,
+        )
 
 
 class Services(NamedTuple):

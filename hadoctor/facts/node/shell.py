@@ -3,9 +3,9 @@ procedures take all such commands from here."""
 
 from __future__ import annotations
 
-import shlex
 from enum import Enum
 
+from hadoctor.command import Command, is_plain, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 
@@ -16,27 +16,28 @@ class Shell(Enum):
     NONE = "none"
     """Pacemaker's own tools, which every node has."""
 
-    def _command(self, *words: str, tools: str, crm: str = "", pcs: str = "") -> str:
-        """`{}` stands for a word. A shell without a suitable command uses Pacemaker's tools."""
-        form = {Shell.CRM: crm, Shell.PCS: pcs}.get(self) or tools
-        return form.format(*map(shlex.quote, words))
+    def _command(self, *words: str, tools: str, crm: str = "", pcs: str = "") -> Command:
+        """The forms are those of `sh`. A shell without a suitable command uses Pacemaker's tools.
+        So do unusual names: crm splits its arguments again, and hands them to a shell."""
+        own = {Shell.CRM: crm, Shell.PCS: pcs}.get(self) if all(map(is_plain, words)) else ""
+        return sh(own or tools, *words)
 
     @property
-    def show(self) -> str:
+    def show(self) -> Command:
         """Prints the configuration."""
         return self._command(crm="crm configure show", pcs="pcs config", tools="cibadmin --query")
 
     @property
-    def edit(self) -> str:
+    def edit(self) -> Command:
         """Opens the configuration as XML in an editor, and applies all changes at once."""
         return self._command(
             crm="crm configure edit xml",
-            pcs="EDITOR=${{EDITOR:-vi}} pcs cluster edit --config",
-            tools="f=$(mktemp) && cibadmin --query --scope configuration > $f && ${{EDITOR:-vi}} $f"
+            pcs="EDITOR=${EDITOR:-vi} pcs cluster edit --config",
+            tools="f=$(mktemp) && cibadmin --query --scope configuration > $f && ${EDITOR:-vi} $f"
             " && cibadmin --replace --scope configuration --xml-file $f; rm $f",
         )
 
-    def set_property(self, name: str, value: str) -> str:
+    def set_property(self, name: str, value: str) -> Command:
         return self._command(
             name,
             value,
@@ -45,11 +46,11 @@ class Shell(Enum):
             tools="crm_attribute --name {} --update {}",
         )
 
-    def delete_property(self, name: str) -> str:
+    def delete_property(self, name: str) -> Command:
         """crmsh has no command for this, and pcs rejects names that it does not know."""
         return self._command(name, tools="crm_attribute --name {} --delete")
 
-    def set_meta(self, resource: str, name: str, value: str) -> str:
+    def set_meta(self, resource: str, name: str, value: str) -> Command:
         return self._command(
             resource,
             name,
@@ -59,7 +60,7 @@ class Shell(Enum):
             tools="crm_resource --resource {} --meta --set-parameter {} --parameter-value {}",
         )
 
-    def delete_meta(self, resource: str, name: str) -> str:
+    def delete_meta(self, resource: str, name: str) -> Command:
         return self._command(
             resource,
             name,
@@ -68,16 +69,17 @@ class Shell(Enum):
             tools="crm_resource --resource {} --meta --delete-parameter {}",
         )
 
-    def delete_constraint(self, identity: str) -> str:
-        return self._command(
-            identity,
-            f'//constraints/*[@id="{identity}"]',
-            crm="crm configure delete {0}",
-            pcs="pcs constraint remove {0}",
-            tools="cibadmin --delete --xpath {1}",
-        )
+    def delete_constraint(self, identity: str) -> Command:
+        if self is not Shell.NONE and is_plain(identity):
+            return self._command(
+                identity, crm="crm configure delete {}", pcs="pcs constraint remove {}", tools=""
+            )
+        # XPath has no escape for a quotation mark.
+        parts = [f'"{part}"' for part in identity.split('"')]
+        text = "concat(" + """, '"', """.join(parts) + ")" if parts[1:] else parts[0]
+        return sh("cibadmin --delete --xpath {}", f"//constraints/*[@id={text}]")
 
-    def clear(self, resource: str) -> str:
+    def clear(self, resource: str) -> Command:
         """Removes the constraints that a move or a ban has left."""
         return self._command(
             resource,
@@ -86,7 +88,7 @@ class Shell(Enum):
             tools="crm_resource --clear --resource {}",
         )
 
-    def standby(self, node: str) -> str:
+    def standby(self, node: str) -> Command:
         """Moves all resources away from a node."""
         return self._command(
             node,
@@ -95,7 +97,7 @@ class Shell(Enum):
             tools="crm_standby --node {} --update on",
         )
 
-    def online(self, node: str) -> str:
+    def online(self, node: str) -> Command:
         """Ends `standby`."""
         return self._command(
             node,
@@ -104,7 +106,7 @@ class Shell(Enum):
             tools="crm_standby --node {} --delete",
         )
 
-    def end_transient(self, node: str, state: str) -> str:
+    def end_transient(self, node: str, state: str) -> Command:
         """Ends a standby or maintenance that lasts until Pacemaker restarts. `pcs node unstandby`
         and `crm node ready` succeed without ending it."""
         return self._command(
@@ -114,7 +116,7 @@ class Shell(Enum):
             tools="crm_attribute --node {} --name {} --lifetime reboot --delete",
         )
 
-    def forget_node(self, node: str) -> str:
+    def forget_node(self, node: str) -> Command:
         """Removes a node that corosync no longer has from Pacemaker."""
         return self._command(
             node,
@@ -123,8 +125,9 @@ class Shell(Enum):
             tools="crm_node --force --remove {}",
         )
 
-    def new_fence_device(self, node: str) -> str:
+    def new_fence_device(self, node: str) -> Command:
         """With the placeholders AGENT and PARAMETERS; empty without a shell."""
+        node = node if is_plain(node) else "NODE"
         return self._command(
             f"fence-{node}",
             node,

@@ -1,8 +1,8 @@
 """Permissions of the cluster's key, and of programs that are not executable."""
 
-import shlex
 from collections.abc import Iterator
 
+from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.agents import BrokenAgent
 from hadoctor.facts.node.files import Authkey, FileState
@@ -45,11 +45,11 @@ def agent_mode(context: Context) -> Repairs:
             )
 
 
-def executable(world: World, path: str) -> Iterator[str]:
+def executable(world: World, path: str) -> Iterator[Command]:
     """The command that makes a program executable, if it is not."""
     state = world.stat(path)
     if not isinstance(state, Unknown) and state.kind == "file" and not state.mode & 0o111:
-        yield f"chmod 755 {shlex.quote(path)}"
+        yield sh("chmod 755 {}", path)
 
 
 def _access(state: FileState, wanted: Access) -> Iterator[SetAccess]:

@@ -4,6 +4,7 @@ the clock."""
 import re
 from collections.abc import Iterable, Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.clock import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.facts.node.identity import Identity
@@ -25,9 +26,10 @@ from hadoctor.repair.planners.systemd import (
     states,
     stop,
 )
+from hadoctor.repair.procedures.on_nodes import on_each, remote
 from hadoctor.repair.procedures.packages import for_host
 from hadoctor.repair.procedures.restart import while_stopped
-from hadoctor.repair.procedures.site import Site, on_each, remote
+from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Disruption, Procedure, Run, Step, WriteFile
 
 _BEST = ("chrony", "ntp", "openntpd", "timesyncd")
@@ -60,10 +62,10 @@ def one_time_service(
         yield context.procedure(
             f"start {unit} to synchronize the clock",
             f"it rejects its configuration: {usable[0].refuses}",
-            f"$ {EDITOR} {_conf(context.world, usable[0].kind)}",
+            sh("$ {} {}", EDITOR, _conf(context.world, usable[0].kind)),
             "$ chronyd -p    # must show no error",
-            f"$ systemctl reset-failed {unit}",
-            f"$ systemctl enable --now {unit}",
+            sh("$ systemctl reset-failed {}", unit),
+            sh("$ systemctl enable --now {}", unit),
         )
     elif usable:
         first = usable[0]
@@ -86,8 +88,8 @@ def one_time_service(
             "start a time service",
             is_masked(masked),
             IF_WANTED,
-            f"  systemctl unmask {masked}",
-            f"  systemctl enable --now {masked}",
+            sh("  systemctl unmask {}", masked),
+            sh("  systemctl enable --now {}", masked),
         )
     elif not clock.container:
         yield context.procedure(
@@ -95,7 +97,9 @@ def one_time_service(
             "hadoctor does not install packages",
             *for_host(
                 identity,
-                lambda row: f"{row.install} chrony && systemctl enable --now {row.chrony.unit}",
+                lambda row: sh(
+                    "{} chrony && systemctl enable --now {}", row.install, row.chrony.unit
+                ),
             ),
             "$ chronyc tracking    # after a minute it must show a source",
         )
@@ -144,13 +148,14 @@ def _is_active(daemon: TimeDaemon, known: dict[str, UnitState]) -> bool:
 
 def _end_by_hand(context: Context, keep: TimeDaemon, foreign: Iterable[TimeDaemon]) -> Procedure:
     processes = {"chrony": "chronyd", "ntp": "ntpd", "timesyncd": "systemd-timesyncd"}
-    names = ",".join(processes.get(one.kind, one.kind) for one in foreign)
+    names = [processes.get(one.kind, one.kind) for one in foreign]
+    patterns = [sh("-e {}", name) for name in names]
     return context.procedure(
         f"let only {keep.unit or keep.kind} set the clock",
         "systemd did not start the other time service and cannot stop it",
         "Find out what starts it, and disable it there:",
-        f"$ ps -o pid,ppid,lstart,args -C {names}",
-        f"$ grep -rIls -e {names.replace(',', ' -e ')} /etc/cron* /etc/rc.local /etc/systemd/system",
+        sh("$ ps -o pid,ppid,lstart,args -C {}", ",".join(names)),
+        sh("$ grep -rIls {} /etc/cron* /etc/rc.local /etc/systemd/system", patterns),
     )
 
 
@@ -174,12 +179,12 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Sit
     kind = clock.running[0].kind
     unit = clock.running[0].unit or kind
     lines = [f"Set time sources that this node can reach in {_conf(context.world, kind)}. Then:"]
-    lines += [f"$ systemctl restart {unit}"]
+    lines += [sh("$ systemctl restart {}", unit)]
     if kind == "chrony":
         lines = ["See which of its sources answer (UDP port 123):"]
         lines += ["$ chronyc -n sources -v", "If none does, add another one, now and permanently:"]
         lines += ["  chronyc add server ADDRESS iburst"]
-        lines += [f"$ {EDITOR} {_conf(context.world, kind)}    # server ADDRESS iburst"]
+        lines += [sh("$ {} {}    # server ADDRESS iburst", EDITOR, _conf(context.world, kind))]
         lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
     if all(isinstance(one.finding.data, Synchronization) for one in context.found):
         # The source answers, but the clock differs from it.
@@ -187,7 +192,9 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Sit
             "Compare the time of all nodes. If the others are right, correct this clock slowly:"
         ]
         lines += [
-            f"$ date -u; {on_each(site.peers, remote('date -u'))}" if site.peers else "$ date -u"
+            sh("$ date -u; {}", on_each(site.peers, remote(sh("date -u"))))
+            if site.peers
+            else "$ date -u"
         ]
         lines += ["$ chronyc -n waitsync 60 0.5"] if kind == "chrony" else []
         lines += _stepped(kind, unit, stack, site)
@@ -200,12 +207,12 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Sit
 
 
 def _stepped(kind: str, unit: str, stack: Stack | Unknown, site: Site) -> Iterator[str]:
-    step = "chronyc makestep" if kind == "chrony" else f"systemctl restart {unit}"
+    step = sh("chronyc makestep") if kind == "chrony" else sh("systemctl restart {}", unit)
     if isinstance(stack, Unknown) or stack.corosync is not None:
         yield "If that takes too long, set the clock while the cluster is stopped on this node:"
         yield from while_stopped(site, step)
     else:
-        yield f"$ {step}"
+        yield sh("$ {}", step)
 
 
 def _conf(world: World, kind: str) -> str:
@@ -230,7 +237,7 @@ def no_jumps(context: Context, clock: Clock) -> Repairs:
             yield context.procedure(
                 "prevent clock jumps while the cluster runs",
                 INTENTIONAL,
-                *(f"$ {EDITOR} {path}    # line {s.line}: {s.text}" for s in steps),
+                *(sh("$ {} {}    # line {}: {}", EDITOR, path, s.line, s.text) for s in steps),
                 cures=cures,
             )
 

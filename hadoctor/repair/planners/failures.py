@@ -1,10 +1,10 @@
 """Clears failures of resources and of fencing after their cause is fixed."""
 
-import shlex
 import xml.etree.ElementTree as ET
 from collections.abc import Iterable, Iterator
 
 from hadoctor import thing as things
+from hadoctor.command import sh
 from hadoctor.defect import FailedFencing
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure
@@ -19,6 +19,7 @@ from hadoctor.repair.idle import busy
 from hadoctor.repair.planners.access import executable
 from hadoctor.repair.planners.cib_elements import at_rest
 from hadoctor.repair.planners.transition import outlook
+from hadoctor.repair.procedures.on_nodes import remote
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Disruption, Procedure, Run
 
@@ -74,7 +75,10 @@ def _later(
         f"it fails again until this is fixed: {why}",
         *first,
         "Only when the cause is fixed:",
-        *(f"  crm_resource --cleanup --resource={copies.id} --node={node}" for node in nodes),
+        *(
+            sh("  crm_resource --cleanup --resource={} --node={}", copies.id, node)
+            for node in nodes
+        ),
         cures=cures,
     )
 
@@ -103,10 +107,10 @@ def _executable(
     if not path or not nodes:
         return
     if site.uname(site.own) in nodes:
-        yield from (f"$ {command}" for command in executable(context.world, path))
-    for node in map(shlex.quote, sorted(nodes - {site.uname(site.own)})):
-        yield f"Is the agent executable on {node}? If not: chmod 755 {shlex.quote(path)}"
-        yield f"$ ssh root@{node} ls -l {shlex.quote(path)}"
+        yield from (sh("$ {}", command) for command in executable(context.world, path))
+    for node in sorted(nodes - {site.uname(site.own)}):
+        yield f"Is the agent executable on {node}? If not: " + sh("chmod 755 {}", path)
+        yield "$ " + remote(sh("ls -l {}", path), node)
 
 
 def _forgotten(

@@ -2,15 +2,16 @@
 
 import os
 import re
-import shlex
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import settings_files
 from hadoctor.probe.world import World
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.site import Site, all_or_nothing, on_each, remote
+from hadoctor.repair.procedures.on_nodes import all_or_nothing, fetch, on_each, remote, send
+from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Access, MakeFolder, SetAccess, WriteFile
 from hadoctor.source import Source
 from hadoctor.thing import Kind
@@ -59,7 +60,7 @@ def _is(context: Context, source: Source) -> bool:
 def writable(context: Context, files: ClusterFiles) -> Repairs:
     for state in files.files:
         cures = tuple(
-            r for r in context.found if r.finding.at.source.name == f"ls -ld {state.path}"
+            r for r in context.found if r.finding.at.source.name == sh("ls -ld {}", state.path)
         )
         if cures:
             before = Access(state.mode, state.owner, state.group)
@@ -120,31 +121,26 @@ def remote_key(context: Context, files: ClusterFiles, site: Site) -> Repairs:
                 SetAccess(path, before, OF_REMOTE_KEY),
             )
         return
-    path = shlex.quote(path)
-    folder = "mkdir -p --mode=0750 /etc/pacemaker; chgrp haclient /etc/pacemaker"
-    copy = f"scp -p {path} root@$node:{path}"
+    folder = sh("mkdir -p --mode=0750 /etc/pacemaker; chgrp haclient /etc/pacemaker")
+    copy, take = send(site.peers, path, "640"), fetch(site.peers, path, path, mode="640")
     # scp keeps the mode but not the group.
-    group = f"chgrp haclient {path}"
+    group = sh("chgrp -- haclient {}", path)
     yield context.procedure(
         "copy the Pacemaker Remote key to all nodes",
         "it must be the same on all cluster nodes and remote nodes",
-        f"$ {folder}; {on_each(site.peers, f'scp -p root@$node:{path} {path} && {group} && break')}"
+        sh("$ {}; {}", folder, on_each(site.peers, sh("{} && {} && break", take, group)))
         if site.peers
-        else f"$ {folder}",
+        else sh("$ {}", folder),
         "If no other node has it, create one for all nodes. This stops if a node has the key:",
         "$ "
         + all_or_nothing(
-            f"test ! -e {path}",
-            *([on_each(site.peers, remote(f"test ! -e {path}"))] if site.peers else []),
-            "umask 077",
-            f"dd if=/dev/urandom of={path} bs=4096 count=1",
+            sh("test ! -e {}", path),
+            *([on_each(site.peers, remote(sh("test ! -e {}", path)))] if site.peers else []),
+            sh("umask 077"),
+            sh("dd if=/dev/urandom of={} bs=4096 count=1", path),
             group,
-            f"chmod 0640 {path}",
-            *(
-                [on_each(site.peers, remote(f"'{folder}'"), copy, remote(group))]
-                if site.peers
-                else []
-            ),
+            sh("chmod -- 0640 {}", path),
+            *([on_each(site.peers, remote(folder), copy, remote(group))] if site.peers else []),
         ),
         "Also copy it to the remote nodes, and restart pacemaker_remote there.",
     )

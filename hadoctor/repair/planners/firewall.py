@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 from functools import cache
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.boot_firewall import BootFirewall
 from hadoctor.facts.node.cluster_host import Crossing
@@ -253,7 +254,7 @@ def open_after_the_next_boot(
         yield context.procedure(
             _REBOOT,
             f"hadoctor cannot safely change the rules that {boot.unit} loads",
-            *(f"$ {EDITOR} {path}" for path in boot.files),
+            *(sh("$ {} {}", EDITOR, path) for path in boot.files),
             "These packets must be accepted:",
             *lines_of(gates(wanted)),
             cures=cures,

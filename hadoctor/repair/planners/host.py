@@ -1,9 +1,9 @@
 """What the cluster's daemons need from the host: folders, disk space, an account, a hostname and a
 journal; and no automatic upgrades."""
 
-import shlex
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.identity import Identity
@@ -122,8 +122,8 @@ def room(context: Context, storage: Storage) -> Repairs:
             yield context.procedure(
                 f"free disk space on {mount}",
                 "hadoctor cannot know which files can be deleted",
-                f"$ df -h {mount}; df -i {mount}",
-                f"$ du -xh --max-depth=3 {mount} | sort -h | tail -n 20",
+                sh("$ df -h {0}; df -i {0}", mount),
+                sh("$ du -xh --max-depth=3 {} | sort -h | tail -n 20", mount),
                 *(_SHARED_MEMORY if mount == "/dev/shm" else _LOGS),
                 cures=cures,
             )
@@ -134,10 +134,10 @@ def room(context: Context, storage: Storage) -> Repairs:
             yield context.procedure(
                 f"make {one.path} writable again",
                 "its disk may have failed: the kernel then makes the file system read-only",
-                f"$ findmnt --target {one.path}",
+                sh("$ findmnt --target {}", one.path),
                 "$ journalctl --dmesg --priority=err",
                 "If the disk is healthy (if not, move the node's resources away and replace it):",
-                f"  mount -o remount,rw {mount}",
+                sh("  mount -o remount,rw {}", mount),
                 cures=read_only,
             )
 
@@ -185,19 +185,19 @@ def upgrades_by_hand(context: Context, upgrades: Upgrades, site: Site) -> Repair
             "On every node:",
             *_excluded(upgrades, text.splitlines()[1]),
             "Then install their security updates by hand, node by node:",
-            *while_stopped(site, "UPGRADE"),
+            *while_stopped(site, sh("UPGRADE")),
         )
 
 
 def _excluded(upgrades: Upgrades, for_apt: str) -> Iterator[str]:
     patterns = [f"{name}*" for name in upgrades.packages]
     if upgrades.program == UNATTENDED_UPGRADES.program:
-        yield f"$ {EDITOR} {_APT}    # {for_apt}"
+        yield sh("$ {} {}    # {}", EDITOR, _APT, for_apt)
     elif upgrades.program == DNF_AUTOMATIC.program:
         yield f"Add this line to the section [base] of {DNF_AUTOMATIC.conf}:"
         yield f"  exclude={' '.join(patterns)}"
     else:
-        yield f"$ zypper addlock {shlex.join(patterns)}    # to upgrade them: zypper removelock"
+        yield sh("$ zypper addlock {}    # to upgrade them: zypper removelock", patterns)
     if upgrades.program == OS_UPDATE.program:
         yield f"It also restarts services and reboots. To stop that, set in {OS_UPDATE.conf}:"
         yield "  RESTART_SERVICES=no REBOOT_CMD=none"

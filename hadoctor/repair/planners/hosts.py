@@ -3,6 +3,7 @@ interfaces have them."""
 
 from collections.abc import Iterable, Iterator
 
+from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
@@ -19,7 +20,6 @@ from hadoctor.model.hosts_edit import Entry, same, with_lines, without
 from hadoctor.model.nodes import Node
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.procedures.new_conf import PATH as CONF
-from hadoctor.repair.procedures.new_conf import quoted
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import WriteFile
 from hadoctor.source import Source
@@ -70,7 +70,7 @@ def right_addresses(
             f"{PATH} and {CONF} have different ones, and either may be wrong",
             "The address that answers is right:",
             *(
-                f"$ ping -c 2 {address}    # in {path}"
+                sh("$ ping -c 2 {}    # in {}", str(address), path)
                 for address, path in edit.claims(name, hosts)
             ),
             f"Correct the wrong one: {PATH} on all nodes, or {site.edited}, then restart corosync.",
@@ -84,7 +84,7 @@ def right_addresses(
             f"{PATH} is a symbolic link" if link else "hadoctor cannot know the right addresses",
             f"{PATH} needs these lines on every node, with the node's address on that link:",
             *edit.lines(told),
-            *(f"$ getent ahosts {name}" for name in quoted(told)),
+            *(sh("$ getent ahosts -- {}", name) for name in told),
             cures=missing,
         )
 

@@ -1,9 +1,9 @@
 """Kernel settings: now, and after every reboot."""
 
-import shlex
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.phrase import EVERY_NODE
@@ -69,9 +69,9 @@ def _one(context: Context, setting: Setting, sysctls: Sysctls) -> Repairs:
         yield context.procedure(
             setting.title,
             f"{others[0] if others else path} sets it, probably on purpose",
-            f"$ grep -Hn {name.rpartition('.')[2]} {shlex.join(others or [path])}",
+            sh("$ grep -Hn {} {}", name.rpartition(".")[2], others or [path]),
             "If nothing needs the old value, change it in that file. Then, on every node:",
-            f"  sysctl -w {name}=1",
+            sh("  sysctl -w {}=1", name),
             cures=cures,
         )
         return

@@ -2,6 +2,7 @@
 
 import os
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.power_key import PowerKey
 from hadoctor.model.distributions import EDITOR
@@ -38,8 +39,8 @@ def ignored(context: Context, key: PowerKey) -> Repairs:
         yield context.procedure(
             _TITLE,
             f"{key.origin} overrides the setting",
-            f"$ {EDITOR} {key.origin}    # HandlePowerKey=ignore",
-            f"$ {' '.join(_AGAIN)}",
+            sh("$ {} {}    # HandlePowerKey=ignore", EDITOR, key.origin),
+            sh("$ {}", _AGAIN),
         )
         return
     made = [MakeFolder(_FOLDER)] if isinstance(context.world.stat(_FOLDER), Unknown) else []

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.defect import RefusedReload
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drift import Difference, differences
@@ -17,8 +18,9 @@ from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.disk import digest
 from hadoctor.repair.procedures.conf import effect_of
 from hadoctor.repair.procedures.conf_text import DRIFT, FAMILIES, as_it_runs, is_drift, reads_it
-from hadoctor.repair.procedures.new_conf import PATH, Change, Effect, changed, quoted
-from hadoctor.repair.procedures.site import Site, on_each
+from hadoctor.repair.procedures.new_conf import PATH, Change, Effect, changed
+from hadoctor.repair.procedures.on_nodes import on_each, scp_host
+from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Disruption, Run
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Section
@@ -105,15 +107,16 @@ def _section(corosync: Corosync, at: Span) -> Iterator[str]:
 
 def _which(site: Site) -> Iterator[str]:
     if site.proxmox:
-        yield f"If it differs from {site.conf}, only run: cp {site.conf} {PATH}"
+        yield sh("If it differs from {0}, only run: cp {0} {1}", site.conf, PATH)
         yield "If they are the same, reload it: corosync-cfgtool -R"
         return
-    back = f"scp root@{quoted(site.peers or ('NODE',))[0]}:{PATH} {PATH}"
+    peer = site.peers[0] if site.peers else "NODE"
+    back = sh("scp {0}:{1} {1}", scp_host([peer], peer), PATH)
     yield "If the file is wrong, only copy it from another node:"
     yield f"  {back}"
     yield "If the file is right, copy it to all nodes and continue below:"
     if site.peers:
-        yield f"  {on_each(site.peers, f'scp {PATH} root@$node:{PATH}')}"
+        yield "  " + on_each(site.peers, sh("scp {0} {1}:{0}", PATH, scp_host(site.peers)))
 
 
 def _accepted(context: Context, quorum: QuorumState) -> bool:

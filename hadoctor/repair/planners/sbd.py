@@ -2,6 +2,7 @@
 disk or starts sbd: systemd starts it only together with corosync."""
 
 from hadoctor import thing
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.sbd_disks import SbdDisks
@@ -51,7 +52,9 @@ def at_boot(
             why,
             then,
             *while_stopped(
-                site, *(["systemctl unmask sbd"] if unit.masked else []), "systemctl enable sbd"
+                site,
+                *([sh("systemctl unmask sbd")] if unit.masked else []),
+                sh("systemctl enable sbd"),
             ),
             cures=cures,
         )
@@ -111,7 +114,7 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
             if softdog.denied
             else f"{_FILE} exists but does not load it",
             *(
-                [f"$ {EDITOR} {softdog.denied}    # remove: blacklist softdog"]
+                [sh("$ {} {}    # remove: blacklist softdog", EDITOR, softdog.denied)]
                 * bool(softdog.denied)
             ),
             *([] if softdog.at_boot else ["$ echo softdog > /etc/modules-load.d/watchdog.conf"]),

@@ -6,6 +6,7 @@ fences the others: if that is possible, a human gets a procedure instead.
 
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.services import Service, Services
@@ -176,16 +177,16 @@ def _by_hand(
         *(["corosync -t"] if "corosync" in names else []),
         *(["corosync-cfgtool -H"] if why == _FOREIGN else []),
         *(["systemctl daemon-reload"] if any(u.drop_ins or u.refused for u in units) else []),
-        *(f"systemctl unmask {name}" for name in masked),
-        *(f"systemctl reset-failed {name}" for name in failed),
-        *([f"systemctl start {' '.join(names)}"] if why != _UNKNOWN else []),
+        *(sh("systemctl unmask {}", name) for name in masked),
+        *(sh("systemctl reset-failed {}", name) for name in failed),
+        *([sh("systemctl start {}", names)] if why != _UNKNOWN else []),
     ]
     status = "crm_mon --one-shot" if "pacemaker" in names else "corosync-quorumtool -s"
     # A node that starts alone may fence the others, so no line here is safe to paste unread.
     return context.procedure(
         f"start {' and '.join(names)} on this node",
         why,
-        *(f"$ {one}" for name in names for one in executable(context.world, PROGRAMS[name])),
+        *(sh("$ {}", one) for name in names for one in executable(context.world, PROGRAMS[name])),
         f"Check that first. Then, only if another node shows a healthy cluster ({status}):",
         *(f"  {command}" for command in commands),
         *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _UNKNOWN else []),

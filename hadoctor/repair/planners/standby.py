@@ -2,10 +2,10 @@
 the CIB."""
 
 import re
-import shlex
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.defect import SetAside
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -73,7 +73,7 @@ def well_again(context: Context) -> Repairs:
             "See which attributes that begin with #health mark it as unhealthy:",
             "$ crm_mon --one-shot --show-node-attributes",
             "Delete those that a person has set (temporary ones also need --lifetime reboot):",
-            f"  crm_attribute --node {shlex.quote(node)} --name '#health-NAME' --delete",
+            sh("  crm_attribute --node {} --name '#health-NAME' --delete", node),
             cures=(one,),
         )
 

@@ -1,12 +1,12 @@
 """Corosync's key must be the same on all nodes: a node with a different key is not in the cluster."""
 
-import shlex
-
+from hadoctor.command import Command, sh
 from hadoctor.facts.node.stack import Stack
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.new_conf import down, fetched, members, restarted
-from hadoctor.repair.procedures.site import Site, all_or_nothing, on_each, remote
+from hadoctor.repair.procedures.new_conf import RELOAD, down, fetched, members, restarted
+from hadoctor.repair.procedures.on_nodes import all_or_nothing, on_each, remote, send
+from hadoctor.repair.procedures.site import Site
 
 KEY = "/etc/corosync/authkey"
 
@@ -17,18 +17,17 @@ def broken_key(context: Context, corosync: Corosync, stack: Stack, site: Site) -
     path = corosync.text("totem.keyfile") or KEY
     if path.endswith("/"):
         return
-    key = shlex.quote(path)
-    new = f"{key}.new"
+    new = f"{path}.new"
     runs = stack.corosync is not None
-    take = f"chown root:root {new} && chmod 0400 {new} && mv {new} {key}"
+    take = sh("chown -- root:root {0} && chmod -- 0400 {0} && mv -- {0} {1}", new, path)
     if site.peers:
         yield context.procedure(
             "copy the key from another node",
             "hadoctor does not read or send the key",
-            f"$ {fetched(site, key, new)}",
-            f"$ {take}" + ("" if runs else f" && {site.start}"),
+            sh("$ {}", fetched(site, path, new)),
+            sh("$ {}", take) if runs else sh("$ {} && {}", take, site.start),
             "$ corosync-quorumtool -s",
-            *(() if runs else _for_all(site, key, new)),
+            *(() if runs else _for_all(site, path, new)),
         )
 
 
@@ -38,7 +37,7 @@ def _for_all(site: Site, key: str, new: str) -> tuple[str, str]:
         "$ "
         + all_or_nothing(
             down(site),
-            *_made(site, key, new),
+            *_made(site, new),
             _placed(site, key, new),
             on_each(site.every, remote(site.start)),
         ),
@@ -50,13 +49,13 @@ def weak_key(context: Context, corosync: Corosync, site: Site) -> Repairs:
     """This can wait until all nodes are online."""
     if not site.complete:
         return
-    key = shlex.quote(corosync.text("totem.keyfile") or KEY)
+    key = corosync.text("totem.keyfile") or KEY
     new = f"{key}.new"
-    made, placed = [members(site), *_made(site, key, new)], _placed(site, key, new)
+    made, placed = [members(site), *_made(site, new)], _placed(site, key, new)
     # Tested: corosync 3.1.7 reads the key again at a reload, without losing a member.
     reload = corosync.transport == "knet" and corosync.target.since("3.1")
     lines = (
-        ["$ " + all_or_nothing(*made, placed, "corosync-cfgtool -R"), "$ corosync-quorumtool -s"]
+        ["$ " + all_or_nothing(*made, placed, RELOAD), "$ corosync-quorumtool -s"]
         if reload
         else restarted(site, made, placed)
     )
@@ -67,10 +66,10 @@ def weak_key(context: Context, corosync: Corosync, site: Site) -> Repairs:
     )
 
 
-def _made(site: Site, key: str, new: str) -> list[str]:
-    copy = f"scp -p {new} root@$node:{new}"
-    return [f"corosync-keygen -k {new}", *([on_each(site.peers, copy)] if site.peers else [])]
+def _made(site: Site, new: str) -> list[Command]:
+    copy = [on_each(site.peers, send(site.peers, new, "400"))] if site.peers else []
+    return [sh("corosync-keygen -k {}", new), *copy]
 
 
-def _placed(site: Site, key: str, new: str) -> str:
-    return on_each(site.every, remote(f"mv {new} {key}"))
+def _placed(site: Site, key: str, new: str) -> Command:
+    return on_each(site.every, remote(sh("mv -- {} {}", new, key)))

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import shlex
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.planners.cib_elements import changes_of, difference
 from hadoctor.repair.step import Argv, Run
@@ -95,7 +95,7 @@ def _deleted(element: ET.Element, root: ET.Element, path: str, shell: Shell) -> 
         named := _pair(root, f"{path}/..", element.get("name", ""), None, shell)
     ):
         return named
-    return f"cibadmin --delete --xpath {_xpath(path)}"
+    return sh("cibadmin --delete --xpath {}", _xpath(path))
 
 
 def _pair(root: ET.Element, path: str, name: str, value: str | None, shell: Shell) -> str:
@@ -130,10 +130,10 @@ def _only_here(root: ET.Element, owner: ET.Element, name: str, own: list[ET.Elem
 
 
 def _xpath(path: str) -> str:
-    """As a word of a command, from the last element that has an id."""
+    """From the last element that has an id."""
     last = path.rpartition("[@id=")[0].rfind("/")
-    return shlex.quote("/" + path[max(last, 1) :].replace("'", '"'))
+    return "/" + path[max(last, 1) :].replace("'", '"')
 
 
 def _cibadmin(action: str, element: ET.Element) -> str:
-    return f"cibadmin {action} --xml-text {shlex.quote(ET.tostring(element, encoding='unicode'))}"
+    return sh("cibadmin {} --xml-text {}", action.split(), ET.tostring(element, encoding="unicode"))

@@ -1,8 +1,8 @@
 """Corrects errors in corosync.conf: on all nodes, or with the file of another node."""
 
-import shlex
 from collections.abc import Iterator
 
+from hadoctor.command import Command, sh
 from hadoctor.edit import apply, set_value
 from hadoctor.engine.fix import checker, fix
 from hadoctor.engine.registry import chosen
@@ -33,18 +33,19 @@ from hadoctor.repair.procedures.new_conf import (
     PATH,
     Change,
     Effect,
+    accepted,
     changed,
     down,
     everywhere,
     fetched,
     spread,
-    tested,
 )
-from hadoctor.repair.procedures.site import Site, all_or_nothing, on_each, own_name
+from hadoctor.repair.procedures.on_nodes import all_or_nothing, fetch, on_each, send
+from hadoctor.repair.procedures.site import Site, own_name
 from hadoctor.repair.step import Procedure, conditional
 
 KEY = "/etc/corosync/authkey"
-_FROM_NODE = f"scp -p root@NODE:{PATH} {NEW}"
+_FROM_NODE = fetch((), PATH, NEW, "NODE")
 _POSSIBLE = frozenset({Applicability.SAFE, Applicability.UNSAFE})
 
 
@@ -111,12 +112,14 @@ def _from_another(context: Context, site: Site) -> Iterator[str]:
         yield f"  cp {SHARED} {PATH}"
     elif site.peers:
         yield f"If another node has a {PATH} without this error, copy it from there:"
-        yield f"$ {fetched(site, PATH, NEW)}"
+        yield sh("$ {}", fetched(site, PATH, NEW))
         yield f"$ diff {PATH} {NEW}"
-        yield f"$ {_taken(context)}"
+        yield sh("$ {}", _taken(context))
     else:
         yield "If this node belongs to a larger cluster, copy the file of another node and restart:"
-        yield f"  {_FROM_NODE} && {_taken(context)} && systemctl stop corosync && {site.start}"
+        yield sh(
+            "  {} && {} && systemctl stop corosync && {}", _FROM_NODE, _taken(context), site.start
+        )
 
 
 def of_file(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Reported, ...]:
@@ -205,11 +208,11 @@ def _needs_key(before: Corosync, new: Corosync) -> bool:
     return new.crypto.on and not (before.crypto.on and encrypts)
 
 
-def _with_key(new: Corosync, site: Site, *first: str) -> str:
+def _with_key(new: Corosync, site: Site, *first: Command) -> str:
     """Copies the key to all nodes, and creates it if there is none. `first`: commands that must succeed."""
-    key = shlex.quote(new.text("totem.keyfile") or KEY)
-    copy = [on_each(site.peers, f"scp -p {key} root@$node:{key}")] if site.peers else []
-    return "$ " + all_or_nothing(*first, f"test -s {key} || corosync-keygen -k {key}", *copy)
+    key = new.text("totem.keyfile") or KEY
+    copy = [on_each(site.peers, send(site.peers, key, "400"))] if site.peers else []
+    return "$ " + all_or_nothing(*first, sh("test -s {0} || corosync-keygen -k {0}", key), *copy)
 
 
 def _to_start(
@@ -252,9 +255,9 @@ def _to_start(
 
 def started_with_a_copy(context: Context, site: Site) -> Iterator[str]:
     yield "If corosync runs on another node, copy the file from there:"
-    yield f"$ {fetched(site, PATH, NEW)}"
-    yield f"$ {_taken(context)} && {site.start}"
+    yield sh("$ {}", fetched(site, PATH, NEW))
+    yield sh("$ {} && {}", _taken(context), site.start)
 
 
-def _taken(context: Context) -> str:
-    return f"{shlex.join(tested(NEW, context.targets.corosync))} && mv {NEW} {PATH}"
+def _taken(context: Context) -> Command:
+    return sh("{} && mv {} {}", accepted(NEW, context.targets.corosync), NEW, PATH)

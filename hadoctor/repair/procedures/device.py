@@ -2,11 +2,13 @@
 
 from collections.abc import Iterator
 
+from hadoctor.command import is_plain, sh
 from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import Obstacle
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.site import Site, on_each, remote, words
+from hadoctor.repair.procedures.on_nodes import on_each, remote, scp_host
+from hadoctor.repair.procedures.site import Site
 from hadoctor.thing import daemon
 
 NET = "/etc/corosync/qdevice/net"
@@ -43,8 +45,8 @@ def certificates(context: Context, corosync: Corosync, site: Site) -> Repairs:
             "get the certificates for the quorum device",
             "its server, which is another host, must sign them",
             *certified(corosync, site),
-            f"$ {on_each(site.every, remote('systemctl reset-failed corosync-qdevice'))}",
-            f"$ {on_each(site.every, remote('systemctl start corosync-qdevice'))}",
+            "$ " + on_each(site.every, remote(sh("systemctl reset-failed corosync-qdevice"))),
+            "$ " + on_each(site.every, remote(sh("systemctl start corosync-qdevice"))),
             CONNECTED,
             cures=cures,
         )
@@ -55,12 +57,14 @@ def certified(corosync: Corosync, site: Site) -> Iterator[str]:
     host, cluster = corosync.text("quorum.device.net.host"), corosync.text("totem.cluster_name")
     if site.proxmox:
         yield "Proxmox VE creates them when it sets up the quorum device. All nodes must be online:"
-        yield f"  pvecm qdevice remove && pvecm qdevice setup {words([host or 'ADDRESS'])}"
+        yield sh("  pvecm qdevice remove && pvecm qdevice setup -- {}", host or "ADDRESS")
         return
-    names = [cluster or "", host or "", *site.every]
+    # The script hands these names to ssh and other shells without quotes.
+    given = (cluster or "", host or "", *site.every)
+    names = [name if is_plain(name) or not name else "NAME" for name in given]
     if site.peers:
-        copy = f"scp -rp root@$node:{NET}/nssdb {NET}/ && break"
+        copy = sh("scp -rp {0}:{1}/nssdb {1}/ && break", scp_host(site.peers), NET)
         yield "If another node has the certificates, copy them from there:"
-        yield f"$ mkdir -p {NET}; {on_each(site.peers, copy)}"
+        yield sh("$ mkdir -p {}; {}", NET, on_each(site.peers, copy))
     yield "If no node has them, create them for all. This needs SSH access to the server:"
-    yield f"$ corosync-qdevice-net-certutil -Q -n {words(names)}"
+    yield sh("$ corosync-qdevice-net-certutil -Q -n {}", names)

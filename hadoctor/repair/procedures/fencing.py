@@ -3,6 +3,7 @@ services of a lost node stay down until it is fenced."""
 
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
@@ -11,7 +12,6 @@ from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.new_conf import quoted
 from hadoctor.repair.procedures.site import Site
 
 
@@ -27,18 +27,17 @@ def failing(
     if not lost:
         return
     known = () if isinstance(devices, Unknown) else devices.registered
-    names = quoted(lost)
     yield context.procedure(
         f"fence {' and '.join(lost)}",
         "only somebody at the machine can see whether it is off",
         f"The services of {' and '.join(lost)} stay down until it is fenced. Find out why that fails:",
-        *(f"$ stonith_admin --list {name}" for name in names),
+        *(sh("$ stonith_admin --list {}", name) for name in lost),
         "$ stonith_admin --history '*' --verbose",
-        *(f"$ stonith_admin --query {name} && echo works" for name in quoted(known)),
+        *(sh("$ stonith_admin --query {} && echo works", name) for name in known),
         "When the device works again (Pacemaker gives up after ten attempts):",
-        *(f"  stonith_admin --reboot {name}" for name in names),
+        *(sh("  stonith_admin --reboot {}", name) for name in lost),
         "If you can't repair it now, switch the machine off by hand. Only then:",
-        *(f"  stonith_admin --confirm {name}" for name in names),
+        *(sh("  stonith_admin --confirm {}", name) for name in lost),
     )
 
 
@@ -61,13 +60,12 @@ def fencing(
         known = [node.name for node in cluster.nodes if node.type == "member"]
     else:
         known = [] if isinstance(corosync, Unknown) else [node.label for node in corosync.nodes]
-    names = quoted(known)
     yield context.procedure(
         "set up fencing" if not pacemaker.fence_devices else "test fencing, then turn it on",
         "only somebody at the machines can see whether the right one is switched off",
         *(() if pacemaker.fence_devices else _new(site.shell, known)),
         "Each node needs a device that another node can use:",
-        *(f"$ stonith_admin --list {name}" for name in names),
+        *(sh("$ stonith_admin --list {}", name) for name in known),
         "At a quiet time, fence each node once from another node, and check that the right machine restarts:",
         f"  {site.shell.standby('NODE')} && crm_resource --wait && stonith_admin --reboot NODE",
         "When it has rejoined the cluster, and before you test the next node:",

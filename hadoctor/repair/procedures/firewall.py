@@ -2,14 +2,15 @@
 
 import re
 from collections.abc import Collection, Iterator
-from shlex import join, quote
 
+from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster_host import Crossing
 from hadoctor.facts.node.firewall_units import FirewallUnits
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import BOOT_FILES
 from hadoctor.model.firewall import obstacles as blocked
+from hadoctor.model.firewall.iptables_rule import words
 from hadoctor.model.firewall.judge import Standing
 from hadoctor.model.firewall.lasting import SERVICE, passing, ports_of
 from hadoctor.model.firewall.managers import Keeper, keeper, table_of
@@ -18,7 +19,7 @@ from hadoctor.model.firewall.packet import Direction
 from hadoctor.model.firewall.ruleset import Rule, Table
 from hadoctor.model.firewall.traffic import packets
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.site import all_or_nothing
+from hadoctor.repair.procedures.on_nodes import all_or_nothing
 from hadoctor.repair.step import Procedure
 
 _AT_BOOT = "Make the same change in the file that is loaded at boot."
@@ -51,9 +52,9 @@ def _orders(place: Place, rule: Rule, why: str, through: tuple[Gate, ...]) -> It
     if "fail2ban" in why:
         yield "Add the nodes to ignoreip in /etc/fail2ban/jail.local. Then:"
         yield "$ fail2ban-client reload"
-        yield from (f"$ fail2ban-client unban {peer}" for peer in peers)
+        yield from (sh("$ fail2ban-client unban {}", peer) for peer in peers)
     elif "crowdsec" in why:
-        yield from (f"$ cscli decisions delete --ip {peer}" for peer in peers)
+        yield from (sh("$ cscli decisions delete --ip {}", peer) for peer in peers)
         yield "Then add the nodes to a CrowdSec allowlist."
     elif tool == "ufw" and place.keeper.hopeless:
         path = "/etc/ufw/before.rules" if through[0].peer.family == 4 else "/etc/ufw/before6.rules"
@@ -67,8 +68,8 @@ def _orders(place: Place, rule: Rule, why: str, through: tuple[Gate, ...]) -> It
             (one,) = opening(
                 place._replace(keeper=place.keeper._replace(first=True)), gate, tag=f"{TAG}:FW001"
             )
-            yield f"$ {join(one.undo)}"
-            yield f"$ {join(one.do)}"
+            yield sh("$ {}", one.undo)
+            yield sh("$ {}", one.do)
     elif tool == "firewalld" and "panic" in why:
         yield "$ firewall-cmd --panic-off"
     elif tool == "firewalld":
@@ -193,12 +194,12 @@ def _range(low: int, high: int) -> str:
     return "" if high < low else f"{low}" if low == high else f"{low}-{high}"
 
 
-def _narrow(table: Table, rule: Rule, through: tuple[Gate, ...]) -> Iterator[str]:
+def _narrow(table: Table, rule: Rule, through: tuple[Gate, ...]) -> Iterator[Command]:
     place = Place(keeper(table, rule), rule.table, rule.chain)
     place = place._replace(keeper=place.keeper._replace(hopeless="", first=False))
     for gate in through:
         for one in opening(place, gate, tag=f"{TAG}:FW002"):
-            yield join(one.do)
+            yield sh("{}", one.do)
 
 
 def _by_service(found: Keeper, units: FirewallUnits | Unknown) -> bool:
@@ -210,28 +211,28 @@ def _by_service(found: Keeper, units: FirewallUnits | Unknown) -> bool:
     return not theirs or SERVICE in theirs[0].services
 
 
-def _serve(table: Table, rule: Rule, through: tuple[Gate, ...]) -> Iterator[str]:
+def _serve(table: Table, rule: Rule, through: tuple[Gate, ...]) -> Iterator[Command]:
     """Allows the whole service: otherwise pcsd, pacemaker_remote and DLM would be blocked, too."""
     where = keeper(table, rule).scope
     for peer in dict.fromkeys(gate.peer for gate in through):
         rich = f'rule family="ipv{peer.family}" source address="{peer}" service name="{SERVICE}" accept'
         for option in (["--permanent", where], [where]):
-            yield join(["firewall-cmd", *filter(None, option), f"--add-rich-rule={rich}"])
+            yield sh("firewall-cmd {}", [*filter(None, option), f"--add-rich-rule={rich}"])
 
 
-def _away(found: Keeper, rule: Rule, more: tuple[str, ...], by_service: bool) -> Iterator[str]:
+def _away(found: Keeper, rule: Rule, more: tuple[str, ...], by_service: bool) -> Iterator[Command]:
     """Removes the rule, or the cluster's ports from it; nothing if a human must choose."""
     if found.tool == "nft" and more:
         text = _PORTS.sub(f"dport {{ {', '.join(more)} }}", rule.text, count=1)
-        yield join(["nft", f"replace rule {rule.place} handle {rule.number} {text}"])
+        yield sh("nft {}", f"replace rule {rule.place} handle {rule.number} {text}")
     elif found.tool == "nft":
-        yield f"nft delete rule {rule.place} handle {rule.number}"
+        yield sh("nft delete rule {} handle {}", rule.place.split(" ", 2), rule.number)
     elif found.tool == "firewalld" and by_service:
         for option in (["--permanent", found.scope], [found.scope]):
-            yield join(["firewall-cmd", *filter(None, option), f"--remove-service={SERVICE}"])
+            yield sh("firewall-cmd {}", [*filter(None, option), f"--remove-service={SERVICE}"])
     elif found.tool not in ("ufw", "firewalld"):
         name = rule.table.partition(" ")[2]
-        yield f"{found.tool} -t {name} {rule.text.replace('-A ', '-D ', 1)}"
+        yield sh("{} -t {} -D {}", found.tool, name, words(rule.text)[1:])
 
 
 def _rest(found: Keeper, rule: Rule, more: tuple[str, ...], by_service: bool) -> Iterator[str]:
@@ -243,7 +244,10 @@ def _rest(found: Keeper, rule: Rule, more: tuple[str, ...], by_service: bool) ->
             "ufw status numbered; ufw delete NUMBER"
             if found.tool == "ufw"
             else (
-                f"firewall-cmd --permanent {found.scope} --remove-port=PORT/udp; firewall-cmd --reload"
+                sh(
+                    "firewall-cmd --permanent {} --remove-port=PORT/udp; firewall-cmd --reload",
+                    found.scope or [],
+                )
             )
         )
         yield f"Then remove the rule: {tool}"
@@ -259,10 +263,12 @@ def neighbours(context: Context) -> Repairs:
         place = one.finding.at.source.name
         chain = place.rpartition(" ")[2]
         if chain.isupper():
-            orders = [f"$ ip6tables -I {chain} -p ipv6-icmp -j ACCEPT    # or ip6tables-legacy"]
+            orders = [
+                sh("$ ip6tables -I {} -p ipv6-icmp -j ACCEPT    # or ip6tables-legacy", chain)
+            ]
         else:
-            kinds = "'{ nd-neighbor-solicit, nd-neighbor-advert }'"
-            orders = [f"$ nft insert rule {place} icmpv6 type {kinds} accept"]
+            kinds = "{ nd-neighbor-solicit, nd-neighbor-advert }"
+            orders = [sh("$ nft insert rule {} icmpv6 type {} accept", place.split(" ", 2), kinds)]
         yield context.procedure(
             "allow IPv6 neighbour discovery",
             "hadoctor can only open ports, and neighbour discovery has none",
@@ -282,9 +288,9 @@ def one_manager(context: Context, firewall: FirewallUnits) -> Repairs:
         "manage the firewall with only one program",
         "hadoctor cannot know which rules you want",
         f"Several are loaded at boot: {', '.join(boots)}. Choose one and move all rules to it:",
-        *(f"$ {_SHOWN[name]}" for name in boots if name in _SHOWN),
+        *("$ " + _SHOWN[name] for name in boots if name in _SHOWN),
         "Then disable the other one, on one node at a time. Work at the console:",
-        *(f"  {off.get(name, f'systemctl disable {name}')}" for name in boots),
+        *("  " + off.get(name, sh("systemctl disable {}", name)) for name in boots),
         "After each node, all links must be connected: corosync-cfgtool -s",
     )
 
@@ -305,13 +311,13 @@ def begins_with_the_next_start(
     for one in passing(firewall.runtime, firewall.permanent, ports_of(corosync)):
         cures = tuple(r for r in context.found if r.finding.data == one)
         if cures and not one.now:
-            where = f"firewall-cmd --zone={one.zone}"
+            where = sh("firewall-cmd --zone={}", one.zone)
             yield context.procedure(
                 f"apply or remove firewalld's permanent {one.what}",
                 "it may have been removed from the running firewall on purpose",
                 "Either apply it now:",
-                f"  {where} {quote(one.option('add'))}",
+                sh("  {} {}", where, one.option("add")),
                 "or remove it permanently:",
-                f"  {where} --permanent {quote(one.option('remove'))}",
+                sh("  {} --permanent {}", where, one.option("remove")),
                 cures=cures,
             )

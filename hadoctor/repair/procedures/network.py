@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from hadoctor.command import joined, sh
 from hadoctor.defect import Strange, WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces, Local
@@ -10,7 +11,7 @@ from hadoctor.facts.node.sockets import UdpSocket
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.new_conf import PATH, quoted
+from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.repair.procedures.site import Site
 
 _AFAR = "a mistake can cut your connection: work at the console"
@@ -22,14 +23,14 @@ def address_of_a_link(context: Context, site: Site) -> Repairs:
     for one in context.found:
         interface = one.finding.data
         if isinstance(interface, Interface):
-            (device,) = quoted([interface.name])
+            device = interface.name
             yield context.procedure(
                 f"bring up {interface.name}",
                 "it may be down on purpose",
-                f"$ ip -s link show {device}",
+                sh("$ ip -s link show {}", device),
                 "It is up but has no carrier: check the cable and the switch port."
                 if interface.up
-                else f"$ ip link set {device} up",
+                else sh("$ ip link set {} up", device),
                 "Then make sure that it also comes up at boot.",
                 _LOOK,
                 cures=(one,),
@@ -52,16 +53,19 @@ def address_of_a_link(context: Context, site: Site) -> Repairs:
 def leased_addresses(context: Context) -> Repairs:
     for local, cures in context.by_data():
         if isinstance(local, Local):
-            (device,) = quoted([local.interface])
+            device = local.interface
             address = f"{local.literal}/{local.length}"
             yield context.procedure(
                 f"make {local.literal} on {local.interface} a fixed address",
                 _AFAR,
                 "Either reserve it for this interface on the DHCP server:",
-                f"$ ip link show {device}    # shows the MAC address",
+                sh("$ ip link show {}    # shows the MAC address", device),
                 "or set it by hand, with gateway and name servers. For example with NetworkManager:",
-                f"  nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {address}",
-                f"  nmcli device reapply {device}",
+                sh(
+                    "  nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}",
+                    address,
+                ),
+                sh("  nmcli device reapply {}", device),
                 "Then exclude it from the range of the DHCP server.",
                 cures=cures,
             )
@@ -76,7 +80,11 @@ def routes_to_peers(context: Context, interfaces: Interfaces | Unknown) -> Repai
                 f"route packets to {route.peer} over link {route.link}",
                 _AFAR,
                 *_route(route, local),
-                f"$ ip route get {route.peer} from {route.own}    # must show the right interface",
+                sh(
+                    "$ ip route get {} from {}    # must show the right interface",
+                    route.peer,
+                    route.own,
+                ),
                 "Make the same change in the network configuration of this host.",
                 _LOOK,
                 cures=cures,
@@ -84,32 +92,32 @@ def routes_to_peers(context: Context, interfaces: Interfaces | Unknown) -> Repai
 
 
 def _route(route: Route, local: Local | None) -> Iterator[str]:
-    six = "-6 " if ":" in route.peer else ""
-    yield f"$ ip {six}-brief address"
-    yield f"$ ip {six}route show table all"
+    six = ":" in route.peer
+    ip = sh("ip -6") if six else sh("ip")
+    yield sh("$ {} -brief address", ip)
+    yield sh("$ {} route show table all", ip)
     if route.forbidden:
-        yield f"$ ip {six}rule"
+        yield sh("$ {} rule", ip)
         yield "Delete the route or rule of type blackhole, prohibit or unreachable that applies:"
-        yield f"  ip {six}route del ROUTE"
-        yield f"  ip {six}rule del priority NUMBER"
+        yield sh("  {} route del ROUTE", ip)
+        yield sh("  {} rule del priority NUMBER", ip)
     elif route.why:
         if local is None:
             yield "The interface of the link must be up, with its address and the right netmask."
         else:
-            (device,) = quoted([local.interface])
+            device = local.interface
             yield f"If /{local.length} is wrong, use the prefix length of the other nodes:"
-            remove = f"ip address del {route.own}/{local.length} dev {device}"
-            add = f"ip address add {route.own}/LENGTH dev {device}"
+            remove = sh("ip address del {}/{} dev {}", route.own, local.length, device)
+            add = sh("ip address add {}/LENGTH dev {}", route.own, device)
             # With IPv4 the address never has to be missing; IPv6 refuses to have it twice.
-            yield f"  {remove} && {add}" if six else f"  {add} && {remove}"
-        yield f"If there is a router in between: ip {six}route add {route.peer} via GATEWAY"
+            yield "  " + joined(" && ", (remove, add) if six else (add, remove))
+        yield sh("If there is a router in between: {} route add {} via GATEWAY", ip, route.peer)
     else:
-        (device,) = quoted([route.interface])
         yield (
             f"The network of {route.interface} overlaps with that of the link. Change one of them, or"
             " delete the wrong route:"
         )
-        yield f"  ip {six}route del NETWORK dev {device}"
+        yield sh("  {} route del NETWORK dev {}", ip, route.interface)
 
 
 @repairs("NET020")
@@ -119,9 +127,11 @@ def port_of_another(context: Context, site: Site) -> Repairs:
             yield context.procedure(
                 f"free udp port {socket.port} for corosync",
                 f"hadoctor cannot know whether '{socket.process}' is needed",
-                f"$ systemctl status {socket.pid}    # shows its service",
+                sh("$ systemctl status {}    # shows its service", socket.pid),
                 "Configure another port for it, or stop it if nobody needs it.",
-                f"$ ss -a -u -n -p 'sport = :{socket.port}'    # must show nothing or corosync",
+                sh(
+                    "$ ss -a -u -n -p 'sport = :{}'    # must show nothing or corosync", socket.port
+                ),
                 "Then, if corosync does not run:",
                 f"  {site.start}",
                 cures=cures,
@@ -137,14 +147,14 @@ def address_of_another_node(
         literal = parse(text)
         local = interfaces.own(literal)
         if local is not None:
-            (device,) = quoted([local.interface])
+            device = local.interface
             yield context.procedure(
                 f"find out which host {text} belongs to",
                 "you may be connected through this address",
-                f"$ ip address show {device}",
-                f"$ arping -D -c 3 -I {device} {text}    # does another host answer?",
+                sh("$ ip address show {}", device),
+                sh("$ arping -D -c 3 -I {} -- {}    # does another host answer?", device, text),
                 "If it belongs to the other node, remove it here and from the network configuration:",
-                f"  ip address del {local.literal}/{local.length} dev {device}",
+                sh("  ip address del {}/{} dev {}", str(local.literal), local.length, device),
                 cures=(one,),
             )
 

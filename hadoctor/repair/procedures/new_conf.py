@@ -6,23 +6,26 @@ next command needs: so it is safe to run all of them, even if the first one fail
 
 from __future__ import annotations
 
-import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from enum import Enum
 from hashlib import sha256
 from typing import NamedTuple
 
+from hadoctor.command import Command, sh
 from hadoctor.engine.fix import difference
 from hadoctor.facts.node.proxmox import CONF as SHARED
+from hadoctor.repair.procedures.on_nodes import all_or_nothing, fetch, on_each, remote, scp_host
 from hadoctor.repair.procedures.sed import sed
-from hadoctor.repair.procedures.site import Site, all_or_nothing, on_each, remote
-from hadoctor.repair.step import Argv
+from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.step import FILE, Argv, for_file
 from hadoctor.target import Target
 
 PATH = "/etc/corosync/corosync.conf"
 NEW = f"{PATH}.new"
-_RUNS = "pidof corosync"
-_FILE = f"f={PATH}"
+RELOAD = sh("corosync-cfgtool -R")
+_RUNS = sh("pidof corosync")
+_FILE = sh("f={}", PATH)
+_F, _F_NEW = sh("$f"), sh("$f.new")
 
 
 class Effect(Enum):
@@ -46,17 +49,17 @@ class Change(NamedTuple):
         return [f"  {line}" for line in difference(self.before, self.after, path, new, 1)]
 
     @property
-    def test(self) -> str:
-        return " ".join(tested("$f.new", self.corosync))
+    def test(self) -> Command:
+        return accepted(_F_NEW, self.corosync)
 
-    def made(self, source: str, path: str) -> str:
+    def made(self, source: str, path: str) -> Command:
         """The command that writes the new text to `path`."""
-        return f"{sed(self.before, self.after, source)} > {path}"
+        return sh("{} > {}", sed(self.before, self.after, source), path)
 
 
-def quoted(names: Iterable[str]) -> list[str]:
-    """Names of nodes as words of a command."""
-    return [shlex.quote(name) for name in names]
+def accepted(path: str, corosync: Target) -> Command:
+    """`tested`, as a command to print."""
+    return for_file(tested(FILE, corosync), path)
 
 
 def tested(path: str, corosync: Target) -> Argv:
@@ -77,18 +80,18 @@ def changed(site: Site, change: Change) -> Iterator[str]:
     yield "Create the new file. This stops if a node is missing or has a different file:"
     yield "$ " + all_or_nothing(
         _FILE,
-        "rm -f $f.new",
+        sh("rm -f $f.new"),
         members(site),
         _alike(site, change.before),
-        change.made("$f", "$f.new"),
+        change.made(_F, _F_NEW),
     )
     if change.effect is Effect.RESTART:
         yield from restarted(site, [_FILE, *_copied(site, change)], _placed(site))
         return
     yield "Check the new file on all nodes, install it and reload it:"
-    yield "$ " + all_or_nothing(_FILE, *_copied(site, change), _placed(site), "corosync-cfgtool -R")
+    yield "$ " + all_or_nothing(_FILE, *_copied(site, change), _placed(site), RELOAD)
     if change.effect is Effect.DEVICE:
-        yield f"$ {on_each(site.every, remote('systemctl restart corosync-qdevice'))}"
+        yield "$ " + on_each(site.every, remote(sh("systemctl restart corosync-qdevice")))
     yield "$ corosync-quorumtool -s"
 
 
@@ -99,7 +102,7 @@ def everywhere(site: Site, change: Change) -> Iterator[str]:
         _FILE,
         down(site),
         _alike(site, change.before),
-        change.made("$f", "$f.new"),
+        change.made(_F, _F_NEW),
         *_copied(site, change),
         _placed(site),
         on_each(site.every, remote(site.start)),
@@ -109,89 +112,94 @@ def everywhere(site: Site, change: Change) -> Iterator[str]:
 def spread(site: Site, corosync: Target) -> Iterator[str]:
     """Copies the file of this node to all nodes and starts them, for a cluster that is down. It is
     shown after a condition, and so without `$`."""
-    copy = [on_each(site.peers, "scp $f root@$node:$f")] if site.peers else []
+    copy = [on_each(site.peers, sh("scp $f {}:$f", scp_host(site.peers)))] if site.peers else []
     yield "  " + all_or_nothing(
         _FILE,
         down(site),
-        " ".join(tested("$f", corosync)),
+        accepted(_F, corosync),
         *copy,
         on_each(site.every, remote(site.start)),
     )
 
 
-def down(site: Site) -> str:
+def down(site: Site) -> Command:
     """Fails if corosync runs on a node, or if a node cannot be asked."""
-    return on_each(site.every, remote(f"'! {_RUNS}'"))
+    return on_each(site.every, remote(sh("! {}", _RUNS)))
 
 
-def members(site: Site) -> str:
-    """Fails if a node is missing."""
-    return f"corosync-quorumtool -s | grep '^Nodes: *{len(site.every)}$'"
+def members(site: Site, node: str = "") -> Command:
+    """Fails if a node is missing. `node`: the one to ask instead of this one."""
+    status = sh("corosync-quorumtool -s")
+    return sh("{} | grep '^Nodes: *{}$'", remote(status, node) if node else status, len(site.every))
 
 
-def _alike(site: Site, text: bytes) -> str:
+def _alike(site: Site, text: bytes) -> Command:
     """Fails if a node has a different file, or if this one has changed meanwhile."""
-    same = f"sha256sum $f | grep ^{sha256(text).hexdigest()[:16]}"
-    return on_each(site.every, remote(same))
+    same = sh("{} | grep ^{}", remote(sh("sha256sum $f")), sha256(text).hexdigest()[:16])
+    return on_each(site.every, same)
 
 
-def _copied(site: Site, change: Change) -> Iterator[str]:
+def _copied(site: Site, change: Change) -> Iterator[Command]:
     """Copies the new file to all nodes, next to the old one; fails if a node would reject it."""
     yield change.test
     if site.peers:
-        yield on_each(site.peers, "scp $f.new root@$node:$f.new", remote(change.test))
+        yield on_each(
+            site.peers, sh("scp $f.new {}:$f.new", scp_host(site.peers)), remote(change.test)
+        )
 
 
-def _placed(site: Site) -> str:
-    return on_each(site.every, remote("mv $f.new $f"))
+def _placed(site: Site) -> Command:
+    return on_each(site.every, remote(sh("mv $f.new $f")))
 
 
-def restarted(site: Site, copied: list[str], placed: str) -> Iterator[str]:
+def restarted(site: Site, copied: list[Command], placed: Command) -> Iterator[str]:
     """`copied`: commands that copy new files to all nodes, next to the old ones. `placed`: the
     command that then replaces the old ones; before it, nothing changes."""
     managed = site.pacemaker and not site.tied
     stop = []
     if managed:
         yield "Services keep running, but Pacemaker does not monitor them in maintenance mode."
-        stop = [site.shell.set_property("maintenance-mode", "true"), "crm_resource --wait"]
+        stop = [site.shell.set_property("maintenance-mode", "true"), sh("crm_resource --wait")]
     elif site.pacemaker:
         yield "This stops all services of the cluster:"
     if site.pacemaker:
-        stop.append(on_each(site.every, remote("systemctl stop pacemaker")))
+        stop.append(on_each(site.every, remote(sh("systemctl stop pacemaker"))))
     yield "Replace the files while corosync is stopped on all nodes:"
     yield "$ " + all_or_nothing(
         *copied,
         *stop,
-        on_each(site.every, remote("systemctl stop corosync")),
+        on_each(site.every, remote(sh("systemctl stop corosync"))),
         placed,
         on_each(site.every, remote(site.start)),
     )
     yield "Wait until all nodes are back (Ctrl-C stops waiting):"
-    yield f"$ until {members(site)}; do sleep 1; done"
+    yield sh("$ until {}; do sleep 1; done", members(site))
     if managed and not site.maintenance:
-        online = 'crm_mon --one-shot --output-as=xml | grep -c \'online="true".*type="member"\''
-        yield f'$ until test "$({online})" = {len(site.every)}; do sleep 1; done'
-        yield f"$ {site.shell.set_property('maintenance-mode', 'false')}"
+        online = sh(
+            """crm_mon --one-shot --output-as=xml | grep -c 'online="true".*type="member"'"""
+        )
+        yield sh('$ until test "$({})" = {}; do sleep 1; done', online, len(site.every))
+        yield sh("$ {}", site.shell.set_property("maintenance-mode", "false"))
 
 
 def _on_proxmox(site: Site, change: Change) -> Iterator[str]:
     new = f"{SHARED}.new"
     if site.quorum and not site.quorum.quorate:
         yield "Without quorum, /etc/pve is read-only. Expect only the votes that all nodes have:"
-        yield f"$ {members(site)} && corosync-quorumtool -e {site.quorum.total} && sleep 2"
+        yield sh("$ {} && corosync-quorumtool -e {} && sleep 2", members(site), site.quorum.total)
     yield f"Edit {SHARED}. Proxmox VE copies it to all nodes:"
     yield "$ " + all_or_nothing(
         _FILE,
         members(site),
         _alike(site, change.before),
-        f"cmp {SHARED} $f",
+        sh("cmp {} $f", SHARED),
         change.made(SHARED, new),
-        " ".join(tested(new, change.corosync)),
-        f"mv {new} {SHARED}",
+        accepted(new, change.corosync),
+        sh("mv {} {}", new, SHARED),
     )
 
 
-def fetched(site: Site, path: str, new: str) -> str:
+def fetched(site: Site, path: str, new: str) -> Command:
     """Copies a file from another node on which corosync runs. If that fails, `new` does not exist."""
-    take = f"{remote(_RUNS)} && scp -p root@$node:{path} {new} && break"
-    return f"rm -f {new}; {on_each(site.peers, take)}"
+    take = sh("{} && {} && break", remote(_RUNS), fetch(site.peers, path, new))
+    return sh("rm -f -- {}; {}", new, on_each(site.peers, take))

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks
@@ -12,7 +13,8 @@ from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.procedures.authkey import KEY
-from hadoctor.repair.procedures.new_conf import PATH, quoted
+from hadoctor.repair.procedures.new_conf import PATH
+from hadoctor.repair.procedures.on_nodes import remote
 from hadoctor.repair.procedures.site import Site
 from hadoctor.thing import node
 
@@ -20,8 +22,8 @@ _MISSING = ("RUN002", "RUN010", "RUN028", "RUN029")
 _LOCAL = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
 _INSTALL = "hadoctor can choose and copy the right files: hadoctor diagnose --all --fix"
-_SSH = "ssh -o ConnectTimeout=5"
-"""If its packets are lost too, ssh would wait two minutes."""
+_TIMEOUT = 5
+"""Seconds. If its packets are lost too, ssh would wait two minutes."""
 
 
 @repairs("RUN002", "RUN004", "RUN010", *_LOCAL)
@@ -45,7 +47,7 @@ def missing_nodes(
         yield context.procedure(
             f"use the same key and crypto settings as {' and '.join(site.missing)}",
             "hadoctor cannot know which node has the right ones",
-            *(line for name in quoted(site.missing) for line in _compared(name, corosync)),
+            *(line for name in site.missing for line in _compared(name, corosync)),
             *([] if site.proxmox else [_INSTALL]),
             cures=cures,
         )
@@ -62,7 +64,7 @@ def missing_nodes(
         f"find out why {' and '.join(site.missing)} {'is' if len(site.missing) == 1 else 'are'} missing",
         "the cause is not on this node, or cannot be seen from here",
         # One node and one link, so that it fits on a screen.
-        *_look(quoted(site.missing)[0], corosync),
+        *_look(site.missing[0], corosync),
         *(_network(ways[0], corosync) if ways else ()),
         *([f"Do the same for {', '.join(site.missing[1:])}."] if site.missing[1:] else []),
         *(_without(silent, site, quorum) if silent and not isinstance(quorum, Unknown) else ()),
@@ -71,17 +73,19 @@ def missing_nodes(
 
 
 def _compared(name: str, corosync: Corosync) -> Iterator[str]:
-    key = quoted([corosync.text("totem.keyfile") or KEY])[0]
+    key = corosync.text("totem.keyfile") or KEY
     yield "Compare the files. These commands print nothing if they are the same:"
-    yield f"$ {_SSH} root@{name} cat {PATH} | diff {PATH} -"
+    yield sh("$ {} | diff {} -", remote(sh("cat {}", PATH), name, timeout=_TIMEOUT), PATH)
     if corosync.crypto.on:
-        yield f"$ {_SSH} root@{name} cat {key} | cmp {key} -"
+        yield sh("$ {} | cmp -- {} -", remote(sh("cat -- {}", key), name, timeout=_TIMEOUT), key)
     yield "If they differ, correct the wrong file and restart corosync only on that node."
 
 
 def _look(name: str, corosync: Corosync) -> Iterator[str]:
     yield f"Also run 'hadoctor diagnose --fix' on {name}. Does corosync run there?"
-    yield f"$ {_SSH} root@{name} systemctl --no-pager --lines 5 status corosync"
+    yield "$ " + remote(
+        sh("systemctl --no-pager --lines 5 status corosync"), name, timeout=_TIMEOUT
+    )
     yield from _compared(name, corosync)
     yield "Compare everything else:"
     yield "$ hadoctor diagnose --all"
@@ -96,14 +100,14 @@ def _ways(running: RunningMap, site: Site, routes: Routes) -> Iterator[Route]:
 
 
 def _network(way: Route, corosync: Corosync) -> Iterator[str]:
-    (device,) = quoted([way.interface])
+    device = way.interface
     port = corosync.text("totem.interface.0.mcastport") or "5405"
     yield f"Test link {way.link} for latency, large packets, duplicate addresses and corosync's packets:"
-    yield f"$ ping -c 5 {way.peer}"
-    yield f"$ ping -c 3 -M do -s 1400 {way.peer}"
+    yield sh("$ ping -c 5 {}", way.peer)
+    yield sh("$ ping -c 3 -M do -s 1400 {}", way.peer)
     if not way.gateway and ":" not in way.own:
-        yield f"$ arping -D -c 3 -I {device} {way.own}"
-    yield f"$ timeout 5 tcpdump -c 10 -n -i {device} host {way.peer} and udp port {port}"
+        yield sh("$ arping -D -c 3 -I {} {}", device, way.own)
+    yield sh("$ timeout 5 tcpdump -c 10 -n -i {} host {} and udp port {}", device, way.peer, port)
 
 
 def _silent(
@@ -137,4 +141,4 @@ def _without(silent: list[str], site: Site, quorum: QuorumState) -> Iterator[str
             )
         )
     if site.pacemaker:
-        yield from (f"  stonith_admin --confirm {name}" for name in quoted(map(site.uname, silent)))
+        yield from (sh("  stonith_admin --confirm {}", name) for name in map(site.uname, silent))

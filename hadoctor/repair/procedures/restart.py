@@ -1,29 +1,30 @@
 """Restarts the cluster services on a node if some of its daemons are missing, while the other nodes
 continue."""
 
-import shlex
 from collections.abc import Iterator
 
+from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.new_conf import members, quoted
-from hadoctor.repair.procedures.site import Site, all_or_nothing
+from hadoctor.repair.procedures.new_conf import members
+from hadoctor.repair.procedures.on_nodes import all_or_nothing, remote
+from hadoctor.repair.procedures.site import Site
 
 
-def while_stopped(site: Site, *commands: str) -> Iterator[str]:
+def while_stopped(site: Site, *commands: Command) -> Iterator[str]:
     """Runs commands while the cluster is stopped on this node. They are shown after a condition,
     and so without `$`. They do nothing if another node is missing."""
     own = site.uname(site.own) or "NODE"
-    away = [site.shell.standby(own), "crm_resource --wait"] if site.pacemaker else []
-    units = "pacemaker corosync" if site.pacemaker else "corosync"
+    away = [site.shell.standby(own), sh("crm_resource --wait")] if site.pacemaker else []
+    units = ["pacemaker"] * site.pacemaker + ["corosync"]
     # systemctl returns before Pacemaker has rejoined the cluster.
-    joined = "until crmadmin --dc_lookup --quiet | grep .; do sleep 1; done"
-    back = [joined, site.shell.online(own)] if site.pacemaker else []
+    rejoined = sh("until crmadmin --dc_lookup --quiet | grep .; do sleep 1; done")
+    back = [rejoined, site.shell.online(own)] if site.pacemaker else []
     yield "  " + all_or_nothing(
-        members(site), *away, f"systemctl stop {units}", *commands, site.start, *back
+        members(site), *away, sh("systemctl stop {}", units), *commands, site.start, *back
     )
 
 
@@ -51,32 +52,32 @@ def one_node(
             title,
             why,
             "Only do this if the other nodes have quorum without this one. Otherwise all services stop:",
-            *(f"$ ssh root@{peer} corosync-quorumtool -s" for peer in quoted(helpers)),
+            *("$ " + remote(sh("corosync-quorumtool -s"), peer) for peer in helpers),
             "If they do, stop pacemaker, restart corosync, and start both again:",
             f"  systemctl stop pacemaker; systemctl restart corosync; {site.start}",
             cures=cures,
         )
         return
-    (own, helper) = quoted([name, helpers[0]])
-    away = f"{site.shell.standby(name)} && crm_resource --wait --timeout=300s"
+    helper = helpers[0]
+    away = sh("{} && crm_resource --wait --timeout=300s", site.shell.standby(name))
     yield context.procedure(
         title,
         why,
-        f"{helpers[0]} must have a fence device for {name}:",
-        f"$ ssh root@{helper} stonith_admin --list {own}",
+        f"{helper} must have a fence device for {name}:",
+        "$ " + remote(sh("stonith_admin --list {}", name), helper),
         "Move the services away, then restart. This stops if they do not move:",
         "$ "
         + all_or_nothing(
-            *([f"ssh root@{helper} {members(site)}"] if site.complete else []),
-            f"ssh root@{helper} {shlex.quote(away)}",
-            "systemctl stop pacemaker",
-            "systemctl restart corosync",
+            *([members(site, helper)] if site.complete else []),
+            remote(away, helper),
+            sh("systemctl stop pacemaker"),
+            sh("systemctl restart corosync"),
             site.start,
         ),
-        f"$ until {members(site)}; do sleep 1; done"
+        sh("$ until {}; do sleep 1; done", members(site))
         if site.complete
         else "$ corosync-quorumtool -s",
-        f"$ ssh root@{helper} {shlex.quote(site.shell.online(name))}",
+        "$ " + remote(site.shell.online(name), helper),
         cures=cures,
     )
 

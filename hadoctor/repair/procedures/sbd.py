@@ -1,13 +1,14 @@
 """Procedures for SBD. Writing a header erases the disk, so a wrong name would destroy another disk."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
+from hadoctor.command import Command, sh
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Reported
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.new_conf import quoted
-from hadoctor.repair.procedures.site import Site, all_or_nothing, on_each, remote
+from hadoctor.repair.procedures.on_nodes import all_or_nothing, on_each, remote
+from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Procedure
 
 _LEAST = 15
@@ -38,7 +39,7 @@ def without(context: Context, stack: Stack, site: Site) -> Repairs:
     if not cures:
         return
     option = cures[0].finding.about[0].name
-    delete = f"crm_attribute --type crm_config --name {option} --delete"
+    delete = sh("crm_attribute --type crm_config --name {} --delete", option)
     yield context.procedure(
         "decide whether the cluster uses SBD",
         "hadoctor cannot know whether it should",
@@ -48,15 +49,15 @@ def without(context: Context, stack: Stack, site: Site) -> Repairs:
     )
 
 
-def _without(stack: Stack, delete: str, site: Site) -> Iterator[str]:
+def _without(stack: Stack, delete: Command, site: Site) -> Iterator[str]:
     if stack.pacemaker is not None:
         yield "If not:"
         yield f"  {delete}"
         return
     yield "If not, delete the property on all nodes. This stops if Pacemaker runs on one:"
     yield "  " + all_or_nothing(
-        on_each(site.every, remote("'! pidof pacemakerd'")),
-        on_each(site.every, remote(f"CIB_file=/var/lib/pacemaker/cib/cib.xml {delete}")),
+        on_each(site.every, remote(sh("! pidof pacemakerd"))),
+        on_each(site.every, remote(sh("CIB_file=/var/lib/pacemaker/cib/cib.xml {}", delete))),
         on_each(site.every, remote(site.start)),
     )
 
@@ -64,28 +65,27 @@ def _without(stack: Stack, delete: str, site: Site) -> Iterator[str]:
 def _protocol(
     context: Context,
     title: str,
-    paths: Iterable[str],
+    paths: list[str],
     time: int,
     cures: tuple[Reported, ...],
     site: Site,
 ) -> Procedure:
-    names = quoted(paths)
-    named = " ".join(f"-d {name}" for name in names)
-    create = f"sbd {named} -1 {time} -4 {2 * time} create"
+    named = [sh("-d {}", path) for path in paths]
+    create = sh("sbd {} -1 {} -4 {} create", named, time, 2 * time)
     return context.procedure(
         title,
         "it erases the disks and stops the cluster on all nodes",
         "Are these the SBD disks, and are they the same on all nodes?",
-        f"$ {on_each(site.every, remote('lsblk --fs ' + ' '.join(names)))}",
+        "$ " + on_each(site.every, remote(sh("lsblk --fs -- {}", paths))),
         "Only if they are, on one node:",
         "  "
         + all_or_nothing(
-            on_each(site.every, *(remote(f"test -b {name}") for name in names)),
-            *([on_each(site.every, remote("systemctl stop pacemaker"))] * site.pacemaker),
-            on_each(site.every, remote("systemctl stop corosync")),
+            on_each(site.every, *(remote(sh("test -b {}", path)) for path in paths)),
+            *([on_each(site.every, remote(sh("systemctl stop pacemaker")))] * site.pacemaker),
+            on_each(site.every, remote(sh("systemctl stop corosync"))),
             create,
             on_each(site.every, remote(site.start)),
         ),
-        f"  sbd {named} list    # must list all nodes",
+        sh("  sbd {} list    # must list all nodes", named),
         cures=cures,
     )

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator
 from difflib import SequenceMatcher
 
+from hadoctor.command import Command, sh
 
-def sed(before: bytes, after: bytes, path: str) -> str:
-    """The command that prints a file with the change. `path`: a word of the shell."""
-    options = " ".join(f"-e {shlex.quote(one)}" for one in _script(_lines(before), _lines(after)))
-    return f"sed {options} {path}" if options else f"cat {path}"
+
+def sed(before: bytes, after: bytes, path: str) -> Command:
+    """The command that prints a file with the change."""
+    options = [word for one in _script(_lines(before), _lines(after)) for word in ("-e", one)]
+    return sh("sed {} {}", options, path) if options else sh("cat {}", path)
 
 
 def _lines(text: bytes) -> list[str]:
@@ -37,4 +38,4 @@ def _script(old: list[str], new: list[str]) -> Iterator[str]:
 
 
 def _text(line: str) -> str:
-    return line.replace("\\", "\\\\")
+    return line.replace("\\", "\\\\").replace("\t", "\\t")

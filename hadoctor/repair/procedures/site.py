@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import shlex
-from collections.abc import Iterable
 from typing import NamedTuple
 
+from hadoctor.command import Command, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
@@ -68,10 +67,10 @@ class Site(NamedTuple):
         return f"{self.conf}{also}"
 
     @property
-    def start(self) -> str:
+    def start(self) -> Command:
         """Stopping corosync also stops corosync-qdevice, which nothing else starts again."""
         units = ["corosync", *["corosync-qdevice"] * self.device, *["pacemaker"] * self.pacemaker]
-        return f"systemctl start {' '.join(units)}"
+        return sh("systemctl start {}", units)
 
     @staticmethod
     def derived(facts: Facts) -> Site:
@@ -123,23 +122,3 @@ def own_name(
     known = Names(()) if isinstance(names, Unknown) else names
     here = Here(interfaces, identity, known).node(conf)
     return here.label if isinstance(here, Node) else ""
-
-
-def words(names: Iterable[str]) -> str:
-    """Names as words of a command."""
-    return " ".join(map(shlex.quote, names))
-
-
-def on_each(nodes: Iterable[str], *commands: str) -> str:
-    """A loop over nodes; in a command, `$node` is the name of the node."""
-    return f"for node in {words(nodes)}; do {'; '.join(commands)}; done"
-
-
-def remote(command: str) -> str:
-    """A command on the node of a loop."""
-    return f"ssh root@$node {command}"
-
-
-def all_or_nothing(*commands: str) -> str:
-    """One line for the shell, which stops at the first command that fails. The login shell continues."""
-    return f"(set -e; {'; '.join(commands)})"
