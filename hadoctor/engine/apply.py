@@ -13,6 +13,7 @@ from hadoctor.util.record import NamedTuple
 
 MOST = 1000
 """The maximum number of findings of one rule on one group: a hostile file could produce a million."""
+CUT_OFF = Unknown(f"cut off at {MOST:,} findings; the rest was not checked")
 MOST_NOTES = 200
 LONGEST = 1000
 
@@ -50,7 +51,7 @@ def apply(rule: Rule, facts: Facts) -> Iterator[Answer]:
             return
         for number, answer in enumerate(rule.check(**arguments)):
             if number == MOST:
-                yield Unknown(f"more than {MOST} findings of this rule; the rest is not listed")
+                yield CUT_OFF
                 return
             if isinstance(answer, Finding):
                 yield _advised(_named(_bounded(answer), arguments), rule)

@@ -12,6 +12,7 @@ from hadoctor.target import Target, Targets
 from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
+    from hadoctor.facts.node.cluster import Failure
     from hadoctor.facts.node.unseen import Unseen
     from hadoctor.inputs.folders import Unread
     from hadoctor.verdict.types import Verdict
@@ -25,6 +26,8 @@ class Skipped(NamedTuple):
     why: str
     input: str
     at: Span | None = None
+    cut_off: Severity | None = None
+    """If the rule had too many findings to list them all: how severe they are."""
 
 
 class Broken(NamedTuple):
@@ -83,6 +86,8 @@ class Report(NamedTuple):
     bundles: dict[str, object] | None = None
     """For support bundles: their origins and timeline, as keys of the JSON report."""
     baseline: Baselined | None = None
+    failed_actions: tuple[tuple[str, Failure], ...] = ()
+    """Those in the status section of a CIB file, with its path. `check` only mentions them."""
     subjects: tuple[Subject, ...] = ()
     """The inputs with their facts, from which the HTML page draws the clusters."""
     caveats: tuple[str, ...] = ()
@@ -98,6 +103,10 @@ class Report(NamedTuple):
     @property
     def unreadable(self) -> tuple[Input, ...]:
         return tuple(i for i in self.inputs if i.error)
+
+    @property
+    def cut_off(self) -> tuple[Skipped, ...]:
+        return tuple(one for one in self.skipped if one.cut_off is not None)
 
     def count(self, severity: Severity) -> int:
         return sum(r.severity is severity for r in self.findings)

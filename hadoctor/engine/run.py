@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from hadoctor.engine import suppress
-from hadoctor.engine.apply import MOST, Answer, applies, apply, describe
+from hadoctor.engine.apply import CUT_OFF, MOST, Answer, applies, apply, describe
 from hadoctor.engine.dedupe import merged, place
 from hadoctor.engine.outcome import Broken, ClusterFiles, Report, Skipped
 from hadoctor.engine.registry import RuleSet
@@ -159,7 +159,9 @@ class _Judge:
                 elif isinstance(answer, Unchecked):
                     self.skipped.append(Skipped(rule.code, rule.name, answer.why, name, answer.at))
                 elif isinstance(answer, Unknown):
-                    self.skipped.append(Skipped(rule.code, rule.name, answer.why, name))
+                    listed = (one.severity for one in here[before:])
+                    cut = max(listed, default=rule.severity) if answer == CUT_OFF else None
+                    self.skipped.append(Skipped(rule.code, rule.name, answer.why, name, None, cut))
                     looked = False
                 elif site := self.rules.site.get(rule.code):
                     why = f"site rule failed on {name}: {answer.error}"

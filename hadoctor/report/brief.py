@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, TextIO
 
+from hadoctor.report.gaps import gaps
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
@@ -11,16 +12,12 @@ if TYPE_CHECKING:
 
 
 def render(report: Report, stream: TextIO) -> None:
-    for item in report.unreadable:
-        stream.write(f"{printable(item.path)}:1:1: error not checked: {printable(item.error)}\n")
+    for gap in gaps(report):
+        stream.write(f"{printable(gap.path)}:1:1: error {printable(gap.text)}\n")
     for reported in report.findings:
         at = reported.finding.at
         line, column = at.first
         stream.write(
             f"{printable(at.source.name)}:{line}:{column}: {reported.severity.word}"
             f" {reported.code} {printable(reported.finding.message)}\n"
-        )
-    for broken in report.broken:
-        stream.write(
-            f"{printable(broken.input)}:1:1: error {broken.code} broke: {printable(broken.error)}\n"
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.finding import Severity
+from hadoctor.report.gaps import gaps
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
@@ -14,9 +15,8 @@ LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "
 
 
 def render(report: Report, stream: TextIO) -> None:
-    for item in report.unreadable:
-        where = _property(item.path)
-        stream.write(f"::error file={where},title=not checked::{_text(item.error)}\n")
+    for gap in gaps(report):
+        stream.write(f"::error file={_property(gap.path)},title=not checked::{_text(gap.text)}\n")
     for reported in report.findings:
         at = reported.finding.at
         first, last = at.first, at.last
@@ -29,8 +29,6 @@ def render(report: Report, stream: TextIO) -> None:
             message += f": {reported.finding.why}"
         title = _property(f"{reported.code} {reported.name}")
         stream.write(f"::{LEVELS[reported.severity]} {place},title={title}::{_text(message)}\n")
-    for broken in report.broken:
-        stream.write(f"::error title={broken.code} broke::{_text(broken.error)}\n")
 
 
 def _text(text: str) -> str:

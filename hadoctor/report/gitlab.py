@@ -11,6 +11,7 @@ from typing import NamedTuple, TextIO
 from hadoctor.engine.fingerprint import digest, fingerprint
 from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
+from hadoctor.report.gaps import gaps
 
 LEVELS = {Severity.ERROR: "critical", Severity.WARNING: "major", Severity.INFO: "info"}
 
@@ -47,11 +48,9 @@ def render(report: Report, stream: TextIO) -> None:
 
 
 def _issues(report: Report) -> Iterator[_Issue]:
-    for item in report.unreadable:
-        yield _Issue("not-checked", f"not checked: {item.error}", "critical", item.path)
+    for gap in gaps(report):
+        yield _Issue(gap.check, gap.text, "critical", gap.path)
     for one in report.findings:
         at = one.finding.at
         level = "blocker" if one.finding.blocks else LEVELS[one.severity]
         yield _Issue(one.code, str(one), level, at.source.name, at.line, fingerprint(one))
-    for broken in report.broken:
-        yield _Issue(broken.code, f"{broken.code} failed: {broken.error}", "critical", broken.input)

@@ -196,6 +196,7 @@ def _skipped(skipped: Skipped) -> dict[str, Any]:
         "why": skipped.why,
         "path": place["path"],
         "line": place["line"],
+        **({} if skipped.cut_off is None else {"cut_off": True}),
     }
 
 

@@ -2,52 +2,78 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING, TextIO
-from xml.sax.saxutils import quoteattr
+from xml.sax.saxutils import escape, quoteattr
 
+from hadoctor.report.gaps import NOT_CHECKED, gaps
 from hadoctor.report.text import printable
+from hadoctor.report.unseen import sentences
+from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from hadoctor.engine.run import Report
     from hadoctor.finding import Reported
 
 
+class _Case(NamedTuple):
+    path: str
+    name: str
+    result: str = ""
+    """The name of the element: failure, error or skipped. Empty if the test has passed."""
+    message: str = ""
+    finding: Reported | None = None
+
+
 def render(report: Report, stream: TextIO) -> None:
-    write = stream.write
-    write('<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="hadoctor">\n')
-    for item in report.inputs:
-        mine = [r for r in report.findings if r.finding.at.source.name == item.path]
-        errors = [b for b in report.broken if b.input == item.path]
-        unread = int(bool(item.error))
-        write(
-            f"  <testsuite name={_attribute(item.path)} tests={_attribute(max(1, len(mine)))}"
-            f' failures="{len(mine)}" errors="{len(errors) + unread}">\n'
+    # Findings are also in the files next to an input, and in the output of commands.
+    suites: dict[str, list[_Case]] = {item.path: [] for item in report.inputs}
+    for case in _cases(report):
+        suites.setdefault(case.path, []).append(case)
+    stream.write('<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="hadoctor">\n')
+    for path, found in suites.items():
+        cases = found or [_Case(path, "no findings")]
+        results = [case.result for case in cases]
+        stream.write(
+            f'  <testsuite name={_attribute(path)} tests="{len(cases)}"'
+            f' failures="{results.count("failure")}" errors="{results.count("error")}"'
+            f' skipped="{results.count("skipped")}">\n'
         )
-        if item.error:
-            write(
-                f'    <testcase name="readable"><error message={_attribute(item.error)}/></testcase>\n'
-            )
-        for reported in mine:
-            write(_case(reported))
-        for broken in errors:
-            write(
-                f"    <testcase name={_attribute(broken.code)}>"
-                f"<error message={_attribute(broken.error)}/></testcase>\n"
-            )
-        if not mine and not errors and not item.error:
-            write('    <testcase name="no findings"/>\n')
-        write("  </testsuite>\n")
-    write("</testsuites>\n")
+        stream.writelines(f"    {_element(case)}\n" for case in cases)
+        stream.write("  </testsuite>\n")
+    stream.write("</testsuites>\n")
 
 
-def _case(reported: Reported) -> str:
-    found = reported.finding
-    line, column = found.at.first
-    name = f"{reported.code} {reported.name}, line {line}, column {column}"
-    return (
-        f"    <testcase name={_attribute(name)} line={_attribute(line)}>"
-        f'<failure type="{reported.severity.word}" message={_attribute(found.message)}/></testcase>\n'
-    )
+def _cases(report: Report) -> Iterator[_Case]:
+    for gap in gaps(report):
+        name = "readable" if gap.check == NOT_CHECKED else gap.check
+        yield _Case(gap.path, name, "error", gap.text)
+    # GitLab shows only one of the tests with the same name.
+    seen: Counter[tuple[str, str]] = Counter()
+    for one in report.findings:
+        path, (line, column) = one.finding.at.source.name, one.finding.at.first
+        name = f"{one.code} {one.name}, line {line}, column {column}"
+        seen[path, name] += 1
+        name += f" ({seen[path, name]})" if seen[path, name] > 1 else ""
+        yield _Case(path, name, "failure", one.finding.message, one)
+    for part in report.unseen:
+        yield _Case(part.node, part.part.value, "skipped", "; ".join(sentences([part])))
+
+
+def _element(case: _Case) -> str:
+    """GitLab shows `classname` and the text of the result, others its `message`."""
+    head = f"<testcase name={_attribute(case.name)} classname={_attribute(case.path)}"
+    if not case.result:
+        return f"{head}/>"
+    details, text = f"message={_attribute(case.message)}", case.message
+    if case.finding:
+        found = case.finding.finding
+        head += f' line="{found.at.line}"'
+        details = f'type="{case.finding.severity.word}" {details}'
+        text += f": {found.why}" if found.why else ""
+    return f"{head}><{case.result} {details}>{escape(printable(text))}</{case.result}></testcase>"
 
 
 def _attribute(value: object) -> str:

@@ -7,6 +7,7 @@ from typing import TextIO
 
 from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
+from hadoctor.report.gaps import gaps
 from hadoctor.report.text import plural, printable
 from hadoctor.report.unseen import by_node
 
@@ -32,9 +33,12 @@ def state(report: Report) -> State:
 
 def render(report: Report, stream: TextIO) -> None:
     found = state(report)
-    text = printable(_text(report, found)).replace("|", "/")[:LONGEST]
     data = " ".join(f"{one.word}s={report.count(one)};;;0" for one in reversed(Severity))
-    stream.write(f"HADOCTOR {found.name} - {text} | {data}\n")
+    stream.write(f"{line(found, _text(report, found))} | {data}\n")
+
+
+def line(found: State, text: str) -> str:
+    return f"HADOCTOR {found.name} - {printable(text).replace('|', '/')[:LONGEST]}"
 
 
 def _text(report: Report, found: State) -> str:
@@ -49,8 +53,4 @@ def _text(report: Report, found: State) -> str:
 
 
 def _gaps(report: Report) -> list[str]:
-    return [
-        *(f"{one.path} not checked: {one.error}" for one in report.unreadable),
-        *(f"{one.code} failed: {one.error}" for one in report.broken),
-        *by_node(report.unseen),
-    ]
+    return [*(f"{gap.path}: {gap.text}" for gap in gaps(report)), *by_node(report.unseen)]

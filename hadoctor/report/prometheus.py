@@ -9,6 +9,7 @@ from typing import TextIO
 
 from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
+from hadoctor.report.gaps import gaps
 
 
 def render(report: Report, stream: TextIO) -> None:
@@ -22,7 +23,7 @@ def render(report: Report, stream: TextIO) -> None:
         f'{{code="{one.code}",rule="{one.name}",severity="{one.severity.word}"}}'
         for one in report.findings
     )
-    complete = not (report.unreadable or report.broken or report.unseen)
+    complete = not (any(gaps(report)) or report.unseen)
     gauge("findings", "Findings by severity.", by_severity)
     gauge("rule_findings", "Findings by rule.", by_rule)
     gauge("skipped_checks", "Checks that were skipped.", {"": len(report.skipped)})

@@ -6,9 +6,12 @@ import json
 from typing import TYPE_CHECKING, Any, TextIO
 from urllib.parse import quote
 
+from hadoctor.engine.fingerprint import fingerprint
 from hadoctor.engine.page import parse
 from hadoctor.finding import Severity
+from hadoctor.report.gaps import gaps
 from hadoctor.report.links import page_url
+from hadoctor.report.unseen import by_node
 from hadoctor.source import Span
 
 if TYPE_CHECKING:
@@ -26,12 +29,8 @@ def render(report: Report, stream: TextIO) -> None:
 
 def document(report: Report) -> dict[str, Any]:
     codes = sorted({r.code for r in report.findings})
-    notices = [
-        {"level": "error", "message": {"text": f"{i.path}: {i.error}"}} for i in report.unreadable
-    ]
-    notices += [
-        {"level": "error", "message": {"text": f"{b.code} broke: {b.error}"}} for b in report.broken
-    ]
+    failures = [_notice("error", f"{gap.path}: {gap.text}") for gap in gaps(report)]
+    unseen = [_notice("warning", text) for text in by_node(report.unseen)]
     return {
         "$schema": SCHEMA,
         "version": "2.1.0",
@@ -47,8 +46,8 @@ def document(report: Report) -> dict[str, Any]:
                 "columnKind": "unicodeCodePoints",
                 "invocations": [
                     {
-                        "executionSuccessful": not notices,
-                        "toolExecutionNotifications": notices,
+                        "executionSuccessful": not failures,
+                        "toolExecutionNotifications": failures + unseen,
                     }
                 ],
                 "results": [_result(r, codes) for r in report.findings],
@@ -80,23 +79,38 @@ def _result(reported: Reported, codes: list[str]) -> dict[str, Any]:
         "ruleId": reported.code,
         "ruleIndex": codes.index(reported.code),
         "level": LEVELS[reported.severity],
-        "message": {"text": found.message + (f": {found.why}" if found.why else "")},
+        "message": _message(found.message + (f": {found.why}" if found.why else "")),
         "locations": [_location(found.at)],
+        "partialFingerprints": {"hadoctor/v1": fingerprint(reported)},
         "properties": {"blocks": found.blocks.value if found.blocks else None},
     }
     if found.notes:
         result["relatedLocations"] = [
-            {**_location(note.at), "id": number, "message": {"text": note.text}}
+            {**_location(note.at), "id": number, "message": _message(note.text)}
             for number, note in enumerate(found.notes)
         ]
     return result
+
+
+def _notice(level: str, text: str) -> dict[str, Any]:
+    return {"level": level, "message": _message(text)}
+
+
+def _message(text: str) -> dict[str, str]:
+    """A single brace would begin a placeholder (section 3.11.5 of the standard)."""
+    return {"text": text.replace("{", "{{").replace("}", "}}")}
+
+
+def _uri(path: str) -> str:
+    """A relative reference must not begin with a slash (section 3.4.3)."""
+    return ("file://" if path.startswith("/") else "") + quote(path, errors="surrogateescape")
 
 
 def _location(span: Span) -> dict[str, Any]:
     first, last = span.first, span.last
     return {
         "physicalLocation": {
-            "artifactLocation": {"uri": quote(span.source.name, errors="surrogateescape")},
+            "artifactLocation": {"uri": _uri(span.source.name)},
             "region": {
                 "startLine": first.line,
                 "startColumn": first.column,
