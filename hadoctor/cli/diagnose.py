@@ -26,7 +26,7 @@ from hadoctor.cli.options import (
     Select,
     Target,
 )
-from hadoctor.cli.output import outlast_reader, say_unseen, write_outputs
+from hadoctor.cli.output import Destination, outlast_reader, say_unseen, write_outputs
 from hadoctor.cli.parsed import DEFAULTS, Options
 from hadoctor.cli.run_check import exit_code, outputs
 from hadoctor.repair.step import Disruption
@@ -193,7 +193,7 @@ def run_diagnose_all(options: Options, on: list[str]) -> NoReturn:
     _finish(looked.report, options, also)
 
 
-def _finish(report: Report, options: Options, also: list[tuple[str, str]]) -> NoReturn:
+def _finish(report: Report, options: Options, also: list[Destination]) -> NoReturn:
     say_unseen(report, options)
     write_outputs(report, options, also)
     sys.exit(exit_code(report, options))

@@ -9,11 +9,30 @@ import sys
 from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor.cli.exit import Exit, fail
+from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
+    from hadoctor.cli.overwrite import Watched
     from hadoctor.cli.parsed import Options
     from hadoctor.engine.run import Report
     from hadoctor.report.json_lines import Writer
+
+
+class Destination(NamedTuple):
+    """A value of --output."""
+
+    format: str
+    file: str
+    existing: Watched | None
+
+
+def destination(name: str, file: str) -> Destination:
+    """Call it before the run reads anything."""
+    if not os.path.isfile(file):
+        return Destination(name, file, None)
+    from hadoctor.cli.overwrite import Watched
+
+    return Destination(name, file, Watched(file))
 
 
 class _Pipe(io.FileIO):
@@ -28,12 +47,12 @@ class _Pipe(io.FileIO):
 
 def outlast_reader() -> None:
     """`| head` must neither turn findings into exit code 0, nor prevent the other outputs."""
-    out = sys.__stdout__
-    if out is not None and out is sys.stdout and stat.S_ISFIFO(os.fstat(out.fileno()).st_mode):
-        pipe = io.BufferedWriter(_Pipe(out.fileno(), "w", closefd=False))
-        sys.stdout = io.TextIOWrapper(
-            pipe, out.encoding, out.errors, line_buffering=out.line_buffering
-        )
+    for name in ("stdout", "stderr"):
+        out = getattr(sys, f"__{name}__")
+        if out is getattr(sys, name) and stat.S_ISFIFO(os.fstat(out.fileno()).st_mode):
+            pipe = io.BufferedWriter(_Pipe(out.fileno(), "w", closefd=False))
+            lines = out.line_buffering or name == "stderr"
+            setattr(sys, name, io.TextIOWrapper(pipe, out.encoding, out.errors, None, lines))
 
 
 def write(report: Report, options: Options, stream: TextIO) -> None:
@@ -59,7 +78,7 @@ def write(report: Report, options: Options, stream: TextIO) -> None:
     stream.flush()
 
 
-def write_outputs(report: Report, options: Options, also: list[tuple[str, str]]) -> None:
+def write_outputs(report: Report, options: Options, also: list[Destination]) -> None:
     """The further outputs, to their files; an older one stays if the new one cannot be written."""
     if options.open:
         from hadoctor.cli.page import open_page
@@ -71,7 +90,11 @@ def write_outputs(report: Report, options: Options, also: list[tuple[str, str]])
 
     from hadoctor.util.write import put
 
-    for name, file in also:
+    read = [one.path for one in report.inputs] + [one.path for one in report.unread]
+    for one in also:
+        if one.existing:
+            one.existing.refuse_if_read(read, options.paths)
+    for name, file, _ in also:
         text = StringIO()
         write(report, options._replace(format=name, color="never"), text)
         try:
@@ -118,6 +141,10 @@ def say_the_rest(report: Report, options: Options) -> None:
 
         print(*baseline_lines(report.baseline, verbose=options.verbose), sep="\n", file=sys.stderr)
     say_unseen(report, options)
+    if report.failed_actions and options.format != "human":
+        from hadoctor.report.summary import failed_actions
+
+        print(*(f"hadoctor: {line}" for line in failed_actions(report)), sep="\n", file=sys.stderr)
     if options.statistics:
         from hadoctor.report.summary import statistics
 

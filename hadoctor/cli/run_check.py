@@ -11,7 +11,15 @@ from typing import TYPE_CHECKING, NoReturn
 
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.ineffective import name_ineffective
-from hadoctor.cli.output import outlast_reader, say_the_rest, streaming, write, write_outputs
+from hadoctor.cli.output import (
+    Destination,
+    destination,
+    outlast_reader,
+    say_the_rest,
+    streaming,
+    write,
+    write_outputs,
+)
 from hadoctor.cli.parsed import DEFAULT_PATHS, DEFAULTS, Options
 
 if TYPE_CHECKING:
@@ -42,6 +50,7 @@ def run_check(options: Options) -> NoReturn:
         config, rules = rule_set(options)
         targets = for_files(options.target, config.targets)
         baseline = _baseline(options, config)
+        _refuse_overwriting(options, also)
     except SystemExit:
         if options.fix and not options.diff and "-" in options.paths and not sys.stdin.isatty():
             # The next program in the pipe, or the file that it writes, must not get an empty text.
@@ -70,13 +79,16 @@ def run_check(options: Options) -> NoReturn:
         fixer = Fixer(rules, targets, settings, wanted)
     subjects = _subjects(options, targets, unread, fixer)
     judged: list[Subject] = []
-    if options.verdict or options.open or "html" in (options.format, *dict(also)):
-        subjects = noted(subjects, judged)
+    subjects = noted(subjects, judged)
     # A baseline needs all findings to recognize renamed files, and a fixer may print the text.
     streamed = None if baseline or fixer else streaming(options)
     with fixer.until_stopped() if fixer else nullcontext(), _working("checking", options):
         report = run(subjects, rules, targets, settings, early=streamed.early if streamed else None)
     report = report._replace(unread=tuple(unread), subjects=tuple(judged))
+    if any(one.input.kind == "cib" for one in judged):
+        from hadoctor.cli.cib_status import failed_actions
+
+        report = report._replace(failed_actions=tuple(failed_actions(judged)))
     if options.verdict:
         from hadoctor.verdict.clusters import verdicts
 
@@ -117,18 +129,24 @@ def _baseline(options: Options, config: Config) -> BaselineFile | None:
     return BaselineFile(path, rewrite=bool(options.write_baseline))
 
 
-def _refuse_clashes(options: Options, also: list[tuple[str, str]]) -> None:
+def _refuse_overwriting(options: Options, also: list[Destination]) -> None:
+    """What is known before the run, so that --fix has not changed anything yet."""
+    for one in also:
+        if one.existing:
+            one.existing.refuse_if_read(options.paths)
+        new = options.write_baseline
+        if new and os.path.realpath(one.file) == os.path.realpath(new):
+            fail(f"--output would overwrite the input {one.file}", Exit.USAGE)
+
+
+def _refuse_clashes(options: Options, also: list[Destination]) -> None:
     """Ends the program if options contradict each other, and names those without effect."""
     if options.ask and not (options.fix or options.diff):
         fail("--ask asks for each fix: it needs --fix or --diff", Exit.USAGE)
     if options.ask and "-" in options.paths:
         fail("--ask reads the answers from standard input, so '-' cannot be a file", Exit.USAGE)
-    files = [path for path in options.paths if os.path.isfile(path)]
-    for _, file in also:
-        if os.path.isfile(file) and any(os.path.samefile(file, path) for path in files):
-            fail(f"--output would overwrite the input {file}", Exit.USAGE)
     named = options.stdin_name != DEFAULTS.stdin_name
-    formats = {options.format, *(name for name, _ in also)}
+    formats = {options.format, *(one.format for one in also)}
     name_ineffective(
         {
             "--unsafe-fixes without --fix or --diff": options.unsafe_fixes
@@ -164,7 +182,7 @@ def rule_set(options: Options) -> tuple[Config, RuleSet]:
         fail(str(error), Exit.USAGE)
 
 
-def outputs(options: Options) -> list[tuple[str, str]]:
+def outputs(options: Options) -> list[Destination]:
     """The further outputs; ends the program on options that make no sense."""
     from hadoctor.report import FORMATS
 
@@ -173,8 +191,8 @@ def outputs(options: Options) -> list[tuple[str, str]]:
         name, _, file = text.partition("=")
         if not file:
             fail(f"--output takes FORMAT=FILE, not {text!r}", Exit.USAGE)
-        found.append((name, file))
-    for name in [options.format, *(name for name, _ in found)]:
+        found.append(destination(name, file))
+    for name in [options.format, *(one.format for one in found)]:
         if name not in FORMATS:
             fail(f"unknown format {name!r}; choose {', '.join(FORMATS)}", Exit.USAGE)
     if options.fail_on not in FAIL_ON:
@@ -258,15 +276,18 @@ def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> i
         return Exit.UNDONE
     if report.unreadable:
         return Exit.INPUT
+    lowest = Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]
+    # A baseline or a suppression may hide the listed findings, but says nothing about the rest.
+    cut_off = not options.exit_zero and any((one.cut_off or 0) >= lowest for one in report.cut_off)
+    clean = Exit.INPUT if cut_off else Exit.CLEAN
     if fixer is not None and options.diff:
         # Without a difference a file is not clean yet: some errors have no fix.
         errors = (r for r in report.findings if r.severity is Severity.ERROR or r.finding.blocks)
         left = not options.exit_zero and any(errors)
-        return Exit.FINDINGS if fixer.changed or left else Exit.CLEAN
-    lowest = Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]
+        return Exit.FINDINGS if fixer.changed or left else clean
     if not options.exit_zero and any(r.severity >= lowest for r in report.findings):
         return Exit.FINDINGS
     # A node with an unknown state is not clean, unless only selected rules were asked for.
     if report.unseen and not (options.select or options.exit_zero):
         return Exit.INPUT
-    return Exit.CLEAN
+    return clean

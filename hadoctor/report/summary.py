@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from hadoctor.finding import Applicability, Severity
 from hadoctor.report.entry import applicable
 from hadoctor.report.frame import HANG, Piece
+from hadoctor.report.gaps import cut_off
 from hadoctor.report.text import plural, printable
 from hadoctor.target import dotted
 
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
     from hadoctor.engine.run import Report
     from hadoctor.report.fold import Shown
 
+_NAMED = 5
 _PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh"}
 _ORIGINS = {"cib": "the CIB's ", "installed": "installed ", "default": "default "}
 
@@ -45,11 +47,30 @@ def summary(
         more.append(f"-v ({', '.join(rest)})")
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
+    for line in failed_actions(report):
+        yield [HANG, ("warning", line)]
+    for gap in cut_off(report):
+        yield [HANG, ("warning", printable(f"{gap.path}: {gap.text}"))]
     if report.unseen:
         from hadoctor.report.unseen import by_node
 
         for line in by_node(report.unseen):
             yield [HANG, ("warning", line)]
+
+
+def failed_actions(report: Report) -> Iterator[str]:
+    by_file: dict[str, dict[str, list[str]]] = {}
+    for path, one in report.failed_actions:
+        by_file.setdefault(path, {}).setdefault(one.resource, []).append(
+            f"{one.task} on {one.node}"
+        )
+    for path, resources in by_file.items():
+        named = [f"{name} ({', '.join(actions[:_NAMED])})" for name, actions in resources.items()]
+        more = f" and {len(named) - _NAMED} more" if len(named) > _NAMED else ""
+        yield printable(
+            f"{path}: its status shows {plural(len(named), 'failed resource')}:"
+            f" {', '.join(named[:_NAMED])}{more}; for the cause, run 'hadoctor diagnose' on a node"
+        )
 
 
 def _counts(report: Report, shown: Sequence[Shown], hidden: int) -> list[Piece]:
@@ -66,6 +87,8 @@ def _counts(report: Report, shown: Sequence[Shown], hidden: int) -> list[Piece]:
         return [("plain", "nothing was checked")]
     no = "no new" if report.baseline and report.baseline.hidden else "no"
     said = ", ".join(words) or f"{no} {'errors or warnings' if hidden else 'problems found'}"
+    if report.cut_off and not words:
+        return [HANG, ("warning", f"the check of {checked} is incomplete")]
     clusters = f", {plural(len(report.clusters), 'cluster')}" if report.clusters else ""
     return [
         HANG,
