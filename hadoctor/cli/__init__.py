@@ -13,7 +13,8 @@ from contextlib import suppress
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from hadoctor.cli.exit import Exit
+from hadoctor.cli.exit import Exit, Failed
+from hadoctor.cli.output import outlast_reader
 from hadoctor.util.memory import exhausted
 
 if TYPE_CHECKING:
@@ -33,6 +34,8 @@ COMMANDS = {
 }
 UNWRITTEN = frozenset((errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO))
 """The errors of a write to a full or broken disk."""
+_STOP_UNSEEN = frozenset(("--ask", "--fix", "--watch", "drill", "lsp", "undo"))
+"""These must not continue when nobody reads their output. All others finish, and keep their exit code."""
 COMPLETE = "_HADOCTOR_COMPLETE"
 """The variable by which a shell asks for completions."""
 
@@ -47,31 +50,54 @@ def main(argv: list[str] | None = None) -> None:
         reconfigure = getattr(stream, "reconfigure", None)
         if reconfigure is not None:
             reconfigure(errors="backslashreplace")
+    if not _STOP_UNSEEN.intersection(arguments):
+        outlast_reader()
+    try:
+        if _is_plugin(arguments):
+            from hadoctor.cli.plugin import as_plugin
+
+            as_plugin(lambda: _guarded(arguments))
+        else:
+            _guarded(arguments)
+    except SystemExit as end:
+        if argv is None and (end.code is None or isinstance(end.code, int)):
+            _leave(end.code or 0)
+        raise
+
+
+def _is_plugin(arguments: list[str]) -> bool:
+    """Also if the other options cannot be parsed. With --fix, the exit codes are hadoctor's own."""
+    words = f" {' '.join(arguments)} ".replace(" --format=", " --format ")
+    return " --format nagios " in words and "--fix" not in arguments
+
+
+def _guarded(arguments: list[str]) -> None:
+    """Turns every error into a message and an exit code."""
     try:
         try:
             _run(arguments)
-        except SystemExit as end:
-            if argv is None and (end.code is None or isinstance(end.code, int)):
-                _leave(end.code or 0)
-            raise
+        finally:
+            sys.stdout.flush()
     except BrokenPipeError:
-        # The reader has seen enough. Python would complain once more when it closes the stream.
-        sys.stderr.close()
-        sys.exit(Exit.CLEAN)
+        sys.exit(Exit.CLEAN)  # the reader has seen enough
     except KeyboardInterrupt:
         sys.exit(130)
     except Exception as error:
         if isinstance(error, OSError) and error.errno in UNWRITTEN:
-            print(f"hadoctor: the output cannot be written: {error.strerror}", file=sys.stderr)
-            _end(Exit.USAGE)
+            _last_words(f"the output cannot be written: {error.strerror}", Exit.USAGE)
         if exhausted(error):
-            print("hadoctor: not enough memory for this input", file=sys.stderr)
-            sys.exit(Exit.INPUT)
+            _last_words("not enough memory for this input", Exit.INPUT)
         from hadoctor.engine.run import describe
 
-        print(f"hadoctor: internal error: {describe(error)}", file=sys.stderr)
-        print("this is a fault of hadoctor; please report it", file=sys.stderr)
-        sys.exit(Exit.INTERNAL)
+        fault = "this is a fault of hadoctor; please report it"
+        _last_words(f"internal error: {describe(error)}\n{fault}", Exit.INTERNAL)
+
+
+def _last_words(message: str, code: int) -> NoReturn:
+    """Standard error may be on the same full disk."""
+    with suppress(OSError):
+        print(f"hadoctor: {message}", file=sys.stderr)
+    raise Failed(code)
 
 
 def _open_streams() -> None:
@@ -84,15 +110,12 @@ def _open_streams() -> None:
 
 
 def _leave(code: int) -> NoReturn:
-    sys.stdout.flush()
-    _end(code)
-
-
-def _end(code: int) -> NoReturn:
     """Ends the process without cleanup, which would take as long as running many rules."""
     import os
 
-    sys.stderr.flush()
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(OSError):
+            stream.flush()
     os._exit(code)
 
 

@@ -17,10 +17,14 @@ class Exit:
     UNDONE = 5
 
 
+class Failed(SystemExit):
+    """The command could not do its work."""
+
+
 def fail(message: str, code: int) -> NoReturn:
     """Says why and ends."""
     from hadoctor.report.text import printable
 
     lines = map(printable, message.split("\n"))  # names of files can hold anything
     print("hadoctor:", "\n".join(lines), file=sys.stderr)
-    sys.exit(code)
+    raise Failed(code)

@@ -10,6 +10,7 @@ import typer
 
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.ineffective import name_ineffective
+from hadoctor.cli.output import outlast_reader
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
@@ -40,6 +41,7 @@ def undo(
     journal = Journal()
     try:
         if list_:
+            outlast_reader()
             for entry in journal.entries():
                 _say(_line(entry))
             return
