@@ -39,6 +39,7 @@ property cluster-infrastructure=corosync
 * lib/pacemaker/pcmk_sched_location.c of Pacemaker 2.1.9
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.finding import Finding, Severity
@@ -77,6 +78,9 @@ def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unk
                 else "Pacemaker before 3.0 would ban the resources from such a node",
                 severity=None if bans else Severity.INFO,
                 fix=fix(
-                    f"for each of these nodes: crm_attribute --node NODE --name '{name}' --update 0"
+                    sh(
+                        "for each of these nodes: crm_attribute --node NODE --name {} --update 0",
+                        name,
+                    )
                 ),
             )

@@ -40,6 +40,7 @@ logging {
 * the daemon, `corosync -t`
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, Unchecked
@@ -81,7 +82,7 @@ def logfile_dir_missing(corosync: Corosync, files: ClusterFiles | Unknown) -> Fi
                 at=entry.span,
                 why="corosync cannot open its log file and does not start",
                 blocks=Blocks.LOAD,
-                fix=Fix(f"mkdir {folder}", (), Applicability.GUIDED),
+                fix=Fix(sh("mkdir -- {}", folder), (), Applicability.GUIDED),
                 about=(file(folder),),
             )
         elif isinstance(files, ClusterFiles) and files.get(folder):

@@ -38,6 +38,7 @@ Never: keep one of them.
 
 from itertools import combinations
 
+from hadoctor.command import sh
 from hadoctor.facts.node.firewall_units import FirewallUnit, FirewallUnits
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
@@ -57,7 +58,7 @@ def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
             names = (one.name, other.name)
             yield Finding(
                 f"{listed(names)} both load firewall rules at boot",
-                evidence(f"systemctl is-enabled {' '.join(names)}", "enabled"),
+                evidence(sh("systemctl is-enabled {}", names), "enabled"),
                 why=why,
             )
 

@@ -30,6 +30,7 @@ If the host has another firewall now. Then disable the old service.
 * systemctl(1), is-failed
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.firewall_units import FirewallUnits
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -42,10 +43,13 @@ def firewall_not_loaded(firewall: FirewallUnits) -> Findings:
         if unit.failed and unit.boots:
             yield Finding(
                 f"{unit.name} has failed: its firewall rules are not loaded",
-                evidence(f"systemctl is-active {unit.name}", "failed"),
+                evidence(sh("systemctl is-active {}", unit.name), "failed"),
                 why="this host accepts packets that the rules should block",
                 fix=Fix(
-                    f"see journalctl -u {unit.name}, correct the rules, then: systemctl restart {unit.name}",
+                    sh(
+                        "see journalctl -u {0}, correct the rules, then: systemctl restart {0}",
+                        unit.name,
+                    ),
                     (),
                     Applicability.GUIDED,
                 ),

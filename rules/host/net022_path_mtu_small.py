@@ -55,6 +55,7 @@ totem {
 * the daemon, with a smaller MTU on one interface, and with a switch that drops large packets
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.carriers import Carriers
@@ -108,6 +109,8 @@ def _finding(link: Narrow, name: str) -> Finding:
         else evidence("corosync-cmapctl -m stats", key),
         why=f"the interface of {name} or the switch has a smaller MTU and silently drops larger packets",
         fix=Fix(
-            f"{FIX}; to test: ping -M do -s {interface.mtu - 28} {name}", (), Applicability.GUIDED
+            f"{FIX}; to test: " + sh("ping -M do -s {} -- {}", interface.mtu - 28, name),
+            (),
+            Applicability.GUIDED,
         ),
     )

@@ -41,6 +41,7 @@ If the other node is off.
 * ip-neighbour(8)
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
@@ -65,9 +66,12 @@ def fixed_neighbour(
                 f"{node.name} cannot be reached, and the hardware address of {hop} is set by hand to"
                 f" {route.mac} on {route.interface}",
                 at=evidence(
-                    f"ip neigh show {hop}", f"dev {route.interface} lladdr {route.mac} PERMANENT"
+                    sh("ip neigh show {}", hop),
+                    f"dev {route.interface} lladdr {route.mac} PERMANENT",
                 ),
                 why="the kernel never updates such an entry: if it is wrong, no packet arrives",
-                fix=Fix(f"ip neigh del {hop} dev {route.interface}", (), Applicability.GUIDED),
+                fix=Fix(
+                    sh("ip neigh del {} dev {}", hop, route.interface), (), Applicability.GUIDED
+                ),
                 about=links(route.link),
             )

@@ -30,6 +30,7 @@ If nothing on the node resolves names.
 * nsswitch.conf(5)
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
@@ -51,7 +52,7 @@ def resolver_slow(names: Names) -> Findings:
             if worst.timeout
             else f"the name server takes {worst.seconds:.1f} s to resolve {which}",
             at=evidence(
-                f"getent ahosts {worst.name}", f"{worst.seconds:.1f} s {worst.why}".strip()
+                sh("getent ahosts -- {}", worst.name), f"{worst.seconds:.1f} s {worst.why}".strip()
             ),
             why="logins, commands and agents that resolve a name have to wait",
             fix=Fix(

@@ -44,6 +44,7 @@ If all nodes have permanent neighbour entries, and the other node is off.
 * the daemons, with each of these settings
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.firewall import Firewall
@@ -86,7 +87,7 @@ def arp_broken(
         ):
             yield Finding(
                 found[0],
-                at=evidence(f"ip address show {own.name}"),
+                at=evidence(sh("ip address show {}", own.name)),
                 why=f"this node and {route.peer} do not find each other on link {link}",
                 fix=Fix(found[1], (), Applicability.GUIDED),
                 about=links(link),
@@ -101,10 +102,12 @@ def _defect(
     if "BROADCAST" not in own.flags:
         return None  # Tunnels need no ARP.
     if "NOARP" in own.flags:
-        return f"ARP is switched off on {name}", f"switch it on: ip link set {name} arp on"
+        return f"ARP is switched off on {name}", sh("switch it on: ip link set {} arp on", name)
     if ":" not in route.own and sysctls.effective(name, "arp_ignore") == "8":
-        settings = " ".join(f"net/ipv4/conf/{one}/arp_ignore=0" for one in ("all", name))
-        return f"{name} answers no ARP request: arp_ignore is 8", f"reset it: sysctl {settings}"
+        settings = [f"net/ipv4/conf/{one}/arp_ignore=0" for one in ("all", name)]
+        return f"{name} answers no ARP request: arp_ignore is 8", sh(
+            "reset it: sysctl {}", settings
+        )
     vrf = master is not None and "NOARP" in master.flags
     if own.master and not vrf and route.neighbour != "REACHABLE":
         return (
@@ -125,7 +128,7 @@ def _filtered(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | N
                 place = f"{table.label} {chain.name}"
                 return (
                     f"the firewall drops ARP packets in {place}: {cause}",
-                    f"correct that chain: nft -a list chain {place}",
+                    sh("correct that chain: nft -a list chain {}", place.split(" ", 2)),
                 )
     return None
 

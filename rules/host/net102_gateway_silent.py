@@ -40,6 +40,7 @@ While the router restarts.
 * ip-route(8), ip-neighbour(8)
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import KnetLinks, Ring
@@ -69,7 +70,7 @@ def gateway_silent(
             yield Finding(
                 f"the route to {peer.name} uses the gateway {route.gateway}, which does not answer",
                 at=evidence(
-                    f"ip route get {route.peer}", f"via {route.gateway} dev {route.interface}"
+                    sh("ip route get {}", route.peer), f"via {route.gateway} dev {route.interface}"
                 ),
                 why=f"this node cannot send anything to {route.peer}",
                 fix=Fix(

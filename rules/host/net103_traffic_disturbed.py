@@ -30,8 +30,7 @@ During such a test, or if filters keep the cluster's packets out of that queue.
 * tc of iproute2 6.1, on Linux 6.1
 """
 
-import shlex
-
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
@@ -57,14 +56,14 @@ def traffic_disturbed(
     dead = {route.interface for route, _ in dead_routes(routes, running, knet, ring)}
     for one in qdiscs.disturbing:
         if used := sorted({way.link for way in routes.routes if way.interface == one.interface}):
-            place = f"dev {shlex.quote(one.interface)} {one.parent}"
+            place = sh("dev {} {}", one.interface, one.parent.split())
             # A class needs another queue in its place.
-            change = f"del {place}" if one.parent == "root" else f"replace {place} pfifo"
+            change = sh("del {}", place) if one.parent == "root" else sh("replace {} pfifo", place)
             yield Finding(
                 f"traffic control disturbs link {used[0]} on {one.interface}: {one.effect}",
                 at=evidence("tc qdisc show", f"dev {one.interface} {one.parent}"),
                 why="packets to the other nodes arrive late or not at all",
                 severity=Severity.ERROR if one.interface in dead else None,
-                fix=Fix(f"remove it: tc qdisc {change}", (), Applicability.GUIDED),
+                fix=Fix(sh("remove it: tc qdisc {}", change), (), Applicability.GUIDED),
                 about=links(*used),
             )

@@ -47,6 +47,7 @@ totem {
 * the daemon, started with keys of several sizes
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.place import evidence
@@ -61,7 +62,7 @@ LEAST, MOST = 128, 4096
 def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
     used = isinstance(corosync, Unknown) or corosync.crypto.on
     state = key.file
-    at = evidence(f"ls -l {state.path}", state.listed)
+    at = evidence(sh("ls -l {}", state.path), state.listed)
     if state.size < LEAST:
         yield Finding(
             f"{state.path} has only {state.size} bytes; corosync requires {LEAST}",

@@ -32,6 +32,7 @@ If nobody else can log in to this host.
 * the owners and modes that the packages set
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -51,15 +52,15 @@ def config_writable(files: ClusterFiles) -> Findings:
         if who and state.kind in ("file", "folder"):
             yield Finding(
                 f"{who} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
-                at=evidence(f"ls -ld {state.path}", state.listed),
+                at=evidence(sh("ls -ld {}", state.path), state.listed),
                 why="the daemons that read it run as root",
                 fix=Fix(
-                    f"chown root:root {state.path}; chmod go-w {state.path}",
+                    sh("chown root:root {0}; chmod go-w {0}", state.path),
                     (),
                     Applicability.GUIDED,
                 )
                 if not state.path.startswith(OF_CLUSTER)
-                else Fix(f"chmod o-w {state.path}", (), Applicability.GUIDED),
+                else Fix(sh("chmod o-w {}", state.path), (), Applicability.GUIDED),
             )
 
 

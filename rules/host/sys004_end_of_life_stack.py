@@ -31,6 +31,7 @@ If your vendor still supports the system. The corosync 2.4 of SLES 15 is not rep
 
 from datetime import timezone
 
+from hadoctor.command import sh
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
@@ -61,7 +62,7 @@ def end_of_life_stack(identity: Identity) -> Findings:
         if first.isdecimal() and int(first) < int(series):
             yield Finding(
                 f"{program} {release} is no longer maintained",
-                at=evidence(f"{program} --version", release),
+                at=evidence(sh("{} --version", program), release),
                 why=f"bugs are no longer fixed; upgrade to {program} {series} or later",
             )
     end = identity.support_end or ENDS.get((identity.os_id, version))

@@ -51,6 +51,7 @@ totem {
 * corosync: the packets of 2.x and 3.x
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
@@ -79,7 +80,7 @@ def versions_differ(peers: Peers) -> Findings:
             continue
         series = {str(side.value).partition(".")[0] for side in found}
         apart = name == "corosync" and len(series) > 1
-        asked = f"{name} --version" if name in DAEMONS else f"package {name}"
+        asked = sh("{} --version", name) if name in DAEMONS else f"package {name}"
         said = {peer: peer.evidence(asked, one.get(name, "")) for peer, one in releases.items()}
         at, notes = places(found, said.__getitem__)
         yield Finding(

@@ -67,6 +67,7 @@ nodelist {
 
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts.node.names import Answer, Names
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -93,7 +94,10 @@ def hosts_differ(peers: Peers) -> Findings:
         found = sides((p, _taken(p, literals)) for p, literals in answers)
         if not found or (shared and name not in used):
             continue
-        said = {p: p.evidence(f"getent ahosts {name}", str(literals[0])) for p, literals in answers}
+        said = {
+            p: p.evidence(sh("getent ahosts -- {}", name), str(literals[0]))
+            for p, literals in answers
+        }
         at, notes = places(found, said.__getitem__)
         yield Finding(
             f"'{name}' resolves to different addresses: {table(found)}",

@@ -51,6 +51,7 @@ totem {
 
 from itertools import combinations
 
+from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.peers import Peers
@@ -86,7 +87,9 @@ def large_packets_lost(peers: Peers) -> Findings:
             fix = f"raise the MTU of the switch ports of {names(one.blamed)}, or lower it on all nodes"
             yield Finding(
                 f"packets of {ping.size} bytes are lost {one.between} on link {link}, but small ones arrive",
-                sender.evidence(f"ping -M do -s {ping.payload} {ping.peer}", "100% packet loss"),
+                sender.evidence(
+                    sh("ping -M do -s {} {}", ping.payload, ping.peer), "100% packet loss"
+                ),
                 why="the cluster can stall when it sends a large message, such as the CIB",
                 fix=Fix(fix, (), Applicability.GUIDED),
                 about=(*nodes(one.blamed), *links(link)),

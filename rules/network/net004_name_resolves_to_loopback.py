@@ -65,6 +65,7 @@ nodelist {
 * the daemon, started; getaddrinfo(3)
 """
 
+from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
@@ -117,7 +118,9 @@ def name_resolves_to_loopback(
         yield Finding(
             f"{else_.pair.key} '{else_.text}' resolves to a loopback address on this host",
             at=else_.span,
-            notes=(Note(evidence(f"getent hosts {else_.text}"), "not from the hosts file"),),
+            notes=(
+                Note(evidence(sh("getent hosts -- {}", else_.text)), "not from the hosts file"),
+            ),
             why="other nodes cannot reach it",
             fix=Fix("use the IP address of the node", (), Applicability.GUIDED),
             data=WrongHosts((else_.text,)),

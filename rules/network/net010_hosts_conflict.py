@@ -56,6 +56,7 @@ fd00::1 node1
 
 from collections.abc import Iterable
 
+from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
@@ -134,8 +135,11 @@ def hosts_conflict(
                         why="one of them is wrong or outdated, unless the node has both",
                         severity=Severity.WARNING,
                         fix=Fix(
-                            f"check which one answers (ping {first.literal}, ping {near}), and correct the other"
-                            " one on every node",
+                            sh(
+                                "check which one answers (ping {}, ping {}), and correct the other one on every node",
+                                first.literal,
+                                near,
+                            ),
                             (),
                             Applicability.GUIDED,
                         ),

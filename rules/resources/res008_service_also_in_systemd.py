@@ -45,6 +45,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * the units of the distributions
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
@@ -75,7 +76,7 @@ def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Find
             why="after a reboot it runs here, even if the cluster runs it on another node",
             severity=Severity.WARNING if resource.clone else None,
             fix=Fix(
-                f"on every node: systemctl disable {' '.join(starters)} (without --now)",
+                sh("on every node: systemctl disable -- {} (without --now)", starters),
                 (),
                 Applicability.GUIDED,
             ),

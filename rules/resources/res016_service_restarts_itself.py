@@ -45,6 +45,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor import thing
+from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.restarts import Restarts
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
@@ -64,7 +65,8 @@ def service_restarts_itself(pacemaker: Pacemaker, restarts: Restarts) -> Finding
                 at=resource.agent_at,
                 notes=(
                     Note(
-                        evidence(f"systemctl show {unit}", f"Restart={found.restart}"), "the unit"
+                        evidence(sh("systemctl show -- {}", unit), f"Restart={found.restart}"),
+                        "the unit",
                     ),
                 ),
                 why="systemd restarts the service without the cluster's knowledge",

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from enum import Enum
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
 from hadoctor.facts.node.codes import meaning, result
@@ -51,7 +52,7 @@ class Trouble(NamedTuple):
         first failure."""
         failures = self.failures
         nodes = dict.fromkeys([f.node for f in failures] + [c.node for c in self.copies.counts])
-        cleanup = f"crm_resource --cleanup --resource={self.copies.id}"
+        cleanup = sh("crm_resource --cleanup --resource={}", self.copies.id)
         return Finding(
             what + (f": {told(failures[0])}" if failures else ""),
             at=shown(f'id="{self.copies.id}"'),
@@ -74,15 +75,13 @@ class Trouble(NamedTuple):
     def _correction(self) -> str:
         agent = self.copies.first.agent.split(":")
         if self.copies.is_fencing:
-            test = f"stonith_admin --query={self.copies.id} && echo works"
+            test = sh("stonith_admin --query={} && echo works", self.copies.id)
             return f"correct the device or its settings, and test it: {test}"
         if self.failures and result(self.failures[0]) == NO_PERMISSION and agent[0] == "ocf":
             path = "/".join(("/usr/lib/ocf/resource.d", *agent[1:]))
             return f"on {self.failures[0].node}, correct the mode and owner of {path} or its files"
         if self.failures and agent[0] == "systemd":
-            return (
-                f"correct the cause (on {self.failures[0].node}: journalctl -u {agent[-1]} -n 20)"
-            )
+            return f"correct the cause (on {self.failures[0].node}: {sh('journalctl -u {} -n 20', agent[-1])})"
         if self.failures and self.failures[0].status.lower() == "timed out":
             return f"correct the cause, or raise its {self.failures[0].task} timeout"
         return "correct the cause"

@@ -60,6 +60,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * the agent ocf:heartbeat:IPaddr2
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
@@ -94,7 +95,7 @@ def duplicate_vip(
         if not cluster.sure.issuperset(copies.nodes):
             continue
         where = f"on {', '.join(copies.nodes)}" if copies.nodes else "on no node"
-        remove = f"ip addr del {here.literal}/{here.length} dev {here.interface}"
+        remove = sh("ip addr del {}/{} dev {}", str(here.literal), here.length, here.interface)
         yield Finding(
             f"this node has the address {here.literal}, but the cluster runs '{copies.id}' {where}",
             at=evidence("ip -j addr", str(here)),

@@ -38,6 +38,7 @@ Never.
 * the daemon, with a smaller MTU on one interface, and with a switch that drops long packets
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.link_interfaces import own_interfaces
@@ -82,8 +83,10 @@ def message_never_arrives(
         + (f" ({here})" if here else "")
         + "; all later messages wait for it",
         fix=Fix(
-            "compare the MTU on all nodes (ip link) and of the switch. To test it:"
-            f" ping -M do -s {max((i.mtu for i in own.values()), default=1500) - 28} PEER",
+            sh(
+                "compare the MTU on all nodes (ip link) and of the switch. To test it: ping -M do -s {} PEER",
+                max((i.mtu for i in own.values()), default=1500) - 28,
+            ),
             (),
             Applicability.GUIDED,
         ),

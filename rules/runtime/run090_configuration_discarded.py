@@ -50,6 +50,7 @@ primitive web ocf:heartbeat:apache
 * Pacemaker 2.1.5, with a `cib.xml` that was edited on all nodes
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.discarded import DiscardedCibs
 from hadoctor.facts.node.log import Log
@@ -76,7 +77,7 @@ def configuration_discarded(
         return
     newest = next((one for one in discarded.files if one.complete), discarded.files[0])
     logged = [] if isinstance(log, Unknown) else [s for s in log.symptoms if s.kind == LOGGED]
-    load = f"cibadmin --replace --scope configuration --xml-file {newest.path}"
+    load = sh("cibadmin --replace --scope configuration --xml-file {}", newest.path)
     yield Finding(
         "Pacemaker discarded its configuration and continues with an empty one:"
         f" none of its {newest.resources} resources is running",

@@ -32,8 +32,7 @@ If the resource is never probed on this node (`resource-discovery=never`).
 * execve(2): EACCES, ENOENT
 """
 
-from shlex import quote
-
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.agents import BrokenAgent, InstalledAgents
 from hadoctor.facts.node.cluster import ClusterState
@@ -67,8 +66,8 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
 def _reason(one: BrokenAgent) -> tuple[str, str]:
     """What is wrong with the file, and what to do."""
     if one.interpreter.endswith("\r"):
-        return "has Windows line endings", f"convert it: sed -i 's/\\r$//' {quote(one.path)}"
+        return "has Windows line endings", sh("convert it: sed -i 's/\\r$//' {}", one.path)
     if one.interpreter:
         missing = f"needs {one.interpreter}, which does not exist"
         return missing, f"install {one.interpreter}, or correct the first line of the agent"
-    return f"has mode {one.mode:04o}", f"make it executable: chmod 755 {quote(one.path)}"
+    return f"has mode {one.mode:04o}", sh("make it executable: chmod 755 {}", one.path)

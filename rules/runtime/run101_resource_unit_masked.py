@@ -34,8 +34,7 @@ primitive shop systemd:shop op monitor interval=60s timeout=100s
 * systemctl(1): mask
 """
 
-from shlex import quote
-
+from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
@@ -67,9 +66,9 @@ def resource_unit_masked(
             failed = any(count.resource == resource.id for count in cluster.fail_counts)
             yield Finding(
                 f"the unit {unit} of resource '{resource.id}' is masked on this node",
-                at=evidence(f"systemctl is-enabled {unit}", files.states[unit]),
+                at=evidence(sh("systemctl is-enabled -- {}", unit), files.states[unit]),
                 why="the cluster cannot start it here",
                 severity=None if failed else Severity.WARNING,
-                fix=Fix(f"systemctl unmask {quote(unit)}", (), Applicability.GUIDED),
+                fix=Fix(sh("systemctl unmask -- {}", unit), (), Applicability.GUIDED),
                 about=resources(resource.id),
             )

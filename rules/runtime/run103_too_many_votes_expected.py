@@ -28,6 +28,7 @@ While you add or remove a node.
 * corosync-quorumtool(8), votequorum(5)
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
@@ -45,7 +46,7 @@ def too_many_votes_expected(quorum: QuorumState, running: RunningMap) -> Finding
     listed = sum(node.votes for node in running.nodes)
     # Lowering the number is only safe while no node is missing.
     if 0 < listed == quorum.total < quorum.expected:
-        step = f"if all nodes have the same nodelist: corosync-quorumtool -e {listed}"
+        step = sh("if all nodes have the same nodelist: corosync-quorumtool -e {}", listed)
         yield Finding(
             f"the cluster expects {quorum.expected} votes, but its nodes have {listed}",
             at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),

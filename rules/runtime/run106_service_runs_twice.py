@@ -30,8 +30,7 @@ If the service may run on several nodes. A clone says so to the cluster.
 * crm_mon of 2.1.5, after `systemctl start` on the passive node
 """
 
-import shlex
-
+from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
@@ -52,7 +51,7 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
         unit = _unit(one)
         elsewhere = one.role == "Started" and one.managed and cluster.sure.intersection(one.nodes)
         if elsewhere and not one.copied and unit in units.active and unit not in expected:
-            step = f"if nothing here needs it: systemctl stop {shlex.quote(unit)}"
+            step = sh("if nothing here needs it: systemctl stop -- {}", unit)
             yield Finding(
                 f"{unit} is active on this node, but the cluster runs '{one.id}' on {one.nodes[0]}",
                 at=evidence("systemctl list-units", f"{unit} active"),

@@ -62,6 +62,7 @@ SBD_WATCHDOG_TIMEOUT=35
 * votequorum(5); the crm shell, which adds 5 s to sync_timeout
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.place import evidence
@@ -130,5 +131,5 @@ def _watchdog(sbd: Sbd, disks: SbdDisks | Unknown) -> tuple[str, int, Span] | No
     first = disks.first if isinstance(disks, SbdDisks) else None
     if first is None:
         return None
-    at = evidence(f"sbd -d {first.path} dump", f"Timeout (watchdog) : {first.watchdog}")
+    at = evidence(sh("sbd -d {} dump", first.path), f"Timeout (watchdog) : {first.watchdog}")
     return f"the watchdog timeout of '{first.path}'", first.watchdog, at

@@ -36,6 +36,7 @@ If one of them only serves the time and does not set the clock (`chronyd -x`).
 * systemd-timesyncd.service(8), systemd.unit(5): Conflicts
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.clock import Clock, TimeDaemon
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
@@ -57,8 +58,8 @@ def several_time_daemons(clock: Clock) -> Findings:
             at=evidence("/proc/*/comm", " ".join(running)),
             why="they work against each other, and the clock jumps",
             fix=Fix(
-                f"keep {best}; when it has synchronised the clock:"
-                f" systemctl disable --now {' '.join(others)}",
+                f"keep {best}; when it has synchronised the clock: "
+                + sh("systemctl disable --now {}", others),
                 (),
                 Applicability.GUIDED,
             ),
@@ -67,9 +68,9 @@ def several_time_daemons(clock: Clock) -> Findings:
         names = [daemon.label for daemon in enabled]
         yield Finding(
             f"{listed(names)} are enabled: after a reboot {'both' if len(names) == 2 else 'all'} set the clock",
-            at=evidence(f"systemctl is-enabled {' '.join(names)}", "enabled"),
+            at=evidence(sh("systemctl is-enabled {}", names), "enabled"),
             why="they work against each other, and the clock jumps",
-            fix=Fix(f"systemctl disable {' '.join(names[1:])}", (), Applicability.GUIDED),
+            fix=Fix(sh("systemctl disable {}", names[1:]), (), Applicability.GUIDED),
         )
 
 

@@ -6,6 +6,7 @@ The headers count, not SBD_WATCHDOG_TIMEOUT. `sbd create` writes them and erases
 cluster must be stopped on all nodes.
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisk
 from hadoctor.source import Span
@@ -19,4 +20,4 @@ def differing(disk: SbdDisk, first: SbdDisk) -> list[str]:
 
 
 def place(disk: SbdDisk, name: str) -> Span:
-    return evidence(f"sbd -d {disk.path} dump", f"Timeout ({name}) : {disk.times[name]}")
+    return evidence(sh("sbd -d {} dump", disk.path), f"Timeout ({name}) : {disk.times[name]}")

@@ -31,6 +31,7 @@ If the link is not in use yet.
 * ip-route(8): get
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.place import evidence
@@ -54,7 +55,7 @@ def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findin
             mask = f" ({route.own} has the netmask /{local.length})" if local and alone else ""
             yield Finding(
                 f"no route from {route.own} to {route.peer}: {route.why}{mask}",
-                at=evidence(f"ip route get {route.peer} from {route.own}", route.why),
+                at=evidence(sh("ip route get {} from {}", route.peer, route.own), route.why),
                 why=f"this node cannot send anything to that node on link {route.link}",
                 fix=Fix(
                     f"give {route.own} the netmask of its network, or add the route"

@@ -32,6 +32,7 @@ If the routes are intended.
 * ip-route(8): get
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.place import evidence
@@ -58,7 +59,9 @@ def wrong_interface(
         yield Finding(
             f"packets from {route.own} to {route.peer} leave through {route.interface} instead of"
             f" {route.expected}",
-            at=evidence(f"ip route get {route.peer} from {route.own}", f"dev {route.interface}"),
+            at=evidence(
+                sh("ip route get {} from {}", route.peer, route.own), f"dev {route.interface}"
+            ),
             why=f"rp_filter of {route.expected} is strict: the host drops the packets from that node"
             if strict and ":" not in route.own
             else "they may not arrive, or only on another link",

@@ -36,6 +36,7 @@ primitive far ocf:pacemaker:remote params server=far.example op monitor interval
 * the libraries of Pacemaker: PCMK_authkey_location
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
@@ -51,6 +52,6 @@ def remote_key_missing(pacemaker: Pacemaker, files: ClusterFiles) -> Findings:
     if user and path in files.absent:
         yield Finding(
             f"{path} is missing, but '{user}' needs it",
-            at=evidence(f"ls -l {path}"),
+            at=evidence(sh("ls -l {}", path)),
             why="Pacemaker cannot connect to the remote nodes from here",
         )

@@ -38,6 +38,7 @@ primitive far ocf:pacemaker:remote params server=far.example op monitor interval
 * Pacemaker Remote: the mode of the key
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -58,12 +59,12 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
         yield Finding(
             f"{who} {'change' if state.mode & 0o002 else 'read'} {state.path} ({state.permissions}"
             f" {state.owner}:{state.group})",
-            at=evidence(f"ls -l {state.path}", state.listed),
+            at=evidence(sh("ls -l {}", state.path), state.listed),
             why="anyone with the key can run commands as root on the remote nodes"
             if shared
             else "Pacemaker connects to the remote nodes as hacluster",
             fix=Fix(
-                f"chown root:haclient {state.path}; chmod 0640 {state.path}",
+                sh("chown root:haclient {0}; chmod 0640 {0}", state.path),
                 (),
                 Applicability.GUIDED,
             ),

@@ -38,6 +38,7 @@ If something else delays the start of corosync.
 """
 
 from hadoctor import thing
+from hadoctor.command import sh
 from hadoctor.facts.node.netsetup import NetworkSetup
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
@@ -63,8 +64,8 @@ def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
         if names and unit not in network.waits:
             yield Finding(
                 f"the boot does not wait for {listed(names)}: {unit} is disabled",
-                at=evidence(f"systemctl is-enabled {unit}", "disabled"),
+                at=evidence(sh("systemctl is-enabled {}", unit), "disabled"),
                 why=WHY,
-                fix=Fix(f"systemctl enable {unit}", (), Applicability.GUIDED),
+                fix=Fix(sh("systemctl enable {}", unit), (), Applicability.GUIDED),
                 about=(thing.unit(unit),),
             )

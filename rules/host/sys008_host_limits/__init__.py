@@ -3,6 +3,7 @@
 The cluster's daemons lack something on this host: free space, memory, a folder, an account or access.
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.files import FileState
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -22,10 +23,12 @@ def refuses(
     """`what`: what the user hacluster cannot do with it. `mode` and `owner` are those of the package."""
     return Finding(
         f"user hacluster cannot {what} {state.path} ({state.permissions} {state.owner}:{state.group})",
-        at=evidence(f"ls -ld {state.path}", state.listed),
+        at=evidence(sh("ls -ld {}", state.path), state.listed),
         why=why,
         severity=severity,
-        fix=Fix(f"chown {owner} {state.path}; chmod {mode} {state.path}", (), Applicability.GUIDED),
+        fix=Fix(
+            sh("chown {0} {1}; chmod {2} {1}", owner, state.path, mode), (), Applicability.GUIDED
+        ),
         about=(file(state.path),),
     )
 

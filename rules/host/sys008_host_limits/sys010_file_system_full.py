@@ -32,6 +32,7 @@ If the file system is small on purpose, and you monitor it.
 * the daemons, on full file systems
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.facts.node.wording import amount, percent
@@ -70,7 +71,8 @@ def file_system_full(storage: Storage) -> Findings:
         yield Finding(
             f"{mount} {'is full' if room.free < MIB else left}",
             at=evidence(
-                f"df {room.path}", f"{room.mount}: {amount(room.free)} free of {amount(room.total)}"
+                sh("df {}", room.path),
+                f"{room.mount}: {amount(room.free)} free of {amount(room.total)}",
             ),
             why=next(why for path, why in EFFECTS if room.path.startswith(path)),
             severity=Severity.ERROR if room.free < MIB and needed else Severity.WARNING,

@@ -34,6 +34,7 @@ If the number of files does not change.
 * the daemons, on full file systems
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.finding import Finding, Severity
@@ -57,7 +58,7 @@ def inodes_used_up(storage: Storage) -> Findings:
         mount, needed = room.mount or room.path, room.path.startswith(NEEDED)
         yield Finding(
             f"{mount} has only {room.inodes_free} of {room.inodes} inodes left",
-            at=evidence(f"df -i {room.path}", str(room.inodes_free)),
+            at=evidence(sh("df -i {}", room.path), str(room.inodes_free)),
             why="no new files can be created there",
             severity=Severity.ERROR if room.inodes_free < 100 and needed else Severity.WARNING,
             about=(file(mount),),

@@ -46,6 +46,7 @@ totem {
 * ip-link(8)
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
@@ -77,7 +78,9 @@ def link_interface_down(
             continue
         state = "has no carrier" if interface.up else "is down"
         cure = (
-            "check the cable and the switch" if interface.up else f"ip link set {interface.name} up"
+            "check the cable and the switch"
+            if interface.up
+            else sh("ip link set {} up", interface.name)
         )
         yield Finding(
             f"{interface.name} {state}; it has {entry.pair.key} {shown(entry.text, literal)}",

@@ -42,6 +42,7 @@ property stonith-enabled=false
 * fstab(5), systemd.mount(5)
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.boot_mounts import BootMounts
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
@@ -55,7 +56,11 @@ from hadoctor.rule import Findings, rule
 def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findings:
     for one in twice(pacemaker, boot.mounts):
         unit = one.mount.unit
-        what = f"systemctl disable {unit} (without --now)" if unit else "add noauto in /etc/fstab"
+        what = (
+            sh("systemctl disable -- {} (without --now)", unit)
+            if unit
+            else "add noauto in /etc/fstab"
+        )
         yield Finding(
             one.message,
             one.resource.agent_at,

@@ -7,6 +7,7 @@ Whether a daemon runs is asked of the kernel: systemd knows only the processes t
 
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Service, Services
@@ -52,7 +53,9 @@ def not_running(
     at, state = evidence("/proc", f"no process of {name}"), ""
     if unit is not None and unit.active:
         result = f" Result={unit.result}" if unit.result else ""
-        at = evidence(unit.origin or f"systemctl show {name}", f"ActiveState={unit.active}{result}")
+        at = evidence(
+            unit.origin or sh("systemctl show {}", name), f"ActiveState={unit.active}{result}"
+        )
         state = _state(unit)
         notes = (*(notes or _last_lines(unit)), *_drop_ins(unit))
     return Finding(
@@ -75,7 +78,7 @@ def stopped_by_pacemaker(services: Services | Unknown) -> bool:
 
 def _last_lines(unit: Service) -> Iterator[Note]:
     for line in unit.last_lines:
-        yield Note(evidence(f"journalctl -u {unit.name}", line), "before it exited")
+        yield Note(evidence(sh("journalctl -u {}", unit.name), line), "before it exited")
 
 
 def _drop_ins(unit: Service) -> Iterator[Note]:
@@ -92,21 +95,24 @@ def _drop_ins(unit: Service) -> Iterator[Note]:
 
 
 def _remedy(name: str, unit: Service | None, start: str) -> str:
+    units = start.split()
     if unit is not None and unit.refused:
         return f"{unit.mending}, and start {start}"
     if unit is not None and unit.masked:
-        return f"find out who masked it; then systemctl unmask {name} and start {start}"
+        return sh("find out who masked it; then systemctl unmask {} and start {}", name, units)
     if unit is not None and unit.loader_error:
-        return f"reinstall the package of that library; then: systemctl start {start}"
+        return sh("reinstall the package of that library; then: systemctl start {}", units)
     if unit is not None and unit.unmet_condition:
-        return f"meet the condition or remove it; then: systemctl start {start}"
+        return sh("meet the condition or remove it; then: systemctl start {}", units)
     if unit is not None and unit.result == "start-limit-hit":
-        return f"correct the cause; then: systemctl reset-failed {name} && systemctl start {start}"
+        return sh(
+            "correct the cause; then: systemctl reset-failed {} && systemctl start {}", name, units
+        )
     if unit is not None and unit.failed_requirements:
         name = unit.failed_requirements[0]
     elif unit is not None and unit.active == "inactive" and not unit.gave_up:
-        return f"systemctl start {start}"
-    return f"correct the cause (journalctl -u {name} -n 20); then: systemctl start {start}"
+        return sh("systemctl start {}", units)
+    return sh("correct the cause (journalctl -u {} -n 20); then: systemctl start {}", name, units)
 
 
 def _state(unit: Service) -> str:

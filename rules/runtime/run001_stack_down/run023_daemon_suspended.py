@@ -29,6 +29,7 @@ While you debug it.
 * the daemons, suspended one by one
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import OTHERS, Stack
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -52,7 +53,10 @@ def daemon_suspended(stack: Stack) -> Findings:
             at=evidence(f"/proc/{pids[0]}/status", "State: T (stopped)"),
             why="it does nothing until it continues",
             fix=Fix(
-                f"find out who suspended it; kill -CONT {' '.join(map(str, pids))} lets it continue",
+                sh(
+                    "find out who suspended it; kill -CONT {} lets it continue",
+                    [str(pid) for pid in pids],
+                ),
                 (),
                 Applicability.GUIDED,
             ),

@@ -6,6 +6,7 @@ from itertools import product
 from string import hexdigits
 from typing import NamedTuple
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
 from hadoctor.facts.node.absent import Absent
@@ -140,7 +141,8 @@ def _contradicted(gone: Absent, hosts: Hosts | Unknown) -> Lead | None:
             return Lead(
                 f"{gone.name} is {peer} in corosync.conf, where nobody answers, but {other} in the"
                 " hosts file",
-                f"ping {other}; if {gone.name} answers, correct the nodelist on all nodes",
+                sh("ping {}", str(other))
+                + f"; if {gone.name} answers, correct the nodelist on all nodes",
                 (Note(line.address, "the other address"),),
             )
     return None

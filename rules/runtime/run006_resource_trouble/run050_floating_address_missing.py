@@ -60,6 +60,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * the agent ocf:heartbeat:IPaddr2
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource, plain
@@ -99,7 +100,7 @@ def floating_address_missing(
             continue
         managed = copies.first.managed and not cluster.maintenance
         watched = recurring(pacemaker, vip.resource)
-        restart = f"crm_resource --restart --resource={copies.id}"
+        restart = sh("crm_resource --restart --resource={}", copies.id)
         yield Finding(
             f"address {vip.literal} of resource '{copies.id}' is missing on this node, where the resource runs",
             at=evidence("ip -j addr", f"no {vip.literal}"),

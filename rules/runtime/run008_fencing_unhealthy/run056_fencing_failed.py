@@ -34,6 +34,7 @@ After the cause is corrected and tested: `stonith_admin --cleanup --history NODE
 * the fencer of 2.1.5, with a device that fails
 """
 
+from hadoctor.command import sh
 from hadoctor.defect import FailedFencing
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -76,7 +77,7 @@ def fencing_failed(
         given = f": {last.reason}" if last.reason else ""
         used = [name for one in coverage if one.node == target for name in one.devices]
         # It prints nothing, whatever the result.
-        test = " && ".join((*(f"stonith_admin --query={name}" for name in used), "echo works"))
+        test = " && ".join((*(sh("stonith_admin --query={}", name) for name in used), "echo works"))
         device = f" with {listed(map(repr, used))}" if used else ""
         tested = f" (test: {test})" if used else ""
         yield Finding(
@@ -90,16 +91,17 @@ def fencing_failed(
             else "the next fencing may fail as well",
             severity=Severity.ERROR if lost else None,
             fix=Fix(
-                f"correct its fence device{tested}, then fence it: stonith_admin --reboot={target}"
+                f"correct its fence device{tested}, then fence it: "
+                + sh("stonith_admin --reboot={}", target)
                 if lost
                 else f"test its fence device: {test}"
                 if used
-                else f"test its fence device, which stonith_admin --list={target} names",
+                else sh("test its fence device, which stonith_admin --list={} names", target),
                 (),
                 Applicability.GUIDED,
             )
             if state is not None or not nodes
-            else Fix(f"stonith_admin --cleanup --history={target}", (), Applicability.GUIDED),
+            else Fix(sh("stonith_admin --cleanup --history={}", target), (), Applicability.GUIDED),
             about=(node(target), *(() if isinstance(running, Unknown) else links(*running.links))),
             data=FailedFencing(target),
         )

@@ -38,6 +38,7 @@ While you test fencing.
 
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
@@ -85,10 +86,14 @@ def fenced_repeatedly(
             why="each time it came back with the fault that it was fenced for",
             severity=Severity.ERROR if again and away else Severity.INFO if ago > WITHIN else None,
             fix=Fix(
-                "stop this until the fault is corrected:"
-                f" crm_attribute --node={target} --name=maintenance --update=true"
+                sh(
+                    "stop this until the fault is corrected: crm_attribute --node={} --name=maintenance --update=true",
+                    target,
+                )
                 if again and not kept
-                else f"when the fault is corrected: stonith_admin --cleanup --history={target}",
+                else sh(
+                    "when the fault is corrected: stonith_admin --cleanup --history={}", target
+                ),
                 (),
                 Applicability.GUIDED,
             ),

@@ -45,6 +45,7 @@ property stonith-enabled=true cluster-infrastructure=corosync
 * the fencer of 2.1.5
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.place import evidence
@@ -80,7 +81,7 @@ def node_without_fence_device(
             yield Finding(
                 f"no fence device can fence '{one.node}'",
                 at=evidence(
-                    f"stonith_admin -l {one.node}",
+                    sh("stonith_admin -l {}", one.node),
                     '<list name="registered fence devices" count="0"/>',
                 ),
                 why="if it fails, its resources are not started elsewhere",

@@ -6,6 +6,7 @@ SBD fences a node by writing a message into the node's slot on more than half of
 the disks that it watches. When sbd starts, it creates the slot of its node on each of them.
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
@@ -30,4 +31,4 @@ def watches(stack: Stack) -> bool:
 def listed(disk: SbdDisk, slot: SbdSlot | None = None) -> Span:
     """What sbd prints of a disk or a slot."""
     line = f"{slot.node} {slot.message} {slot.sender}" if slot else ""
-    return evidence(f"sbd -d {disk.path} list", line)
+    return evidence(sh("sbd -d {} list", disk.path), line)

@@ -57,8 +57,7 @@ SBD_STARTMODE=always
 * sbd 1.5.2 on real disks
 """
 
-from shlex import join
-
+from hadoctor.command import sh
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.sbd_disks import LEFT, SbdDisks
@@ -85,7 +84,7 @@ def sbd_waits_for_clear(
     for disk in disks.usable:
         slot = disk.slot(own)
         if slot is not None and slot.message not in LEFT:
-            clear = join(("sbd", "-d", disk.path, "message", own, "clear"))
+            clear = sh("sbd -d {} -- message {} clear", disk.path, own)
             yield Finding(
                 f"sbd does not start: '{disk.path}' still has the request '{slot.message}' for this node,"
                 f" from '{slot.sender}'",

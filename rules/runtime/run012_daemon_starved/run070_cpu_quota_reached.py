@@ -32,6 +32,7 @@ Never: remove the quota from corosync.service and the slices around it.
 * cgroup-v2.rst of the kernel; systemd.resource-control(5)
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -56,7 +57,9 @@ def cpu_quota_reached(cpu: CpuTime) -> Findings:
                 f" {unit} may use only {quota.share:.0%} of a CPU",
                 at=evidence(f"/sys/fs/cgroup{quota.group}/cpu.stat", f"nr_throttled {quota.held}"),
                 why="corosync does not pass on the token while it is paused",
-                fix=Fix(f"systemctl set-property {unit} CPUQuota=", (), Applicability.GUIDED)
+                fix=Fix(
+                    sh("systemctl set-property -- {} CPUQuota=", unit), (), Applicability.GUIDED
+                )
                 if unit.endswith((".service", ".slice"))
                 else None,
             )

@@ -35,6 +35,7 @@ Until the cause on that node is corrected.
 """
 
 from hadoctor import thing
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.codes import said as told
@@ -53,7 +54,7 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
     for node in cluster.nodes:
         if node.steady and node.on_fail:
             failures = [one for one in cluster.failures if one.node == node.name]
-            cleanup = f"crm_resource --cleanup --node={node.name}"
+            cleanup = sh("crm_resource --cleanup --node={}", node.name)
             yield Finding(
                 f"node '{node.name}' is in standby after a failure (on-fail=standby): {in_words}",
                 at=shown(f'name="{node.name}" standby_onfail="true"'),

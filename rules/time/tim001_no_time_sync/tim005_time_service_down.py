@@ -30,6 +30,7 @@ If another program sets the clock, such as the guest tools of the hypervisor or 
 * chronyd(8), ntpd(8), systemd-timesyncd.service(8)
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.clock import Clock, TimeDaemon
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
@@ -64,11 +65,13 @@ def time_service_down(clock: Clock) -> Findings:
 def _stopped(daemons: tuple[TimeDaemon, ...]) -> Finding:
     first, names = daemons[0], [daemon.label for daemon in daemons]
     rejected = next((daemon.refuses for daemon in daemons if daemon.refuses), "")
-    start = f"systemctl enable --now {names[0]}"
+    start = sh("systemctl enable --now {}", names[0])
     states = ("has failed", "have failed") if first.failed else ("is stopped", "are stopped")
     return Finding(
         f"no time service is running: {listed(names)} {states[len(names) > 1]}",
-        at=evidence(f"systemctl is-active {names[0]}", "failed" if first.failed else "inactive"),
+        at=evidence(
+            sh("systemctl is-active {}", names[0]), "failed" if first.failed else "inactive"
+        ),
         notes=(Note(evidence("chronyd -p", rejected), "error in its configuration"),)
         * bool(rejected),
         why=WHY,

@@ -28,6 +28,7 @@ If something else starts the service, such as a configuration management tool.
 * systemctl(1): enable
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.clock import Clock
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -42,7 +43,7 @@ def time_service_not_at_boot(clock: Clock) -> Findings:
     if daemon.enabled is False:
         yield Finding(
             f"{daemon.label} is running, but does not start at boot",
-            at=evidence(f"systemctl is-enabled {daemon.unit}", "disabled"),
+            at=evidence(sh("systemctl is-enabled {}", daemon.unit), "disabled"),
             why="after a reboot no program keeps the clock right",
-            fix=Fix(f"systemctl enable {daemon.unit}", (), Applicability.GUIDED),
+            fix=Fix(sh("systemctl enable {}", daemon.unit), (), Applicability.GUIDED),
         )
