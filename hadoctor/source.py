@@ -6,11 +6,12 @@ parsing (one character per byte, never fails) and as UTF-8 only for display.
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import MutableSequence
 from functools import cached_property
 
 from hadoctor.util.record import NamedTuple
+from hadoctor.util.secret import secrets, starred
 
 LARGE = 1_000_000
 """From this size on, saving memory is worth an import."""
@@ -54,6 +55,21 @@ class Source:
         start = self.line_starts[line - 1]
         stop = self.line_starts[line] if line < len(self.line_starts) else len(self.data)
         return self.data[start:stop].rstrip(b"\r\n")
+
+    @cached_property
+    def _secrets(self) -> list[tuple[int, int]]:
+        return secrets(self.data)
+
+    def secrets_within(self, start: int, end: int) -> list[tuple[int, int]]:
+        """The places of the secrets that lie in a range, even in part."""
+        first = bisect_right(self._secrets, start, key=lambda place: place[1])
+        return self._secrets[first : bisect_left(self._secrets, (end, end))]
+
+    def masked(self, start: int, end: int) -> bytes:
+        """A part of the text without secrets, whose names may be outside that part."""
+        within = self.secrets_within(start, end)
+        moved = ((max(first, start) - start, last - start) for first, last in within)
+        return starred(self.data[start:end], moved)
 
     def position(self, offset: int) -> Position:
         line = self.line_number(offset)

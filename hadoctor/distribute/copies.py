@@ -18,10 +18,10 @@ from hadoctor.inputs.corosync import subject
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.differences import SHARED, differences
-from hadoctor.remote.agent.masking import KEY_MIN
 from hadoctor.repair.shared_files import CONF
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Target
+from hadoctor.util.masking import KEY_MIN
 
 
 class Host(NamedTuple):

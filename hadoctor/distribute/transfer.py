@@ -12,12 +12,12 @@ from hadoctor.facts.node.stack import Stack
 from hadoctor.facts.peers import Peer
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.nodes import Node
-from hadoctor.remote.agent.masking import KEY_MIN, Masks
 from hadoctor.repair.disk import digest
 from hadoctor.repair.procedures.conf_text import reads_it
 from hadoctor.repair.procedures.new_conf import tested
 from hadoctor.repair.shared_files import CONF
 from hadoctor.repair.step import FILE, Disruption
+from hadoctor.util.masking import KEY_MIN, Masks
 
 ADDRESSES_MAX = 2
 _ON_PURPOSE = "somebody may have changed this file on purpose"

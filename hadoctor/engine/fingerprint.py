@@ -12,11 +12,28 @@ from hashlib import sha256
 from hadoctor.finding import Finding, Reported
 from hadoctor.source import Evidence, Span
 from hadoctor.thing import Kind
-from hadoctor.util.secret import masked
 
 REACH = 400
 """How many bytes around a place are read: a whole CIB can be on one line."""
 _COUNTERS = rb"""\b(?:(?:admin_)?epoch|num_updates|cib-last-written|update-\w+)=["'][^"']*["']"""
+_NAME = rb"[\w.-]*(?:passw|passphrase|secret|credential|api_?key|private_?key|token_?key)[\w.-]*"
+_LEFT_OUT = (
+    # corosync.conf: the key in the file, and options with names of secrets.
+    rb"(?im)^(?P<before>\s*(?:key|" + _NAME + rb")\s*[:=]\s*)(?P<value>.*\S)",
+    # A pair that is quoted as a whole.
+    rb"(?i)(?P<before>(?<![=\w])([\"'])" + _NAME + rb"=)(?P<value>[^\"'\n]+)(?=\2)",
+    # crm text, and options anywhere: password=x, "password=x y".
+    rb"(?i)(?P<before>(?<![\w.-])[\"']?"
+    + _NAME
+    + rb"=)(?P<value>\"[^\"\n]*\"|'[^'\n]*'|[^\s\"'<>]+)",
+    # XML: the name before the value, and after it.
+    rb"(?i)(?P<before>\bname=([\"'])" + _NAME + rb"\2[^<>]*?\bvalue=[\"'])(?P<value>[^\"'<>]+)",
+    rb"(?i)(?P<before>\bvalue=[\"'])(?P<value>[^\"'<>]+)(?=[\"'][^<>]*?\bname=[\"']"
+    + _NAME
+    + rb"[\"'])",
+)
+"""The values that are no part of a fingerprint. This belongs to the stored format, so it does not
+follow `util.secret` when that learns more secrets."""
 
 
 def fingerprint(reported: Reported) -> str:
@@ -59,7 +76,11 @@ def _marked(at: Span) -> str:
 def _window(at: Span) -> tuple[bytes, int]:
     """The text around a place, and its offset there. A password could be guessed from its hash."""
     first = max(0, at.start - REACH)
-    return masked(at.source.data[first : at.start + REACH]), at.start - first
+    text = at.source.data[first : at.start + REACH]
+    if re.search(rb"(?i)key|pass|secret|credential", text):
+        for form in _LEFT_OUT:
+            text = re.sub(form, lambda one: one["before"] + b"*" * len(one["value"]), text)
+    return text, at.start - first
 
 
 def _plain(text: bytes) -> str:

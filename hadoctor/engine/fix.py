@@ -13,13 +13,13 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from hadoctor.edit import apply
+from hadoctor.engine.discretion import Nearby
 from hadoctor.engine.registry import RuleSet, rule_of
 from hadoctor.engine.run import MOST, Report, Settings, run
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
 from hadoctor.inputs.files import from_bytes
-from hadoctor.source import shown
+from hadoctor.source import Source, shown
 from hadoctor.target import Targets
-from hadoctor.util.secret import masked
 
 PASSES = 50
 """More passes than any file has needed; stops pairs of fixes that undo each other."""
@@ -124,19 +124,33 @@ def difference(before: bytes, after: bytes, old: str, new: str, context: int = 3
     """A unified diff without secrets; `old` and `new` are the names of the texts."""
     from hadoctor.syntax.diff import unified
 
-    def lines(data: bytes) -> list[str]:
-        *ended, last = (shown(_masked(line)) for line in data.split(b"\n"))
-        return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended
-
-    hunks = list(unified(lines(before), lines(after), context))
+    hunks = list(unified(*_lines_to_show(before, after), context))
     found = [f"--- {old}", f"+++ {new}", *hunks] if hunks else []
     return [line for one in found for line in one.split("\n")]
 
 
-def _masked(line: bytes) -> bytes:
-    """UTF-16 and colour codes would hide a secret from the mask, but not from the reader."""
-    plain = re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", line)
-    return line if masked(plain) == plain else masked(plain)
+def _lines_to_show(before: bytes, after: bytes) -> tuple[list[str], list[str]]:
+    """The lines of both texts. A secret in one is hidden in the other too, where its name may be
+    damaged, or not yet restored."""
+    # UTF-16 and colour codes would hide a secret from the mask, but not from the reader.
+    old, new = (
+        Source("", re.sub(rb"\0|\x1b\[[0-9;]*m|\x1b\(B", b"", data)) for data in (before, after)
+    )
+    near = [Nearby((one.whole,)) for one in (old, new)]
+    masked = [shown(one.masked(0, len(one.data))).split("\n") for one in (old, new)]
+    unchanged = set(masked[0]).intersection(masked[1])
+
+    def lines(data: bytes, plain: Source, safe: list[str]) -> list[str]:
+        found = []
+        for raw, bare, hidden in zip(
+            shown(data).split("\n"), shown(plain.data).split("\n"), safe, strict=True
+        ):
+            line = hidden if hidden in unchanged else near[0].copied(near[1].copied(hidden))
+            found.append(raw if line == bare else line)
+        *ended, last = found
+        return [*ended, f"{last}\n\\ No newline at end of file"] if last else ended
+
+    return lines(before, old, masked[0]), lines(after, new, masked[1])
 
 
 class _Step(NamedTuple):

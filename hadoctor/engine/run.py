@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from hadoctor.engine import suppress
 from hadoctor.engine.apply import CUT_OFF, MOST, Answer, applies, apply, describe
 from hadoctor.engine.dedupe import merged, place
+from hadoctor.engine.discretion import Nearby, discreet
 from hadoctor.engine.outcome import Broken, ClusterFiles, Report, Skipped
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.settings import Settings
@@ -157,7 +158,8 @@ class _Judge:
                 if isinstance(answer, Finding):
                     here.append(self._reported(rule, answer))
                 elif isinstance(answer, Unchecked):
-                    self.skipped.append(Skipped(rule.code, rule.name, answer.why, name, answer.at))
+                    why = Nearby((answer.at,)).sentence(answer.why)
+                    self.skipped.append(Skipped(rule.code, rule.name, why, name, answer.at))
                 elif isinstance(answer, Unknown):
                     listed = (one.severity for one in here[before:])
                     cut = max(listed, default=rule.severity) if answer == CUT_OFF else None
@@ -191,5 +193,5 @@ class _Judge:
         if fix and allows and not all(map(allows, fix.edits)):
             finding = finding._replace(fix=Fix(fix.title, (), Applicability.GUIDED))
         severity = finding.severity or rule.severity
-        reported = Reported(rule.code, rule.name, severity, finding, group=rule.group)
+        reported = Reported(rule.code, rule.name, severity, discreet(finding), group=rule.group)
         return self.settings.adjusted(reported)

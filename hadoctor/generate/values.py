@@ -10,7 +10,7 @@ from hadoctor.generate.toml_places import Path, Places
 from hadoctor.model.address import Literal, parse
 from hadoctor.phrase import did_you_mean
 from hadoctor.source import suggest
-from hadoctor.util.secret import masked
+from hadoctor.util.secret import is_secret_name
 
 _MEANT = {
     "ip": "addresses",
@@ -196,7 +196,7 @@ class Values:
 
 def is_secret(name: str) -> bool:
     """Whether the value of a parameter is secret."""
-    return masked(f"{name}=x".encode()).endswith(b"*")
+    return is_secret_name(name.encode())
 
 
 def literal(text: str) -> Literal | None:

@@ -15,21 +15,23 @@ from hadoctor.facts import Unknown, serialize
 from hadoctor.facts.serialize import LoadError
 from hadoctor.facts.unknown import dump_unknown, load_unknown
 from hadoctor.inputs.language import SAVED as MARK
-from hadoctor.inputs.snapshot import NodeSnapshot, Text
+from hadoctor.inputs.snapshot import CIB, NodeSnapshot, Text
 from hadoctor.source import shown
-from hadoctor.util.secret import masked
+from hadoctor.util.masking import Masks
 
 FORMAT = 1
 
 
 def dump(node: NodeSnapshot) -> str:
     """The facts as JSON text, without passwords and keys."""
+    cib = node.texts.get(CIB)
+    masks = Masks([cib.data] if isinstance(cib, Text) else [])
     texts: dict[str, Any] = {}
     for name, text in node.texts.items():
         if isinstance(text, Unknown):
             texts[name] = dump_unknown(text)
         else:
-            texts[name] = {"origin": text.origin, "text": shown(masked(text.data))}
+            texts[name] = {"origin": text.origin, "text": shown(masks.text(text.data))}
     return json.dumps(
         {
             "format": f"{MARK}-{FORMAT}",
@@ -37,12 +39,28 @@ def dump(node: NodeSnapshot) -> str:
             "taken": node.taken,
             "texts": texts,
             "facts": dict(
-                sorted((k.__name__, serialize.dump(fact)) for k, fact in node.facts.items())
+                sorted(
+                    (k.__name__, _masked(serialize.dump(fact), masks))
+                    for k, fact in node.facts.items()
+                )
             ),
         },
         # The format comes first, because such a file is recognised by its beginning.
         indent=1,
     )
+
+
+def _masked(fact: Any, masks: Masks) -> Any:
+    """Facts quote logs and error messages, in which an agent may have repeated its password."""
+    if isinstance(fact, dict):
+        return {name: _masked(one, masks) for name, one in fact.items()}
+    if isinstance(fact, list):
+        return [_masked(one, masks) for one in fact]
+    if not isinstance(fact, str):
+        return fact
+    data = fact.encode("utf-8", "replace")
+    masked = masks.messages(data) if " " in fact else masks.text(data)
+    return fact if masked == data else shown(masked)
 
 
 def load(data: bytes) -> NodeSnapshot:

@@ -6,6 +6,7 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.edit import apply
+from hadoctor.engine.discretion import Nearby
 from hadoctor.finding import Applicability
 from hadoctor.report.frame import HANG, Mark, Piece, frame, gutter, line_text
 from hadoctor.report.text import printable
@@ -165,7 +166,11 @@ def corrected(fix: Fix) -> str:
     first = _alike(before, after)
     last = _alike(before[first:][::-1], after[first:][::-1])
     new = after[first : len(after) - last]
-    return line_text(new[0].rstrip(b"\r")) if len(new) == 1 and new[0].strip() else ""
+    if len(new) != 1 or not new[0].strip():
+        return ""
+    # The name of a secret may be in another line, or the fix may have moved it away.
+    near = Nearby((fix.edits[0].span.source.span(start, end),))
+    return near.copied(line_text(new[0].rstrip(b"\r")))
 
 
 def _alike(one: Sequence[bytes], other: Sequence[bytes]) -> int:

@@ -70,7 +70,7 @@ def _part(marks: list[Mark], wide: int, room: int) -> Iterator[list[Piece]]:
 def _line(line: int, marks: list[Mark], wide: int, room: int) -> Iterator[list[Piece]]:
     source = marks[0].at.source
     start = source.line_starts[line - 1]
-    data = masked(source.line_bytes(line))
+    data = source.masked(start, start + len(source.line_bytes(line)))
     places = [(m.at.start - start, min(m.at.end - start, len(data))) for m in marks]
     begin, end = _part_shown(data, min(places)[0], max(end for _, end in places), room)
     left_out, data, right_out = data[:begin], data[begin:end], data[end:]

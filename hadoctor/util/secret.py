@@ -1,58 +1,288 @@
-"""Finds secrets in texts and masks them: no password is ever shown or saved."""
+"""What is secret, and where it is in a text. Every output that hides secrets asks here.
+
+A secret is recognised by its name. No parser is used, because the line that a report shows is often
+the one that cannot be parsed. This module is also sent to the nodes.
+"""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 
-NAME = rb"[\w.-]*(?:passw|passphrase|secret|credential|api_?key|private_?key|token_?key)[\w.-]*"
-_FORMS = (
-    # corosync.conf: the key in the file, and options with names of secrets.
-    rb"(?im)^(?P<before>\s*(?:key|" + NAME + rb")\s*[:=]\s*)(?P<value>.*\S)",
-    # A pair that is quoted as a whole.
-    rb"(?i)(?P<before>(?<![=\w])([\"'])" + NAME + rb"=)(?P<value>[^\"'\n]+)(?=\2)",
-    # crm text, and options anywhere: password=x, "password=x y".
-    rb"(?i)(?P<before>(?<![\w.-])[\"']?"
-    + NAME
-    + rb"=)(?P<value>\"[^\"\n]*\"|'[^'\n]*'|[^\s\"'<>]+)",
-    # XML: the name before the value, and after it.
-    rb"(?i)(?P<before>\bname=([\"'])" + NAME + rb"\2[^<>]*?\bvalue=[\"'])(?P<value>[^\"'<>]+)",
-    rb"(?i)(?P<before>\bvalue=[\"'])(?P<value>[^\"'<>]+)(?=[\"'][^<>]*?\bname=[\"']"
-    + NAME
-    + rb"[\"'])",
-)
-
-
-_PIECE = 65536
-_WORDS = (b"key", b"passw", b"passphrase", b"secret", b"credential")
+_CERTAIN = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
+_NAME = _CERTAIN + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
+_HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
+"""Such a parameter says where the secret is, or how it is used."""
+_MISSPELT = b"password passwd passphrase secret token community apikey apitoken accesskey testpass"
+_NOT_MISSPELT = (b"passed", b"taken", b"tokens")
+_GLUED = rb"(?i)[\w-]{0,30}?(?:passw(?:or)?d|token|community|[_i]key|_pass)|secret"
+"""The beginning of a word in which the `=` after the name was lost."""
 _PLACEHOLDER = r"(?s)\*+|[/$<{%@].*|lrm://.*"
 """Values that are not secret themselves: stars, a path, a template variable, and Pacemaker's
 placeholder for values that it stores elsewhere (cibsecret)."""
 
+_PIECE = 4096
+_REACH = 2048
+"""How far the beginning of a statement or a tag is searched for."""
+_LETTERS = bytes(
+    one if re.match(rb"[a-z_.-]", bytes([one])) else 32 for one in bytes(range(256)).lower()
+)
+_QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
+_WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
+_BLANKS = rb"(?:[ \t]|\\\r?\n)*"
+_REST = rb"(?:[^\\\r\n]|\\\r?\n?)*"
+_NEXT = rb"[\"']?\$?[\w.-]+=[^\s=]|(?:op|meta|params|utilization|operations)\s|[\r\n]|\Z"
+"""What can follow a parameter in crm text."""
+_ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
 
-def mentioned(text: bytes) -> bool:
-    """Whether a text may contain a secret. Fast, but only a negative answer is certain."""
-    # In overlapping pieces, as a copy of a large CIB would add to the peak of memory.
-    pieces = (text[at : at + _PIECE + 16].lower() for at in range(0, len(text), _PIECE))
-    return any(word in piece for piece in pieces for word in _WORDS)
+
+@lru_cache(maxsize=4096)
+def is_secret_name(name: bytes) -> bool:
+    """Whether a parameter with this name holds a secret, even if the name is misspelt."""
+    name = name[-100:].lower()
+    if re.search(_HARMLESS, name):
+        return False
+    if re.search(_NAME, name):
+        return True
+    parts = re.split(rb"[_.-]", name)
+    return any(
+        _resembles(end, word, 1 if len(word) < 8 else 2)
+        for end in {parts[-1], b"".join(parts[-2:])}.difference(_NOT_MISSPELT)
+        for word in _MISSPELT.split()
+    )
+
+
+def _resembles(one: bytes, other: bytes, typos: int) -> bool:
+    if abs(len(one) - len(other)) > typos or len(set(other).difference(one)) > typos:
+        return False
+    while one and one[:1] == other[:1]:
+        one, other = one[1:], other[1:]
+    if one == other or not typos:
+        return one == other
+    rests = [(one[1:], other), (one, other[1:]), (one[1:], other[1:])]
+    if one[:2] == other[1::-1]:
+        rests.append((one[2:], other[2:]))
+    return any(_resembles(a, b, typos - 1) for a, b in rests)
 
 
 def is_secret(name: str, value: str) -> bool:
-    """Whether the value of an option with that name is secret."""
-    named = re.fullmatch(NAME, name.encode(), re.IGNORECASE) is not None
-    return named and value != "" and re.fullmatch(_PLACEHOLDER, value) is None
+    """Whether a parameter has a secret in plain text."""
+    return is_secret_name(name.encode()) and value != "" and not re.fullmatch(_PLACEHOLDER, value)
 
 
-@lru_cache(maxsize=2)
+def mentioned(text: bytes) -> bool:
+    """Whether a text has a word that may be the name of a secret."""
+    return any(_names(text))
+
+
+def secrets(text: bytes) -> list[tuple[int, int]]:
+    """The start and end of all that people must not see, in order. In a damaged line, that is
+    everything that may belong to the secret."""
+    found: list[tuple[int, int]] = []
+    for start, end in sorted((*keys(text), *values(text, _damaged_value))):
+        if found and start <= found[-1][1]:
+            found[-1] = found[-1][0], max(end, found[-1][1])
+        elif start < end:
+            found.append((start, end))
+    return found
+
+
 def masked(text: bytes) -> bytes:
-    """The text with each secret replaced by the same number of stars, so that positions stay valid.
-    Cached, because it is called for each finding on a line, and long lines can have many."""
-    if not mentioned(text):
-        return text
-    for form in _FORMS:
-        text = re.sub(form, _stars, text)
-    return text
+    """The text without its secrets. Positions and line numbers stay valid."""
+    return starred(text, secrets(text))
 
 
-def _stars(match: re.Match[bytes]) -> bytes:
-    return match["before"] + b"*" * len(match["value"])
+def starred(text: bytes, places: Iterable[tuple[int, int]]) -> bytes:
+    """The text with a star for each byte at these places, except line ends."""
+    result = bytearray(text)
+    for start, end in places:
+        result[start:end] = re.sub(rb"[^\r\n]", b"*", text[start:end])
+    return bytes(result)
+
+
+def keys(text: bytes) -> Iterator[tuple[int, int]]:
+    """The places of totem.key: in a corosync.conf, a comment, or the output of corosync-cmapctl."""
+    if b"key" in text:
+        line = rb"(?m)(?:^|[{#\r])[ \t]*(?:totem\.)?key(?: \(str\) =|[ \t]*[:=])[ \t]*(\S[^\r\n]*)"
+        yield from (_stripped(one) for one in re.finditer(line, text))
+    if not _is_conf(text):
+        return
+    # The name is misspelt or has no colon, and the key may go on in the next line.
+    name = rb"(?im)^[^a-z\n#]{0,20}(?:k[key]{1,3}|ek?y)(?![\w.-])[ \t:=]*"
+    damaged = name + rb"([^\r\n]*(?:\r?\n[^\s:{}#]+\r?$)*)"
+    yield from (_stripped(one) for one in re.finditer(damaged, text))
+    # Nothing else in this file is such a long run of random characters.
+    for run in re.finditer(rb"(?<![\w+/.-])(?:key)?([\w+][\w+/=]{64,})", text):
+        if len(set(run[1])) >= 16 and re.search(rb"\d", run[1]):
+            yield run.span(1)
+
+
+def _is_conf(text: bytes) -> bool:
+    return b"totem" in text and re.search(rb"totem[\s:]{0,9}\{", text) is not None
+
+
+def _stripped(match: re.Match[bytes]) -> tuple[int, int]:
+    return match.start(1), match.start(1) + len(match[1].rstrip())
+
+
+def values(
+    text: bytes, value_after: Callable[[re.Match[bytes]], tuple[int, int]]
+) -> Iterator[tuple[int, int]]:
+    """The places of the values that belong to secret names, and of passwords in URLs. `value_after`
+    finds the value of a name outside XML."""
+    if b"@" in text:
+        yield from (url.span(1) for url in re.finditer(rb"://[\w.%-]*:([^\s/@\"']+)@", text))
+    done, conf = 0, _is_conf(text)
+    for name in _names(text):
+        if name.start() < done or _is_timeout(name, conf):
+            continue
+        for start, end in _xml_values(name) or [value_after(name)]:
+            if start < end and text[start:end].strip(b"\"'") != b"lrm://":
+                done = max(done, end)
+                yield start, end
+
+
+def _names(text: bytes) -> Iterator[re.Match[bytes]]:
+    """Most pieces of a large text have no such word, and their few different words show that fast."""
+    word, at = re.compile(rb"[\w.-]+"), 0
+    while at < len(text):
+        last = word.match(text, at + _PIECE)
+        end = last.end() if last else at + _PIECE
+        if any(map(_is_suspect, set(text[at:end].translate(_LETTERS, b"0123456789").split()))):
+            yield from (one for one in word.finditer(text, at, end) if _is_suspect(one[0]))
+        at = end
+
+
+@lru_cache(maxsize=4096)
+def _is_suspect(word: bytes) -> bool:
+    if len(word) < 3 or re.search(_HARMLESS, word[-20:]):
+        return False
+    return is_secret_name(word) or bool(re.search(rb"(?i)token|community|_pass|passw", word))
+
+
+def _is_timeout(name: re.Match[bytes], conf: bool) -> bool:
+    """corosync's `token` is a time."""
+    if not name[0].lower().endswith(b"token"):
+        return conf and not re.search(_CERTAIN, name[0].lower())
+    number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])"
+    return bool(re.compile(number).match(name.string, name.end())) or (
+        conf and not _in_parameters(name)
+    )
+
+
+def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
+    """The value of the nvpair with this name, or all that may be its value if the tag is damaged."""
+    text, (start, end) = name.string, name.span()
+    before = text[max(0, start - 12) : start]
+    named = re.search(rb"(?:name(?:\W{1,5}|=&quot;)|(?<!id=)[\"'])\Z", before)
+    assigned = re.compile(rb"=(?![\"'][/ ])").match(text, end)
+    if not named or assigned or not is_secret_name(name[0]):
+        return []
+    near = max(0, start - _REACH)
+    opening = max(near, text.rfind(b"<", near, start))
+    tag = re.compile(rb"<([\w:-]+)(?:" + _ATTRIBUTE + rb")+\s*/?>").match(text, opening)
+    pair = tag is not None and tag[1].startswith(b"nv")
+    if tag and tag.end() > end and not (pair and b"value" not in tag[0] and tag[0][-2:] != b"/>"):
+        found = list(re.compile(_ATTRIBUTE).finditer(text, opening, tag.end()))
+        own = [one[1] for one in found if one.start() < start < one.end()]
+        # In an nvpair, the names of the attributes may be misspelt as well.
+        return [
+            (one.start(2) + 1, one.end(2) - 1)
+            for one in found
+            if (one[1] == b"value" and b"name" in own)
+            or (
+                pair
+                and own not in ([], [b"value"], [b"id"])
+                and one[1] not in (b"id", b"id-ref", *own)
+            )
+        ]
+    return _in_damaged_tag(name, start - len(named[0]))
+
+
+def _in_damaged_tag(name: re.Match[bytes], label: int) -> list[tuple[int, int]]:
+    """`label`: where the attribute with the name begins."""
+    text, near = name.string, max(0, name.start() - _REACH)
+    begin = max(near, text.rfind(b"/>", near, label), text.rfind(b"<nvpair", near, label))
+    following = re.compile(rb"<nvpair|</\w|\n\s{0,99}<").search(
+        text, name.end(), label + 8 * _REACH
+    )
+    end = following.start() if following else min(len(text), label + 8 * _REACH)
+    if not re.compile(rb"nvpair|value=").search(text, begin, end):
+        return []
+    after = _past(rb"\W{0,99}value=?[\"']?|[\"']", text, name.end())
+    earlier = re.compile(rb"value=?[\"']?|\bv[^=]{0,7}=").search(text, begin, label)
+    return [*([(earlier.end(), label)] if earlier else []), (after, end)]
+
+
+def _statement(name: re.Match[bytes]) -> bytes:
+    """The text before a name in its line, with the lines that it continues."""
+    before = name.string[max(0, name.start() - _REACH) : name.start()]
+    return before.replace(b"\\\n", b" ").replace(b"\\\r\n", b" ").rpartition(b"\n")[2]
+
+
+def _in_parameters(name: re.Match[bytes]) -> bool:
+    """Whether a name is among the parameters of a resource in crm text."""
+    return bool(re.search(rb"\bparams\s|\bstonith:|\bprimitive +\S{1,99} +\S", _statement(name)))
+
+
+def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
+    """What follows a name, up to where something else certainly begins."""
+    text, before, listed = name.string, _statement(name), _in_parameters(name)
+    if is_secret_name(name[0]):
+        at = _past(rb"[ \t]*=" if name[0][:2] != b"--" else rb"[ =]", text, name.end())
+        if at > name.end() and (listed or before.strip() or text[name.end()] == ord("=")):
+            return _assigned(text, at, before, listed)
+        # As in an INI or YAML file.
+        at = _past(rb"[ \t]*[:=][ \t]*", text, name.end())
+        if at > name.end() and not before.strip(b" \t#"):
+            return at, _past(rb"[^\r\n]*", text, at)
+    # Among parameters, a name without '=' is a mistake, and the secret follows.
+    outside = before.rstrip(b"\"'\\")
+    if not listed or not outside[-1:].isspace() or _open_quote(outside):
+        return 0, 0
+    glued = re.match(_GLUED, name[0])
+    if text[name.end() : name.end() + 1] == b"=" or not (glued or is_secret_name(name[0])):
+        return 0, 0
+    at = _past(_BLANKS, text, name.start() + glued.end() if glued else name.end())
+    return at, _words_end(text, at, listed)
+
+
+def _assigned(text: bytes, at: int, before: bytes, listed: bool) -> tuple[int, int]:
+    quote = _open_quote(before)
+    if quote:
+        end = _past(rb"(?:\\.|[^\n\\%s])+(?=%s(?![^\s/>,}]))" % (quote, quote), text, at)
+        if end > at:
+            following = _past(_BLANKS, text, end + 1)
+            more = listed and following > end + 1 and not re.compile(_NEXT).match(text, following)
+            return at, _words_end(text, following, listed) if more else end
+    start = _past(_BLANKS, text, at)
+    if start > at and re.compile(_NEXT).match(text, start):
+        return 0, 0
+    return start, _words_end(text, start, listed)
+
+
+def _open_quote(before: bytes) -> bytes:
+    unclosed = re.search(rb"[\"']", re.sub(_QUOTED, b"", before.rpartition(b"<")[2]))
+    return unclosed[0] if unclosed else b""
+
+
+def _words_end(text: bytes, at: int, listed: bool) -> int:
+    """The end of a value. Among parameters, words without a name are a part of it."""
+    while True:
+        end = _past(_WORD, text, at)
+        quote = text[end : end + 1]
+        if quote in (b'"', b"'"):
+            # It is not closed, or in the next line if the text was wrapped.
+            wrapped = rb"(?:\r?\n[^\n=%s]*%s(?!\S))?" % (quote, quote)
+            return _past(_REST + wrapped, text, end)
+        following = _past(_BLANKS, text, end)
+        if not listed or following == at or re.compile(_NEXT).match(text, following):
+            return end
+        at = following
+
+
+def _past(pattern: bytes, text: bytes, at: int) -> int:
+    """The position after the pattern; `at` if it does not match there."""
+    found = re.compile(pattern).match(text, at)
+    return found.end() if found else at

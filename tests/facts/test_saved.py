@@ -23,7 +23,7 @@ from hadoctor.facts.serialize import LoadError
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.inputs.files import given as read_given
 from hadoctor.inputs.saved import _fact, dump, load
-from hadoctor.inputs.snapshot import CIB, CONF, NodeSnapshot, Text
+from hadoctor.inputs.snapshot import CIB, CONF, NodeSnapshot, Text, subjects
 from hadoctor.target import DEFAULTS
 
 NODE = NodeSnapshot(
@@ -155,3 +155,20 @@ def test_a_file_that_is_not_saved_facts_stays_what_it_is(tmp_path: Path) -> None
     (one,) = read_given("corosync.conf", b"totem {\n}\n", DEFAULTS)
     assert isinstance(one, Subject)
     assert one.input.kind == "corosync.conf"
+
+
+@pytest.mark.parametrize("name", ["community", "token", "access_key", "api_token", "pasword"])
+def test_masking_hides_tokens_and_changes_no_finding(name) -> None:
+    cib = NODE.texts[CIB].data.replace(b"passwd", name.encode()).replace(b"geheim", b"it's-Zq7Xw9")
+    key = b"".join(b"%d" % one for one in range(100)).replace(b"1", b"abcdef")
+    conf = b"totem {\n    version: 2\n    token: 300\n    key: %s # old }\n}\n" % key
+    texts = {CONF: Text("corosync.conf", conf), CIB: Text("cibadmin --query", cib)}
+    node = NODE._replace(texts=texts, facts={Identity: Unknown("failed: -P it's-Zq7Xw9")})
+    saved = dump(node)
+    assert "Zq7Xw9" not in saved
+    assert key[:20].decode() not in saved
+
+    def findings(one):
+        return [str(found) for found in run(subjects(one, DEFAULTS), chosen()).findings]
+
+    assert findings(load(saved.encode())) == findings(node) != []

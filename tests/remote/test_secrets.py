@@ -7,8 +7,8 @@ import sys
 
 import pytest
 
-from hadoctor.remote.agent.masking import Masks
 from hadoctor.remote.agent.wire import decode
+from hadoctor.util.masking import Masks
 from tests.patience import ends
 from tests.remote.standin import ROOT, conf, hadoctor
 

@@ -17,7 +17,7 @@ from hadoctor.probe.procfs import children, details, measure
 from hadoctor.probe.system import System
 from hadoctor.probe.tasks import TASKS, excerpts
 from hadoctor.probe.world import ProcessInfo
-from hadoctor.remote.agent.masking import Masks
+from hadoctor.util.masking import Masks
 
 CIBS = "/var/lib/pacemaker/cib"
 CIBS_MAX = 5

@@ -1,4 +1,4 @@
-"""Removes secrets from answers before they leave the node.
+"""Removes secrets from what leaves a node: its answers over ssh, and its saved facts.
 
 Unlike the texts that `secret.masked` prepares for people, these are still to be parsed and checked:
 their syntax and positions stay valid, and different keys stay different.
@@ -11,24 +11,14 @@ import re
 from collections.abc import Iterable
 from hashlib import shake_256
 
-from hadoctor.util.secret import NAME
+from hadoctor.util.secret import is_secret_name, keys, values
 
-_SECRET_NAME = re.compile(NAME + rb"|(?:.*[_-])?(?:pass|pwd|token|community|access_key)", re.I)
-_HARMLESS_NAME = re.compile(rb".*[_-](?:script|file|path|method|use_empty)", re.I)
-_HINT = re.compile(rb"pass|pwd|secret|credential|token|community|key(?<!tion[_-]key)")
-"""Other lines are skipped, like the many with operation_key and transition-key in a CIB."""
-# The closing quote is missing if a file is cut off.
-_QUOTED = rb"\"[^\"]*(?:\"|\Z)|'[^']*(?:'|\Z)"
-_NVPAIR = re.compile(rb"<nvpair(?:\s+[\w:-]+\s*=\s*(?:" + _QUOTED + rb"))+")
-_ATTRIBUTE = re.compile(rb"(?<=\s)([\w:-]+)\s*=\s*(" + _QUOTED + rb")")
-_OPTION = re.compile(rb"(?<![\w.-])(?:([\w.-]+)=|(--[\w-]+) +)")
-_WORD = re.compile(rb"\"[^\"]*\"|'[^']*'|[^\s\"<]+")
+_WORD = re.compile(rb"\"(?:[^\"\\\n]|\\.)*\"|'[^'\n]*'|[^\s\"<]+|\".*")
 _MOUNT_OPTION = re.compile(rb"[^\s,]+")
-_CHANGE = re.compile(rb"nvpair\[@id='[^']*?([^'-]*)'\].{0,200}?@value=(.*)")
+_CHANGE = re.compile(rb"nvpair\[@id='[^']{0,300}?([^'-]{0,100})'\].{0,200}?@value=(.*)")
 """How Pacemaker logs a new value."""
-_INLINE_KEY = re.compile(rb"(?:^|[{#])[ \t]*(?:totem\.)?key(?: \(str\) =|[ \t]*[:=])[ \t]*(.*\S)")
 _KEY_SYNTAX = re.compile(rb"[\s{}]|(?<=\s)#")
-_GARBLED = re.compile(rb"(\xc2\xa0|\xe2\x80[\x8b-\x9f])|.", re.S)
+_GARBLED = re.compile(rb"(\xc2\xa0|\xe2\x80[\x8b-\x9f]|[\r\n])|.", re.S)
 """Typographic quotes, dashes and spaces are kept: they come from a web page, and are a finding."""
 _REASON = re.compile(rb"(?:exit-?reason|exit_reason)=(\"[^\"]*\")")
 _ENTITIES = {b"lt": b"<", b"gt": b">", b"quot": b'"', b"apos": b"'", b"amp": b"&"}
@@ -45,18 +35,17 @@ class Masks:
     """
 
     def __init__(self, cibs: Iterable[bytes], vocabulary: Iterable[bytes] = ()) -> None:
-        values: set[bytes] = set()
+        known: set[bytes] = set()
         public = set(vocabulary)
         for cib in cibs:
-            secrets = filter(None, map(_secret_value, _NVPAIR.findall(cib)))
-            values.update(_unquoted(one[2]) for one in secrets)
+            known.update(cib[start:end] for start, end in values(cib, lambda _: (0, 0)))
             public.update(re.findall(rb'\s(?:id|uname|type)="([^"]*)"', cib))
             public.update(re.findall(rb'"(?:cluster-name|username|login)" value="([^"]*)"', cib))
-        values = {one for one in values | set(map(_unescaped, values)) if len(one) > 3} - public
-        self._in_messages = _any_of(values)
+        known = {one for one in known | set(map(_unescaped, known)) if len(one) > 3} - public
+        self._in_messages = _any_of(known)
         # Outside messages, a simple word or a number is more likely to mean something else.
         simple = re.compile(rb".{,7}|[a-z]+|[\d.]+")
-        self._anywhere = _any_of({one for one in values if not simple.fullmatch(one)})
+        self._anywhere = _any_of({one for one in known if not simple.fullmatch(one)})
 
     def text(self, data: bytes, path: str = "") -> bytes:
         """A file, or the output of a command."""
@@ -84,44 +73,18 @@ class Masks:
 
 
 def _by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
-    if not _HINT.search(data.lower()):
-        return data
-    lines = _NVPAIR.sub(_nvpair, data).split(b"\n")
-    return b"\n".join(_line(one, word) if _HINT.search(one.lower()) else one for one in lines)
+    def value_after(name: re.Match[bytes]) -> tuple[int, int]:
+        sign = re.compile(rb"=| +" if name[0][:2] == b"--" else rb"=").match(data, name.end())
+        value = word.match(data, sign.end()) if sign and is_secret_name(name[0]) else None
+        return value.span() if value else (0, 0)
 
-
-def _is_secret(name: bytes) -> bool:
-    name = name[-100:]
-    return bool(_SECRET_NAME.fullmatch(name)) and not _HARMLESS_NAME.fullmatch(name)
-
-
-def _secret_value(nvpair: bytes) -> re.Match[bytes] | None:
-    found = {one[1]: one for one in _ATTRIBUTE.finditer(nvpair)}
-    name, value = found.get(b"name"), found.get(b"value")
-    if name is None or value is None or _unquoted(value[2]) == b"lrm://":
-        return None
-    return value if _is_secret(_unquoted(name[2])) else None
-
-
-def _nvpair(match: re.Match[bytes]) -> bytes:
-    value = _secret_value(match[0])
-    if value is None:
-        return match[0]
-    return match[0][: value.start(2)] + _stars(value[2]) + match[0][value.end(2) :]
-
-
-def _line(line: bytes, word: re.Pattern[bytes]) -> bytes:
-    line = _INLINE_KEY.sub(lambda one: _with(one, 1, _stand_in(one[1])), line)
-    line = _CHANGE.sub(
-        lambda one: _with(one, 2, _stars(one[2])) if _is_secret(one[1]) else one[0], line
-    )
-    masked, done = bytearray(line), 0
-    for option in _OPTION.finditer(line):
-        secret = option.end() >= done and _is_secret(option[1] or option[2])
-        value = word.match(line, option.end()) if secret else None
-        if value:
-            done = value.end()
-            masked[value.start() : done] = _stars(value[0])
+    masked, done = bytearray(data), 0
+    changes = (one.span(2) for one in _CHANGE.finditer(data) if is_secret_name(one[1]))
+    for start, end in (*values(data, value_after), *changes):
+        masked[start:end] = _stars(data[start:end])
+    for start, end in sorted(keys(data), key=lambda place: (place[0], -place[1])):
+        if start >= done:
+            masked[start:end], done = _stand_in(data[start:end]), end
     return bytes(masked)
 
 
@@ -160,14 +123,14 @@ def _with(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
     return match.string[match.start() : match.start(last_group)] + new
 
 
-def _any_of(values: set[bytes]) -> re.Pattern[bytes] | None:
+def _any_of(texts: set[bytes]) -> re.Pattern[bytes] | None:
     """Short values only count as whole words; longer ones also in `-Psecret`."""
     forms = [
         re.escape(one) if len(one) > 7 else rb"(?<!\w)" + re.escape(one) + rb"(?!\w)"
-        for one in sorted(values, key=len, reverse=True)
+        for one in sorted(texts, key=len, reverse=True)
     ]
     return re.compile(b"|".join(forms)) if forms else None
 
 
-def _hide(values: re.Pattern[bytes] | None, data: bytes) -> bytes:
-    return values.sub(lambda one: b"*" * len(one[0]), data) if values else data
+def _hide(known: re.Pattern[bytes] | None, data: bytes) -> bytes:
+    return known.sub(lambda one: b"*" * len(one[0]), data) if known else data
