@@ -6,10 +6,10 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, TextIO
 
+from hadoctor.engine.discretion import reveals
 from hadoctor.finding import Applicability, Severity
 from hadoctor.source import Span, shown
 from hadoctor.target import dotted
-from hadoctor.util.secret import mentioned
 
 if TYPE_CHECKING:
     from hadoctor.engine.run import Report, Skipped
@@ -174,9 +174,7 @@ def finding_object(reported: Reported) -> dict[str, Any]:
             "applicability": fix.applicability.value,
             "edits": [
                 {**_place(edit.span), "text": shown(edit.text.encode("latin-1"))}
-                for edit in fix.edits
-                # One that restores the whole file would reveal the passwords in it.
-                if edit.span != edit.span.source.whole or not mentioned(edit.text.encode("latin-1"))
+                for edit in (() if reveals(fix) else fix.edits)
             ],
         },
     }
