@@ -59,9 +59,9 @@ def test_a_rule_that_is_cut_off_does_not_pass(cli):
         )
 
     resources(1000)
-    assert cli("check c.crm --write-baseline b.json").code == 0
+    assert cli("check c.crm --select RES005 --write-baseline b.json").code == 0
     resources(1001)
-    done, texts = all_formats(cli, "check c.crm --baseline b.json")
+    done, texts = all_formats(cli, "check c.crm --select RES005 --baseline b.json")
     assert done.code == 3
     assert "no new problems" not in done.out
     assert "hadoctor_complete 0" in texts.pop("prometheus")
