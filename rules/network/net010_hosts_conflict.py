@@ -137,8 +137,8 @@ def hosts_conflict(
                         fix=Fix(
                             sh(
                                 "check which one answers (ping {}, ping {}), and correct the other one on every node",
-                                first.literal,
-                                near,
+                                str(first.literal),
+                                str(near),
                             ),
                             (),
                             Applicability.GUIDED,
