@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.bundle.tree import Tree
 from hadoctor.facts import Unknown
+from hadoctor.probe.declared import Recorded
 
 NOT_COLLECTED = Unknown("not in the bundle")
 CONF_FILE = "etc/corosync/corosync.conf"
@@ -46,6 +47,11 @@ def command_name(command: str) -> str:
     """The name that sos gives to the file with its output: `ip_-d_address`."""
     command = re.sub(r"^/(?:usr/)?s?bin/", "", command[:255])
     return re.sub(r"[^\w./-]+", "_", command).replace("/", ".").strip("._-")
+
+
+def output_names(command: Recorded) -> tuple[str, ...]:
+    """Patterns for the names under which bundles have the output."""
+    return re.escape(command_name(command.line)), *command.also
 
 
 def sections(text: str, heading: str) -> Iterator[tuple[str, str]]:

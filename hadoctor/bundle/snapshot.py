@@ -1,7 +1,7 @@
 """The facts of a node in a bundle.
 
 Many probes take a file that they cannot read for one that does not exist. So a probe runs only if
-it is listed here, and the facts of all others are unknown.
+it says so (`in_bundle`), and the facts of all others are unknown.
 """
 
 from __future__ import annotations
@@ -16,13 +16,14 @@ from hadoctor.bundle.outputs.status import ORIGIN, Status
 from hadoctor.bundle.timeline import Event
 from hadoctor.bundle.world import BundleWorld
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.all import KINDS
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.membership import Membership, Quorate
 from hadoctor.facts.node.names import Names
+from hadoctor.facts.node.offset import ClockOffset
+from hadoctor.facts.node.power_key import PowerKey
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
@@ -30,57 +31,23 @@ from hadoctor.facts.subject import Subject
 from hadoctor.inputs.installed import installed
 from hadoctor.inputs.snapshot import CIB, SBD, NodeSnapshot, Text, subjects
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.probe import (
-    boot_mounts,
-    carriers,
-    clock,
-    corosync,
-    drbd,
-    files,
-    firewall_units,
-    identity,
-    kernel,
-    log,
-    names,
-    power_key,
-    restarts,
-    routes,
-    sbd,
-    services,
-    sockets,
-    stack,
-    storage,
-    units,
-)
-from hadoctor.probe.gather import gather
+from hadoctor.probe.gather import Probe, gather
 from hadoctor.probe.node import probes
 from hadoctor.probe.pacemaker import starting
 from hadoctor.probe.reply import reply
-from hadoctor.probe.texts import SBD_PATHS, texts
+from hadoctor.probe.texts import Texts, texts
 
-_ALWAYS = (
-    boot_mounts,
-    corosync,
-    firewall_units,
-    identity,
-    names,
-    restarts,
-    routes,
-    services,
-    sockets,
-    stack,
-    storage,
-    units,
-)
 _ONE_LOOK = "needs two readings of a counter, but a bundle has only one"
 
 
 def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
     world = BundleWorld(node, events)
-    answerable = _answerable(node, world)
-    facts: dict[type, Any] = dict.fromkeys(KINDS, NOT_COLLECTED)
-    facts.update(gather(world, (one for one in probes() if one.ask in answerable)).facts)
+    kinds = (one.kind for one in probes(together=True) if one.kind is not Texts)
+    facts: dict[type, Any] = dict.fromkeys((*kinds, ClockOffset), NOT_COLLECTED)
+    facts.update(gather(world, (one for one in probes() if _answerable(one, world))).facts)
     facts[Firewall] = firewall(node)
+    if node.tool != "sos report":
+        facts[PowerKey] = NOT_COLLECTED  # The drop-ins may be missing.
     if isinstance(facts[Names], Names):
         # A name that is not in the hosts file may be in DNS.
         facts[Names] = Names(tuple(one for one in facts[Names].answers if one.addresses))
@@ -113,18 +80,10 @@ def undecided(node: Collected) -> dict[str, str]:
     return found
 
 
-def _answerable(node: Collected, world: BundleWorld) -> set[object]:
-    has = node.files.get
-    given: dict[object, object] = {
-        carriers.carriers: node.files.names(carriers.BONDING),
-        clock.clock: world.units.known,
-        drbd.drbd: has("/proc/drbd"),
-        log.log: any(node.logs),
-        power_key.power_key: node.tool == "sos report" and has(f"/etc/{power_key.CONF}"),
-        sbd.sbd_disks: any(map(has, SBD_PATHS)),
-    }
-    always = (probe.ask for module in _ALWAYS for probe in module.PROBES)
-    return {*always, files.authkey, kernel.sysctls, *filter(given.get, given)}
+def _answerable(probe: Probe, world: BundleWorld) -> bool:
+    if callable(probe.in_bundle):
+        return not isinstance(probe.in_bundle(world), Unknown)
+    return probe.in_bundle
 
 
 def _status(node: NodeSnapshot) -> Status | None:

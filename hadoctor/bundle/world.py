@@ -6,32 +6,19 @@ from collections.abc import Callable, Collection, Sequence
 from typing import Any, TypeVar
 
 from hadoctor.bundle import logs
-from hadoctor.bundle.collected import COROSYNC_LOG, NOT_COLLECTED, Collected, field
+from hadoctor.bundle.collected import COROSYNC_LOG, NOT_COLLECTED, Collected, field, output_names
 from hadoctor.bundle.outputs import fencing, host, ip
 from hadoctor.bundle.outputs.systemd import Units
 from hadoctor.bundle.timeline import Event
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
 from hadoctor.probe import tasks
+from hadoctor.probe.declared import Recorded, declared
 from hadoctor.probe.storage import mount_of
 from hadoctor.probe.world import LIMIT, SIZE_MAX, Direct, FileStat, Mounts, ProcessInfo, Ran, Space
 from hadoctor.source import Source
 
 T = TypeVar("T")
-_STATUS = "crm_corosync_status"
-_RECORDED = {
-    "cibadmin --query": ("</cib>", "cibadmin_-Q"),
-    "corosync-cmapctl": (") = ", "corosync-cmapctl"),
-    "corosync-cfgtool -s": (" ID ", "corosync-cfgtool_-s", _STATUS),
-    "corosync-quorumtool -s -i": ("Quorate:", "corosync-quorumtool_-s.*", "Quorum_status", _STATUS),
-    "corosync-qdevice-tool -s": ("State:", "Qdevice_status", "pcs_quorum_device_status.*"),
-    "firewall-cmd --list-all-zones": ("target:", "firewall-cmd_--list-all-zones"),
-    "firewall-cmd --permanent --list-all-zones": (
-        "target:",
-        "firewall-cmd_--permanent_--list-all-zones",
-    ),
-}
-"""A text that every answer contains, and the commands that give the answer."""
 _CONVERTED: dict[str, Callable[[Collected], str | None]] = {
     "ip -j addr": ip.addresses,
     "ip -j neigh": ip.neighbours,
@@ -109,8 +96,9 @@ class BundleWorld(Direct):
 
     def _answer(self, command: Sequence[str]) -> Ran | str | None:
         node, line = self._node, " ".join(command)
-        if line in _RECORDED:
-            return node.output(*_RECORDED[line][1:], having=_RECORDED[line][0])
+        for one in declared("READS"):
+            if isinstance(one, Recorded) and one.line == line:
+                return node.output(*output_names(one), having=one.having)
         match command:
             case ["corosync-cmapctl", "-m", "stats", prefix]:
                 text = node.output("corosync-cmapctl_-m_stats", having=") = ")

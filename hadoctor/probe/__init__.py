@@ -6,5 +6,6 @@
 * `node` runs all probes: `gather` at once, each in its own thread.
 * `watched` makes a fact Unknown if one of its questions got no answer.
 * `query`, `reply`, `systemctl`, `processes`, `configuration`, `dropins` and `sample` help the probes.
-* All other modules have the probes of one topic, in `PROBES`.
+* All other modules have the probes of one topic, in `PROBES`, and what they read, in `READS`; `declared`
+  finds them.
 """

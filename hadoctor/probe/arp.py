@@ -49,4 +49,5 @@ def _ask(world: World, own: Local) -> ArpAnswer | Unknown | None:
     return None if ran.ok else Unknown("needs root, and arping from iputils")
 
 
-PROBES = (Probe(ArpAnswers, "arp", arp_answers),)
+READS = (r"arping -f -D -w 1 -I \S+ \S+",)
+PROBES = (Probe(ArpAnswers, "arp", arp_answers, together=True),)

@@ -7,6 +7,7 @@ host are not touched.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from hadoctor.facts import Missing, Unknown
@@ -84,4 +85,5 @@ def _shown(texts: dict[str, str]) -> Firewall:
     return Firewall(texts.get("nft", ""), texts.get("iptables", ""), texts.get("ip6tables", ""))
 
 
+READS = tuple(rf"unshare --net sh -c {re.escape(one)} /etc/[\w./]+" for one in _LOAD.values())
 PROBES = (Probe(BootFirewall, "firewall after a boot", boot_firewall),)

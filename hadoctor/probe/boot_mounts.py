@@ -36,4 +36,5 @@ def _units(world: World) -> Iterator[str]:
                 yield name
 
 
-PROBES = (Probe(BootMounts, "mounts at boot", boot_mounts),)
+READS = (fstab.FSTAB,)
+PROBES = (Probe(BootMounts, "mounts at boot", boot_mounts, in_bundle=True),)

@@ -101,4 +101,5 @@ def read_bond(text: list[str]) -> tuple[Port, ...]:
     return tuple(found)
 
 
-PROBES = (Probe(Carriers, "interfaces", carriers),)
+READS = (r"/proc/(?:\w+/)?net/bonding/.*",)
+PROBES = (Probe(Carriers, "interfaces", carriers, in_bundle=lambda world: world.names(BONDING)),)

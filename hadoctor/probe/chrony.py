@@ -65,3 +65,6 @@ def read_sources(said: str) -> list[tuple[str, bool]]:
         if len(fields) >= 7 and fields[0] in ("^", "=", "#"):
             found.append((fields[2], fields[5] not in ("0", "")))
     return found
+
+
+READS = ("chronyc -n -c (tracking|sources)", "chronyd -p")

@@ -105,4 +105,4 @@ def _state(world: World, kinds: list[str]) -> Synchronization | Unknown:
     return found
 
 
-PROBES = (Probe(Clock, "clock", clock),)
+PROBES = (Probe(Clock, "clock", clock, in_bundle=lambda world: show(world, ("ntpd.service",), ())),)

@@ -64,3 +64,6 @@ def read(path: str, text: list[str], pattern: re.Pattern[str], kind: str) -> Ite
         said = _TEST.sub("", line[:1000])
         if line.lstrip()[:1] not in ("#", "!", "%", ";") and pattern.search(said):
             yield ClockStep(path, number, line.strip()[:200], kind)
+
+
+READS = (*CHRONY_FILES, *NTP, *(f"{folder}/.*" for folder in CHRONY_FOLDERS))

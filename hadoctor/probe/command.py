@@ -13,7 +13,7 @@ import threading
 from typing import IO
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.probe.world import COMMANDS, ENVIRONMENT, FOLDERS, SIZE_MAX, Ran
+from hadoctor.probe.world import ENVIRONMENT, FOLDERS, SIZE_MAX, Ran
 
 RESOLVE_LIMIT = 4.0
 """Timeout of the resolver in seconds; its own timeouts for a silent name server are longer."""
@@ -24,10 +24,10 @@ _FIXED_SIZE = 2 | 4
 
 
 def find(
-    name: str, allowed: frozenset[str] = COMMANDS, folders: tuple[str, ...] = ()
+    name: str, allowed: frozenset[str] | None = None, folders: tuple[str, ...] = ()
 ) -> str | Unknown:
-    """The path of an allowed program. `folders`: where to search instead of the default folders."""
-    if name not in allowed:
+    """The path of a program. `folders`: where to search instead of the default folders."""
+    if allowed is not None and name not in allowed:
         raise ValueError(f"{name} is not an allowed command")
     found = list(filter(os.path.isfile, (f"{folder}/{name}" for folder in folders or FOLDERS)))
     for path in found:

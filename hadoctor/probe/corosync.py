@@ -11,6 +11,7 @@ from hadoctor.facts.node.links import KnetLinks, LinkState, Ring, RingAddress, R
 from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.facts.node.quorum import QuorumState, Voter
 from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.probe.declared import Recorded
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.query import ask
 from hadoctor.probe.sample import grown, twice
@@ -242,11 +243,24 @@ def read_qdevice(text: str) -> QdeviceState:
     )
 
 
+READS = (
+    r"corosync-cmapctl (-m stats )?[\w.]+",
+    Recorded("corosync-cmapctl", ") = "),
+    Recorded("corosync-cfgtool -s", " ID ", ("crm_corosync_status",)),
+    Recorded(
+        "corosync-quorumtool -s -i",
+        "Quorate:",
+        ("corosync-quorumtool_-s.*", "Quorum_status", "crm_corosync_status"),
+    ),
+    Recorded(
+        "corosync-qdevice-tool -s", "State:", ("Qdevice_status", "pcs_quorum_device_status.*")
+    ),
+)
 PROBES = (
-    Probe(RunningMap, "corosync's map", running),
-    Probe(QuorumState, "quorum", quorum),
-    Probe(KnetLinks, "links", links),
-    Probe(Ring, "ring", ring),
-    Probe(RingAddresses, "addresses of the links", addresses),
-    Probe(QdeviceState, "quorum device", qdevice),
+    Probe(RunningMap, "corosync's map", running, in_bundle=True),
+    Probe(QuorumState, "quorum", quorum, in_bundle=True),
+    Probe(KnetLinks, "links", links, in_bundle=True),
+    Probe(Ring, "ring", ring, in_bundle=True),
+    Probe(RingAddresses, "addresses of the links", addresses, in_bundle=True),
+    Probe(QdeviceState, "quorum device", qdevice, in_bundle=True),
 )

@@ -9,6 +9,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.drbd import CLIENT, Drbd, DrbdPeer, DrbdResource
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.query import ask
+from hadoctor.probe.watched import unanswered
 from hadoctor.probe.world import World
 
 _MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
@@ -17,7 +18,7 @@ _MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
 def drbd(world: World) -> Drbd | Unknown:
     known = world.read("/proc/drbd", 1 << 20)
     if isinstance(known, Unknown):
-        return Unknown("the kernel module of DRBD is not loaded")
+        return known if unanswered(known) else Unknown("the kernel module of DRBD is not loaded")
     text = known.decode("utf-8", "replace")
     if re.match(r"version: 8\.", text):
         return read_minors(text)
@@ -79,4 +80,5 @@ def _peer(one: dict[str, Any]) -> DrbdPeer:
     )
 
 
-PROBES = (Probe(Drbd, "DRBD", drbd),)
+READS = ("/proc/drbd", "drbdsetup status --json")
+PROBES = (Probe(Drbd, "DRBD", drbd, in_bundle=True),)

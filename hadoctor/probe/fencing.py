@@ -92,6 +92,7 @@ def read_history(root: Element) -> FenceHistory:
     return FenceHistory(tuple(events))
 
 
+READS = ("crm_node -l", rf"stonith_admin (--list-registered|-l .+|--history \* --verbose) {XML}")
 PROBES = (
     Probe(FenceDevices, "fence devices", devices),
     Probe(FenceHistory, "history of fencing", history),

@@ -172,4 +172,7 @@ def _state(path: str, said: FileStat) -> FileState:
     return FileState(path, said.kind, said.mode, said.owner, said.group, said.size)
 
 
-PROBES = (Probe(ClusterFiles, "files", cluster_files), Probe(Authkey, "key", authkey))
+PROBES = (
+    Probe(ClusterFiles, "files", cluster_files),
+    Probe(Authkey, "key", authkey, in_bundle=True),
+)

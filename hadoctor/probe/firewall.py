@@ -80,4 +80,5 @@ def _firewalld(world: World) -> bool:
     return not isinstance(found, Unknown) and bool(found)
 
 
+READS = ("nft list chains", *map(" ".join, _COMMANDS.values()))
 PROBES = (Probe(Firewall, "firewall", firewall),)

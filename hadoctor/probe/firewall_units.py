@@ -8,6 +8,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall_units import FirewallUnit, FirewallUnits
 from hadoctor.model.distributions import BOOT_FILES, FIREWALL_UNITS
 from hadoctor.model.firewall.managers import zones
+from hadoctor.probe.declared import Recorded
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.query import ask
 from hadoctor.probe.systemctl import enabled, show
@@ -92,4 +93,10 @@ def _listed(world: World, *options: str) -> str | Unknown:
     return said.out
 
 
-PROBES = (Probe(FirewallUnits, "firewall units", firewall_units),)
+READS = (
+    UFW,
+    *NFTABLES,
+    Recorded("firewall-cmd --list-all-zones", "target:"),
+    Recorded("firewall-cmd --permanent --list-all-zones", "target:"),
+)
+PROBES = (Probe(FirewallUnits, "firewall units", firewall_units, in_bundle=True),)

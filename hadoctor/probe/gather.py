@@ -26,6 +26,11 @@ class Probe(NamedTuple):
     kind: type
     name: str
     ask: Callable[[World], Any]
+    in_bundle: bool | Callable[[World], object] = False
+    """Whether it runs on a support bundle, where it may take what was not collected for something
+    that does not exist. A function is a question that the bundle must be able to answer."""
+    together: bool = False
+    """Whether it only runs when all nodes are asked, as it sends packets."""
 
 
 class Gathered(NamedTuple):

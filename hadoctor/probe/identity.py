@@ -160,4 +160,10 @@ def read_packages(
     return found
 
 
-PROBES = (Probe(Identity, "host", identity),)
+READS = (
+    "/(?:usr/lib/os-release|etc/(?:os-release|hostname|iscsi/initiatorname.iscsi))",
+    "/proc/sys/kernel/(?:hostname|osrelease)",
+    *("corosync -v", "pacemakerd --version", "systemd-detect-virt"),
+    *("dpkg-query -W -f .*", "rpm -q --qf .*"),
+)
+PROBES = (Probe(Identity, "host", identity, in_bundle=True),)

@@ -56,4 +56,5 @@ def _counters(world: World) -> dict[str, int]:
     return {one[1]: int(one[2]) for one in found if one}
 
 
+READS = ("ip -o xfrm policy",)
 PROBES = (Probe(Ipsec, "IPsec", ipsec),)

@@ -60,7 +60,8 @@ def confinement(world: World) -> Confinement:
     return Confinement(selinux, tuple(profiles[:50]))
 
 
+READS = (f"{NET}/(?:{'|'.join(PLAIN)}|ipv4/conf/[^/]+/(?:{'|'.join(PER_INTERFACE)}))",)
 PROBES = (
-    Probe(Sysctls, "kernel settings", sysctls),
+    Probe(Sysctls, "kernel settings", sysctls, in_bundle=True),
     Probe(Confinement, "confinement", confinement),
 )

@@ -214,4 +214,7 @@ def log_storage(world: World) -> LogStorage | Unknown:
     )
 
 
-PROBES = (Probe(Log, "log", log), Probe(LogStorage, "journal", log_storage))
+READS = (
+    r"journalctl -o json --output-fields=\S+ --no-pager -q -n \d+ --since=@\d+( \w+=\S+| \+)+",
+)
+PROBES = (Probe(Log, "log", log, in_bundle=True), Probe(LogStorage, "journal", log_storage))

@@ -43,4 +43,4 @@ def _ask(world: World, name: str) -> Answer:
     return Answer(name, found, "", seconds)
 
 
-PROBES = (Probe(Names, "names", names),)
+PROBES = (Probe(Names, "names", names, in_bundle=True),)

@@ -4,58 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import partial
-from importlib import import_module
 from typing import Any, NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.gaps import Gaps, timed_out
 from hadoctor.inputs.snapshot import NodeSnapshot
+from hadoctor.probe.declared import declared
 from hadoctor.probe.gather import Probe, attempt, gather
 from hadoctor.probe.pacemaker import confirmed, glance
-from hadoctor.probe.texts import Texts, texts
+from hadoctor.probe.texts import Texts
 from hadoctor.probe.watched import Watched
 from hadoctor.probe.world import World
-
-MODULES: tuple[str, ...] = (
-    "identity",
-    "names",
-    "routes",
-    "qdiscs",
-    "ipsec",
-    "carriers",
-    "cpu",
-    "sockets",
-    "clock",
-    "services",
-    "service_binds",
-    "service_configs",
-    "netsetup",
-    "files",
-    "storage",
-    "kernel",
-    "log",
-    "upgrades",
-    "stack",
-    "corosync",
-    "pacemaker",
-    "discarded",
-    "fencing",
-    "agents",
-    "watchdogs",
-    "sbd",
-    "power_key",
-    "units",
-    "restarts",
-    "boot_mounts",
-    "drbd",
-    "firewall",
-    "firewall_units",
-    "boot_firewall",
-)
-"""The modules of this package with probes."""
-TOGETHER: tuple[str, ...] = ("pings", "arp")
-"""Those that only run when all nodes are asked, as they send packets."""
 
 
 class Asked(NamedTuple):
@@ -65,9 +25,7 @@ class Asked(NamedTuple):
 
 
 def probes(*, together: bool = False) -> Iterator[Probe]:
-    yield Probe(Texts, "configurations", texts)
-    for name in MODULES + TOGETHER if together else MODULES:
-        yield from import_module(f"hadoctor.probe.{name}").PROBES
+    return (one for one in declared("PROBES") if together or not one.together)
 
 
 def ask(

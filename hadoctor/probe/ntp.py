@@ -56,3 +56,6 @@ def read_peers(said: str) -> list[tuple[str, bool]]:
         if len(words) >= 7 and words[1] != ".POOL.":
             found.append((words[0], words[6] not in ("0", "000")))
     return found
+
+
+READS = (" ".join(VARIABLES), "ntpq -n -p")

@@ -19,6 +19,7 @@ from hadoctor.facts.node.cluster import (
 from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.node.running import number
 from hadoctor.model.pacemaker.options import spellings
+from hadoctor.probe.declared import Recorded
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.idle import IDLE
 from hadoctor.probe.processes import running
@@ -275,4 +276,10 @@ def _counts(history: Element | None, now: str | None) -> Iterator[FailCount]:
                 )
 
 
+READS = (
+    " ".join(COMMAND),
+    " ".join(OLDER),
+    "crmadmin --status .+",
+    Recorded("cibadmin --query", "</cib>", ("cibadmin_-Q",)),
+)
 PROBES = (Probe(ClusterState, "state of the cluster", cluster),)

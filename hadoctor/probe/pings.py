@@ -71,4 +71,5 @@ def _send(world: World, route: Route, *options: str) -> Ran | Unknown:
     return ran
 
 
-PROBES = (Probe(Pings, "pings", pings),)
+READS = (r"ping -n -M do( -[ilcswW] [\d.]+)+ -I \S+ \S+",)
+PROBES = (Probe(Pings, "pings", pings, together=True),)

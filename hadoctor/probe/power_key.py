@@ -61,4 +61,7 @@ def read_actions(text: str) -> Iterator[tuple[str, str]]:
             yield line, value.strip()
 
 
-PROBES = (Probe(PowerKey, "power key", power_key),)
+READS = (" ".join(ASK), f"/{CONF}.*")
+PROBES = (
+    Probe(PowerKey, "power key", power_key, in_bundle=lambda world: world.stat(f"/etc/{CONF}")),
+)

@@ -29,4 +29,5 @@ def read_qdiscs(said: str) -> Qdiscs:
     return Qdiscs(tuple(one for one in found if not _HARMLESS.fullmatch(one.effect)))
 
 
+READS = ("tc qdisc show",)
 PROBES = (Probe(Qdiscs, "traffic control", qdiscs),)

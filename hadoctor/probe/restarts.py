@@ -46,4 +46,4 @@ def _names(stored: bytes) -> Iterator[str]:
         yield from (f"{unit}.service" for unit in SERVICES.get(found[1].decode(), "").split())
 
 
-PROBES = (Probe(Restarts, "restarts by systemd", restarts),)
+PROBES = (Probe(Restarts, "restarts by systemd", restarts, in_bundle=True),)

@@ -163,7 +163,8 @@ def read_networks(said: str) -> list[NetworkRoute] | Unknown:
     ]
 
 
+READS = (r"ip -j (addr|neigh|route get \S+ from \S+|-4 route show scope link|-6 route show)",)
 PROBES = (
-    Probe(Routes, "routes", routes),
-    Probe(NetworkRoutes, "networks", networks),
+    Probe(Routes, "routes", routes, in_bundle=True),
+    Probe(NetworkRoutes, "networks", networks, in_bundle=True),
 )

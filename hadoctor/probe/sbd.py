@@ -23,8 +23,8 @@ _FIELD = re.compile(r"(UUID|Timeout \((\w+)\)) *: *(\S+)")
 
 
 def sbd_disks(world: World) -> SbdDisks | Unknown:
-    path = next((p for p in SBD_PATHS if not isinstance(world.stat(p), Unknown)), None)
-    if path is None:
+    path = _settings(world)
+    if isinstance(path, Unknown):
         return SbdDisks()
     data = world.read(path)
     if isinstance(data, Unknown):
@@ -39,6 +39,11 @@ def sbd_disks(world: World) -> SbdDisks | Unknown:
             return disk
         found.append(disk)
     return SbdDisks(tuple(found))
+
+
+def _settings(world: World) -> str | Unknown:
+    found = (path for path in SBD_PATHS if not isinstance(world.stat(path), Unknown))
+    return next(found, Unknown("sbd has no settings"))
 
 
 def _disk(world: World, device: str) -> SbdDisk | Unknown:
@@ -82,4 +87,5 @@ def read_list(said: str) -> tuple[SbdSlot, ...]:
     return tuple(SbdSlot(*fields[1:4]) for fields in lines if len(fields) == 4)
 
 
-PROBES = (Probe(SbdDisks, "SBD disks", sbd_disks),)
+READS = ("sbd -d /.* (dump|list)",)
+PROBES = (Probe(SbdDisks, "SBD disks", sbd_disks, in_bundle=_settings),)

@@ -133,4 +133,4 @@ def _sysv(world: World) -> Services | Unknown:
     return Services(tuple(found), systemd=False)
 
 
-PROBES = (Probe(Services, "services", services),)
+PROBES = (Probe(Services, "services", services, in_bundle=True),)

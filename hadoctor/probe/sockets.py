@@ -12,7 +12,7 @@ from hadoctor.probe.query import ask
 from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
-_USER = re.compile(r'users:\(\("([^"]*)",pid=(\d+)')
+_USER = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
 
 
 def sockets(world: World) -> Sockets | Unknown:
@@ -32,7 +32,7 @@ def read_ss(said: str) -> Iterator[UdpSocket]:
         address, _, port = words[3].rpartition(":")
         address, _, interface = address.strip("[]").partition("%")
         user = _USER.search(line)
-        if port.isdecimal():
+        if port.isdecimal() and len(port) < 6:
             yield UdpSocket(
                 "0.0.0.0" if address == "*" else address,
                 int(port),
@@ -42,4 +42,5 @@ def read_ss(said: str) -> Iterator[UdpSocket]:
             )
 
 
-PROBES = (Probe(Sockets, "sockets", sockets),)
+READS = ("ss -H -a -u -n -p",)
+PROBES = (Probe(Sockets, "sockets", sockets, in_bundle=True),)

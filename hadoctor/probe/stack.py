@@ -76,4 +76,4 @@ def _configuration(world: World, process: ProcessInfo) -> str:
     return process.variables[CONFIGURATION] if old else ""
 
 
-PROBES = (Probe(Stack, "daemons", stack),)
+PROBES = (Probe(Stack, "daemons", stack, in_bundle=True),)

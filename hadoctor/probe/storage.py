@@ -62,4 +62,7 @@ def memory(world: World) -> Memory | Unknown:
     return world.measure(Memory)
 
 
-PROBES = (Probe(Storage, "disks", storage), Probe(Memory, "memory", memory))
+PROBES = (
+    Probe(Storage, "disks", storage, in_bundle=True),
+    Probe(Memory, "memory", memory, in_bundle=True),
+)

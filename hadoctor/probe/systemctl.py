@@ -44,3 +44,6 @@ def enabled(state: str) -> bool | None:
     if state in ("enabled", "enabled-runtime", "linked", "linked-runtime"):
         return state.startswith("enabled")
     return False if state in ("disabled", "masked", "masked-runtime") else None
+
+
+READS = ("systemctl show --no-pager --property=.*",)

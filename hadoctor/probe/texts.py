@@ -7,6 +7,7 @@ from typing import NamedTuple
 from hadoctor.facts import Unknown
 from hadoctor.inputs.snapshot import ADDRESSES, CIB, CONF, DEFAULTS, HOSTS, SBD, SERVICES, Text
 from hadoctor.model.distributions import settings_files
+from hadoctor.probe.gather import Probe
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.query import ask
 from hadoctor.probe.watched import optional, unanswered
@@ -67,3 +68,7 @@ def _cib(world: World) -> Text | Unknown:
         return Text("cibadmin --query", live)
     stored = _file(world, CIB_PATH)
     return stored if isinstance(stored, Text) else live
+
+
+READS = ("/etc/corosync/.*", "/etc/hosts", *DEFAULTS_PATHS, *SBD_PATHS)
+PROBES = (Probe(Texts, "configurations", texts),)

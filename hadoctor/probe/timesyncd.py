@@ -34,3 +34,6 @@ def state(world: World) -> Synchronization | Unknown:
         int(stratum[1]) if stratum else None,
         servers=tuple(found.get("ServerAddress", "").split()),
     )
+
+
+READS = (" ".join(COMMAND),)

@@ -95,3 +95,6 @@ def _failed(world: World, requires: list[str]) -> tuple[str, ...]:
     found = show(world, units, ("ActiveState",)) if units else {}
     states = {} if isinstance(found, Unknown) else found
     return tuple(unit for unit, one in states.items() if one.get("ActiveState") == "failed")
+
+
+READS = (r"/systemd/system/(?:corosync|pacemaker|sbd)[^/]*\.d/.*",)

@@ -66,4 +66,5 @@ def read_unit_files(said: str) -> UnitFiles:
     return UnitFiles({words[0]: words[1] for words in lines if len(words) >= 2})
 
 
-PROBES = (Probe(UnitFiles, "units at boot", unit_files),)
+READS = (f"{' '.join(COMMAND)} -- .*", f"{' '.join(ACTIVE)} -- .*")
+PROBES = (Probe(UnitFiles, "units at boot", unit_files, in_bundle=True),)

@@ -156,4 +156,5 @@ def _packages(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]:
     return tuple(held), tuple(here)
 
 
+READS = (" ".join(APT_COMMAND),)
 PROBES = (Probe(Upgrades, "automatic upgrades", upgrades),)

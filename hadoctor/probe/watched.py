@@ -12,7 +12,8 @@ from copy import copy
 from typing import Any, cast
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.probe.world import Direct, World
+from hadoctor.probe.declared import allowed
+from hadoctor.probe.world import LIMIT, Direct, World
 
 _DOUBTS = frozenset(
     (Missing.NO_ANSWER, Missing.NO_PERMISSION, Missing.NOT_EXECUTABLE, Missing.OTHER)
@@ -40,10 +41,15 @@ class Watched:
         return answer
 
     def __getattr__(self, name: str) -> Any:
-        if name in ("read", "tail", "stat", "names", "space", "run", "processes", "measure"):
+        if name in ("read", "tail", "stat", "names", "space", "processes", "measure"):
             question = getattr(self._world, name)
             return lambda *arguments, **options: self.note(question(*arguments, **options))
         return getattr(object.__getattribute__(self, "_world"), name)
+
+    def run(self, *command: str, limit: float = LIMIT) -> Any:
+        if not allowed(line := " ".join(command)):
+            raise ValueError(f"no READS declares '{line}'")
+        return self.note(self._world.run(*command, limit=limit))
 
     def reads(self, paths: list[str], size: int) -> tuple[Any, ...]:
         return tuple(map(self.note, self._world.reads(paths, size)))

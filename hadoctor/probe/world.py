@@ -1,8 +1,8 @@
 """The only way to the machine: typed questions about files, commands, processes, names and the clock.
 
 Each question has a limit of time and size, and an answer: the value, or Unknown with the reason. Nothing here
-writes. Commands come from a fixed list and run from fixed folders with a fixed environment, so that a user's
-environment cannot mislead a root shell.
+writes. Commands run from fixed folders with a fixed environment, so that a user's environment cannot
+mislead a root shell.
 """
 
 from __future__ import annotations
@@ -20,15 +20,6 @@ LIMIT = 5.0
 """Default time limit of a command, in seconds."""
 FOLDERS = ("/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/sbin", "/usr/local/bin")
 ENVIRONMENT = {"PATH": ":".join(FOLDERS), "LC_ALL": "C", "LANG": "C", "HOME": "/nonexistent"}
-COMMANDS = frozenset(
-    "arping apt-config attrd_updater busctl chronyc chronyd cibadmin corosync corosync-cfgtool"
-    " corosync-cmapctl corosync-qdevice-tool corosync-quorumtool crm_mon crm_node crm_simulate"
-    " crm_verify crmadmin dpkg-query drbdadm drbdsetup firewall-cmd getenforce hostnamectl ip"
-    " ip6tables-legacy-save ip6tables-save iptables-legacy-save iptables-save journalctl nft ntpq"
-    " pacemakerd ping rpm sbd ss stonith_admin systemctl systemd-detect-virt tc timedatectl ufw"
-    " uname unshare".split()
-)
-"""Programs that a probe may run, only to read; tests/probe checks their arguments."""
 NAME_MAX = 15
 """The kernel truncates the name of a process to this length."""
 VARIABLES = ("COROSYNC_MAIN_CONFIG_FILE",)
@@ -125,7 +116,7 @@ class World(Protocol):
     def space(self, path: str) -> Space | Unknown: ...
 
     def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
-        """Runs a program from COMMANDS. Unknown if it is missing or does not end in time."""
+        """Runs a program. Unknown if it is missing or does not end in time."""
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
         """The addresses from the node's resolver for a name, preferred one first."""

@@ -8,14 +8,16 @@ from collections.abc import Collection
 import pytest
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.all import KINDS
 from hadoctor.facts.node.drbd import DrbdPeer, DrbdResource
 from hadoctor.facts.node.links import LinkState, RingAddress
 from hadoctor.facts.node.quorum import Voter
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.probe import corosync, drbd, fencing, node, pacemaker, stack, units
+from hadoctor.probe.declared import allowed
 from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.reply import reply, text
-from hadoctor.probe.texts import CIB_PATH
+from hadoctor.probe.texts import CIB_PATH, Texts
 from hadoctor.probe.world import LIMIT, SIZE_MAX, FileStat, ProcessInfo, Ran, Space
 from tests.probe.worlds import world
 
@@ -211,24 +213,6 @@ class Systemd(Frozen):
         return Ran(1, "", "")
 
 
-WHOLE = (
-    "corosync-cmapctl",
-    "corosync-cmapctl -m stats stats.knet.node",
-    "corosync-cmapctl -m stats stats.srp.",
-    "corosync-cmapctl runtime.totem.pg.mrp.srp.",
-    "corosync-quorumtool -s -i",
-    "corosync-cfgtool -s",
-    "corosync-qdevice-tool -s",
-    "crm_mon -1 -r --output-as=xml",
-    "crm_mon -1 -r --as-xml",
-    "crm_node -l",
-    "stonith_admin --list-registered --output-as=xml",
-    "stonith_admin --history * --verbose --output-as=xml",
-    "drbdsetup status --json",
-)
-BEGUN = ("stonith_admin -l ", "systemctl list-unit-files ")
-
-
 class Curious:
     """A world in which every file and command exists, and that records the requests."""
 
@@ -282,7 +266,7 @@ def test_only_questions_are_asked(answer: bytes) -> None:
             probe.ask(world)
     assert world.commands
     for command in world.commands:
-        assert command in WHOLE or command.startswith(BEGUN), command
+        assert allowed(command), command
 
 
 def test_nonsense_breaks_no_probe() -> None:
@@ -298,6 +282,8 @@ def test_nonsense_breaks_no_probe() -> None:
 def test_every_probe_has_a_kind_of_its_own() -> None:
     kinds = [probe.kind for probe in node.probes()]
     assert len(kinds) == len(set(kinds))
+    assert set(kinds) - set(KINDS) == {Texts}
+    assert len({kind.__name__ for kind in KINDS}) == len(KINDS)
 
 
 def test_the_round_trips_while_hadoctor_looks() -> None:

@@ -36,4 +36,4 @@ def test_no_such_program(tmp_path: Path) -> None:
 
 def test_only_programs_of_the_list() -> None:
     with pytest.raises(ValueError, match="rm"):
-        find("rm")
+        find("rm", frozenset(("ls",)))

@@ -1,10 +1,9 @@
-"""No probe changes the node: every command, with its arguments, is in this list."""
+"""No probe changes the node: it runs only the command lines that are declared."""
 
 from __future__ import annotations
 
 import ast
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -12,49 +11,31 @@ import pytest
 from hadoctor.facts import Unknown
 from hadoctor.probe import node
 from hadoctor.probe.frozen import Frozen
-from hadoctor.probe.world import COMMANDS, LIMIT, ProcessInfo, Ran
+from hadoctor.probe.watched import Watched
+from hadoctor.probe.world import LIMIT, ProcessInfo, Ran
 from tests.probe.worlds import ADDRESSES, CONF, world
 
 ROOT = Path(__file__).parents[2]
 FOLDER = ROOT / "fixtures" / "nodes"
-READS = (
-    r"apt-config dump",
-    r"busctl --auto-start=no get-property \S+ \S+ \S+ HandlePowerKey",
-    r"chronyc -n -c (tracking|sources)",
-    r"chronyd -p",
-    r"cibadmin --query",
-    r"corosync -v",
-    r"corosync-cfgtool -s",
-    r"corosync-cmapctl( -m stats)?( [\w.]+)?",
-    r"corosync-qdevice-tool -s",
-    r"corosync-quorumtool -s -i",
-    r"crm_mon -1 .*",
-    r"crmadmin --status \S+",
-    r"crm_node -l",
-    r"dpkg-query -W -f .*",
-    r"drbdsetup status --json",
-    r"firewall-cmd (--permanent )?--list-all-zones",
-    r"ip -j (addr|neigh)",
-    r"ip -j route get \S+ from \S+",
-    r"ip -j (-4 route show scope link|-6 route show)",
-    r"ip -o xfrm policy",
-    r"ip6?tables(-legacy)?-save",
-    r"journalctl -o json --output-fields=\S+ --no-pager -q -n \d+ --since=@\d+( \w+=\S+| \+)+",
-    r"nft -j list ruleset",
-    r"nft list chains",
-    r"ntpq -n (-p|-c rv .*)",
-    r"pacemakerd --version",
-    r"rpm -q --qf .*",
-    r"sbd -d \S+ (dump|list)",
-    r"ss -H -a -u -n -p",
-    r"stonith_admin (--list-registered|-l \S+|--history \*)( --verbose)? --output-as=xml",
-    r"systemctl (show|list-unit-files|list-units) --.*",
-    r"tc qdisc show",
-    r"systemd-detect-virt",
-    r"timedatectl show-timesync --all",
-    # In a temporary network namespace, so the rules of the host stay unchanged.
-    r'unshare --net sh -c nft -f "\$0" && exec nft -j list ruleset /etc/[\w./]+',
-    r'unshare --net sh -c (ip6?tables)-restore "\$0" && exec \1-save /etc/[\w./]+',
+WRITES = (
+    "cibadmin --query --erase",
+    "corosync",
+    "corosync-cfgtool -s -R",
+    "corosync-cmapctl -s totem.token u32 1",
+    "corosync-quorumtool -e 1",
+    "crm_node -R n1",
+    "drbdsetup down r0",
+    "firewall-cmd --reload",
+    "ip -j addr flush eth0",
+    "iptables-restore",
+    "nft flush ruleset",
+    "pacemakerd --shutdown",
+    "rm /etc/hosts",
+    "sbd -d /dev/sda message n1 reset",
+    "stonith_admin --reboot n1 --output-as=xml",
+    "systemctl stop corosync",
+    "tc qdisc del dev eth0 root",
+    "unshare --net sh -c reboot /etc/hosts",
 )
 
 CLOCKS = [ProcessInfo(name, 7 + n) for n, name in enumerate(("chronyd", "ntpd", "systemd-timesyn"))]
@@ -92,18 +73,24 @@ def made() -> Spy:
 
 
 @pytest.mark.parametrize("name", ["made", *sorted(p.stem for p in FOLDER.glob("*.json"))])
-def test_what_is_run_only_reads(name: str) -> None:
+def test_what_is_run_is_declared(name: str) -> None:
     if name == "made":
         spy = made()
     else:
         spy = Spy(json.loads((FOLDER / f"{name}.json").read_text(encoding="utf-8")))
-    node.ask(spy)
+    facts = node.ask(spy, together=True).node.facts
+    assert "the probe failed" not in repr(facts)
     assert spy.asked
-    for command in spy.asked:
-        assert any(re.fullmatch(pattern, command, re.S) for pattern in READS), command
-        assert command.split(" ")[0] in COMMANDS
     if name == "made":
         assert {"sbd", "busctl", "systemctl"} <= {one.split(" ")[0] for one in spy.asked}
+
+
+@pytest.mark.parametrize("line", WRITES)
+def test_a_probe_cannot_run_what_writes(line: str) -> None:
+    spy = made()
+    with pytest.raises(ValueError, match="no READS declares"):
+        Watched(spy).run(*line.split())
+    assert not spy.asked
 
 
 def test_probes_reach_the_machine_through_the_world_only() -> None:

@@ -64,7 +64,6 @@ def test_files_and_commands(far, tmp_path):
         ]
 
     assert answers(far) == answers(Machine())
-    assert "not an allowed command" in far.run("true").why
 
 
 @pytest.fixture

@@ -3,27 +3,24 @@
 from __future__ import annotations
 
 from hadoctor.bundle import cleaned
-from hadoctor.bundle.collected import COROSYNC_LOG, PACEMAKER_LOG, Collected, field
+from hadoctor.bundle.collected import COROSYNC_LOG, PACEMAKER_LOG, Collected, field, output_names
 from hadoctor.bundle.layouts import cluster_report
 from hadoctor.bundle.times import stated_zone, wall_time, zone_between
 from hadoctor.bundle.tree import Tree
+from hadoctor.probe.declared import Recorded, declared
 
-_COMMANDS = (
-    "corosync-[cq] chronyc_ date df_ dpkg_-l firewall-cmd_ hostname ip_-[d46s] ip_route ip_rule"
-    " ip_addr ip6?tables_ mount_ nft_ pcs_stonith_history pcs_quorum ps_auxw ps_axo_flags"
+_CONVERTED = (
+    "corosync-cmapctl_ chronyc_ date df_ dpkg_-l hostname ip_-[d46s] ip_route ip_rule"
+    " ip_addr ip6?tables_ mount_ nft_ pcs_stonith_history ps_auxw ps_axo_flags"
     " sh_-c_rpm ss_- systemctl_show_s systemctl_list-unit-files timedatectl uname_"
 ).split()
+"""The outputs that this module and `outputs` read."""
+_READS = declared("READS")
+_RECORDED = [name for one in _READS if isinstance(one, Recorded) for name in output_names(one)]
 FILES = (
-    rf"sos_commands/\w+/(?:{'|'.join(_COMMANDS)})[^/]*",
-    r"etc/(?:corosync|chrony|chrony\.d)/.*",
-    r"etc/(?:default|sysconfig)/(?:corosync|pacemaker|sbd|nftables\.conf)",
-    r"etc/(?:hosts|hostname|fstab|os-release|(?:chrony|ntp|nftables|ufw/ufw)\.conf)",
-    r"etc/iscsi/initiatorname\.iscsi",
-    r"systemd/(?:logind\.conf.*|system/(?:corosync|pacemaker|sbd)[^/]*\.d/.*)",
-    r"proc/(?:self|net|meminfo|drbd|sys/kernel/(?:hostname|osrelease))",
-    r"proc/(?:\w+/)?net/(?:bonding/.*|ip6?_tables_names)",
-    r"proc/sys/net/.*/(?:ip_nonlocal_bind|ip_forward|disable_ipv6|promote_secondaries|a?rp_\w+)",
-    r"lib|usr/lib/os-release|version\.txt",
+    rf"sos_commands/\w+/(?:{'|'.join(_CONVERTED + _RECORDED)})[^/]*",
+    r"lib|version\.txt|proc/(?:self|net|meminfo|(?:\w+/)?net/ip6?_tables_names)",
+    *(one[1:] for one in _READS if isinstance(one, str) and one.startswith("/")),
 )
 LOGS = (
     r"journalctl_--no-pager(?:_--catalog)?(?:_--boot(?:_-1)?|_--since[^/]*)?(?:\.tailed)?",

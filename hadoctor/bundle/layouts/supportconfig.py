@@ -61,7 +61,7 @@ def read(tree: Tree) -> Collected:
                 outputs.setdefault(command_name(title), body)
             elif kind in ("Configuration", "Log") and "not found" not in remark:
                 files.setdefault(path.lstrip("/"), File(body.encode()))
-    for name, value in re.findall(r"(?m)^(net\.ipv[46]\.\S+) = (.*)", outputs.get("sysctl_-a", "")):
+    for name, value in re.findall(r"(?m)^(net\.\S+) = (.*)", outputs.get("sysctl_-a", "")):
         files[f"proc/sys/{name.translate(str.maketrans('./', '/.'))}"] = File(value.encode())
     journal = tree.text("messages.txt")
     status = outputs.get("timedatectl") or outputs.get("timedatectl_--no-pager_status", "")
