@@ -9,6 +9,9 @@ reads `a:1,b:2` as the single node `1,b` with the port `2`, so it can fence neit
 without a port, and of two ports for a node it uses the last one. `pcmk_host_list` accepts only names: the
 fencer drops everything after a colon. `pcmk_delay_base` accepts `node:time` pairs, not `node=time`.
 
+A line break does not end a pair either: it becomes part of the next node's name. At the end of the map, where
+templates often leave one, Pacemaker before 2.1.8 stores it as `\\n`, and the port `vm2` becomes `vm2n`.
+
 ## When to ignore it
 
 Never.
@@ -28,13 +31,15 @@ primitive fence2 stonith:fence_virsh params pcmk_host_map="node1:vm\\ 1 node2=vm
 
 ## Sources
 * daemons/fenced/fenced_commands.c of Pacemaker 2.1.5 and 3.0.2
+* the fencer and cibadmin of Pacemaker 2.1.5, cibadmin of 3.0.0
 """
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix, rename, set_value
 from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
-from hadoctor.model.pacemaker.host_map import delays, misjoined
+from hadoctor.model.pacemaker.host_map import LINE_BREAK, delays, host_map, misjoined
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
@@ -86,14 +91,19 @@ def _map(device: FenceDevice) -> Findings:
             about=resources(device.id),
         )
         return
+    meant = ";".join(filter(None, (line.strip("; \t") for line in LINE_BREAK.split(text))))
+    if LINE_BREAK.search(text) and _ports(device, text) != _ports(device, meant):
+        yield _line_break(device, setting, meant)
+        return
     empty = [entry.node for entry in device.map.entries if not entry.port]
-    wrong = (*device.map.lost, *(f"{node}:" for node in empty))
+    lost = [word for word in device.map.lost if not LINE_BREAK.fullmatch(word)]
+    wrong = (*lost, *(f"{node}:" for node in empty))
     if wrong:
         yield Finding(
             f"pcmk_host_map of '{device.id}' contains '{wrong[0]}', which is not a pair node:port",
             setting.at,
             why="the fencer ignores it; a space ends a pair"
-            if device.map.lost
+            if lost
             else "the agent gets an empty port for this node",
             about=resources(device.id),
         )
@@ -108,3 +118,24 @@ def _map(device: FenceDevice) -> Findings:
                 severity=Severity.WARNING,
             )
             ports[node.lower()] = port
+
+
+def _line_break(device: FenceDevice, setting: Setting, meant: str) -> Finding:
+    inside = any(LINE_BREAK.split((setting.value or "").strip("; \t"))[1:])
+    return Finding(
+        f"pcmk_host_map of '{device.id}' {'contains' if inside else 'ends with'} a line break",
+        setting.at,
+        why="it becomes part of a name or a port, so fencing that node fails",
+        fix=fix(
+            "separate the pairs only with ';'" if inside else "remove the line break",
+            set_value(setting.pair, "value", meant),
+        ),
+        about=resources(device.id),
+    )
+
+
+def _ports(device: FenceDevice, text: str) -> dict[str, str]:
+    """The port that the agent reads for each node, once Pacemaker has stored the map."""
+    if device.target.before("2.1.8"):
+        text = text.replace("\r", "\\r").replace("\n", "\\n")
+    return {node: port.rstrip("\r\n") for node, port in host_map(text).ports.items()}

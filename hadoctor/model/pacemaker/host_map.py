@@ -13,6 +13,8 @@ from typing import NamedTuple
 
 _PART = re.compile(r"\\.|[^\\]", re.DOTALL)
 _NAME = re.compile(r"[a-zA-Z0-9_.-]+")
+LINE_BREAK = re.compile(r"[\r\n]+|(?<!\\)(?:\\[rn]){1,9}(?=$|[;\s]|[^;\s:=]{1,255}[:=])")
+"""A line break in a map. Before 2.1.8, Pacemaker stores it as a backslash and a letter."""
 
 
 class Entry(NamedTuple):
