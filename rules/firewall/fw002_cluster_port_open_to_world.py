@@ -1,11 +1,12 @@
 """# FW002 cluster-port-open-to-world
 
-A firewall rule accepts corosync's packets from any address.
+A firewall rule accepts corosync's unauthenticated packets from any address.
 
 ## Why
 
-Only the other nodes need this port. Without encryption, anyone who can reach it can impersonate a cluster node.
-With encryption, corosync discards such packets, and the finding is only info.
+Without encryption, anyone who can reach this port can impersonate a cluster node. With encryption, corosync
+discards such packets. Then the rules that the usual guides give are fine, and not reported: firewalld's service
+`high-availability`, `ufw allow 5405/udp`, or the same with iptables or nft.
 
 ## When to ignore it
 
@@ -65,13 +66,10 @@ def cluster_port_open_to_world(corosync: Corosync, crossing: Crossing) -> Findin
     host = crossing.host
     if isinstance(host, Unknown):
         return  # FW001 reports that.
-    for door in doors(crossing.rules, corosync, host):
+    for door in () if corosync.crypto.on else doors(crossing.rules, corosync, host):
         yield Finding(
             f"the firewall accepts {door.what} from any address",
             evidence(door.rule.place, door.rule.text),
-            why="only the other nodes need this port"
-            if corosync.crypto.on
-            else "encryption is off: anyone who can reach this port can impersonate a node",
-            severity=Severity.INFO if corosync.crypto.on else None,
+            why="encryption is off: anyone who can reach this port can impersonate a node",
             data=door,
         )
