@@ -5,7 +5,8 @@ Pacemaker does not know this meta attribute, or not in this place.
 ## Why
 
 Pacemaker stores it, but ignores it. So the intended attribute keeps its default. Only the shell warns, when
-you enter it.
+you enter it. Options of clones, such as `interleave` and `notify`, have no effect on the resource in the clone.
+`allow-unhealthy-nodes` only counts on the outermost resource.
 
 ## When to ignore it
 
@@ -27,14 +28,15 @@ clone c web meta clone-max=2 allow-unhealthy-nodes=true priority=5
 
 ## Sources
 * Pacemaker 2.1.5 and 3.0.2: what they read
+* crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.outline import also
-from hadoctor.model.pacemaker import options
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker import options, values
+from hadoctor.model.pacemaker.agent_info import known, plain
 from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.meta_names import DEFAULTS, PLACES, belongs_to_operations
@@ -50,6 +52,8 @@ IGNORED = ("CRM_meta_", "hawk", "sap", "pcs", "trace_", "OCF_", "#")
 """Other programs keep notes under names that begin so."""
 HARMLESS = frozenset({"description", "comment", "interval-origin"})
 """Names that shells write without an effect."""
+OUTERMOST = "allow-unhealthy-nodes"
+"""The scheduler does not look for it in the members of a group or clone."""
 
 
 Owner = tuple[Resource | None, Setting]
@@ -76,6 +80,17 @@ def unknown_meta_attribute(pacemaker: EachResource) -> Findings:
         found.setdefault((kind, name, meant), []).append((resource, setting))
     for (_, name, meant), owners in found.items():
         yield _finding(name, meant, owners)
+    for resource in pacemaker.resources.values():
+        own, top = resource.own_meta.get(OUTERMOST) if resource.parent else None, resource.top
+        if own is None or not values.boolean(plain(own)) or top.meta_depends(OUTERMOST):
+            continue
+        if not values.boolean(plain(top.meta(OUTERMOST))):
+            yield Finding(
+                f"'{resource.id}': meta attribute '{OUTERMOST}' works only on '{top.id}', which contains it",
+                own.name_at,
+                why="the resource is still stopped on an unhealthy node",
+                fix=fix(f"move it to '{top.id}'"),
+            )
 
 
 def _finding(name: str, meant: str | None, owners: list[Owner]) -> Finding:
@@ -85,11 +100,13 @@ def _finding(name: str, meant: str | None, owners: list[Owner]) -> Finding:
     notes = also([setting.name_at for _, setting in owners], "this one, too")
     others = _purpose(name)
     if meant is None and others:
+        clones = [one.clone.id for one, _ in owners if one and one.clone and others == "clones"]
         return Finding(
             f"{who}: meta attribute '{name}' works only for {others}",
             first.name_at,
             notes,
             why=NOT_USED,
+            fix=fix(f"move it to {quoted([*dict.fromkeys(clones)])}") if clones else None,
         )
     there = any(
         pair.get("name") == meant for _, setting in owners for pair in setting.set.all("nvpair")
