@@ -38,20 +38,23 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import is_address, plain
+from hadoctor.model.pacemaker.agent_info import is_address, is_agent, plain
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import Graphs, before
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.vip import addresses
+from hadoctor.model.pacemaker.vip import Address, addresses
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 LISTENS = r"(?i)bind|listen|statusurl|pghost|ldaps?://"
 """Marks a parameter, by its name or value, as one with the address of the service itself."""
+IN_CLOUD = ("ocf:heartbeat:aws-vpc-move-ip", "ocf:heartbeat:aliyun-vpc-move-ip")
+"""Agents that also add their address to an interface."""
 SAP = ("SAPInstance", "SAPStartSrv")
 SERVERS = frozenset(
-    "apache apache2 haproxy httpd mariadb mysql named nginx oralsnr pgsql postgresql".split()
+    "apache apache2 haproxy httpd mariadb mysql named nginx oralsnr pgsql postgresql"
+    " SAPDatabase".split()
 )
 
 
@@ -63,16 +66,23 @@ def address_after_service(pacemaker: Pacemaker) -> Findings:
         if _starts_first(pacemaker, service, address):
             said.add(address)
             yield _finding(service, address, certain=True)
-    floating = set(by_ip.values())
-    for group in pacemaker.top:
-        first = next((one for one in group.children if one in floating), None)
+    for group in pacemaker.resources.values():
+        first = next(filter(_is_floating, group.children), None)
         if first is None or first in said:
             continue
-        for service in group.children[: group.children.index(first)]:
-            kind = service.agent.type.removesuffix(".service") if service.agent else ""
-            if kind in SAP or kind in SERVERS:
-                yield _finding(service, first, certain=kind in SAP)
-                break
+        earlier = group.children[: group.children.index(first)]
+        sap = next((one for one in earlier if _kind(one) in SAP), None)
+        early = sap or next((one for one in earlier if _kind(one) in SERVERS), None)
+        if early is not None:
+            yield _finding(early, first, certain=early is sap)
+
+
+def _is_floating(resource: Resource) -> bool:
+    return (is_address(resource) and not Address(resource).lvs) or is_agent(resource, *IN_CLOUD)
+
+
+def _kind(service: Resource) -> str:
+    return service.agent.type.removesuffix(".service") if service.agent else ""
 
 
 def _named(pacemaker: Pacemaker, by_ip: dict[str, Resource]) -> Iterator[tuple[Resource, Resource]]:

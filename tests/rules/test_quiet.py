@@ -83,3 +83,14 @@ def test_consensus(consensus: int, severity: Severity) -> None:
     text = f"totem {{\nversion: 2\ntoken: 5000\nconsensus: {consensus}\n}}\n{nodes}"
     (found,) = check(text, rules=(rule("TOT017"),)).findings
     assert found.severity is severity
+
+
+@pytest.mark.parametrize(
+    ("members", "severity"), [("db vip ascs", Severity.INFO), ("db ascs vip", Severity.WARNING)]
+)
+def test_services_before_their_address(members: str, severity: Severity) -> None:
+    text = (
+        "primitive db pgsql\nprimitive ascs SAPInstance\nprimitive vip IPaddr2 params ip=10.0.0.9\n"
+    )
+    report = check(f"{text}group all {members}\n", name="sap.crm", rules=(rule("CON164"),))
+    assert [one.severity for one in report.findings] == [severity]
