@@ -1,16 +1,17 @@
 """# CON161 ordered-after-start
 
-A resource runs with the promoted instance of a clone, but waits only for the start of the clone.
+A resource runs with the promoted instance of a clone, but does not wait for the promotion.
 
 ## Why
 
-An instance is first started, then promoted. A resource that waits for the start can start before the
-promotion: a file system then fails to mount, and an address leads clients to a database that is not
+An instance is first started, then promoted. A mandatory colocation only says where a resource runs. Without an order, or
+with one that only waits for the start of the clone, it can start before the promotion: a file system then fails to mount, and an address leads clients to a database that is not
 writable yet.
 
 ## When to ignore it
 
-If the resource works before the promotion.
+If the resource works before the promotion. hadoctor does not ask for an order where the vendor has none: for SAP HANA,
+for Db2 as db2cm sets it up, and for an address next to DRBD.
 
 ## Bad
 
@@ -37,12 +38,17 @@ order primary-first Mandatory: ags:promote vip:start
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
+from collections.abc import Iterator
+
 from hadoctor.finding import Finding, Severity
+from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Graphs
+from hadoctor.model.pacemaker.relations import Graphs, is_promoted
 from hadoctor.model.pacemaker.resources import PROMOTED, Resource
-from hadoctor.model.pacemaker.ties import ordered
+from hadoctor.model.pacemaker.stack import DRBD, Stack
+from hadoctor.model.pacemaker.ties import colocated, complete, ordered
+from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 
 from ._roles import tied_to_role
@@ -52,9 +58,17 @@ from ._roles import tied_to_role
 def ordered_after_start(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.sure or not any(one.promotable for one in pacemaker.top):
         return
+    yield from _after_start(pacemaker)
+    if complete(pacemaker):
+        yield from _without_order(pacemaker)
+
+
+def _after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
     for tie in pacemaker.once(ordered):
         follower, clone = tie.follower, tie.leader.top
         if tie.actions != ("start", "start") or follower.clone or not clone.promotable:
+            continue
+        if any(one.traits.generated for one in clone.primitives()):
             continue
         if tied_to_role(pacemaker, follower, clone, PROMOTED) and _unordered(
             pacemaker, follower, clone
@@ -71,6 +85,40 @@ def ordered_after_start(pacemaker: Pacemaker) -> Findings:
                 why="it can start before there is a primary on its node",
                 fix=fix(f"promote '{clone.id}', then start '{follower.id}'", edit),
             )
+
+
+def _without_order(pacemaker: Pacemaker) -> Iterator[Finding]:
+    # Whoever has ordered the two in any way has thought of it.
+    done = {frozenset((tie.follower.top, tie.leader.top)) for tie in pacemaker.once(ordered)}
+    stack = Stack(pacemaker)
+    for tie in pacemaker.once(colocated):
+        follower, clone = tie.follower.top, tie.leader.top
+        if tie.score != INFINITY or not is_promoted(tie.as_leader.role) or not clone.promotable:
+            continue
+        if follower.clone or frozenset((follower, clone)) in done:
+            continue
+        if pacemaker.whole and stack.stands_on(tie.follower, clone, promoted=True):
+            continue  # CON006 says so.
+        if _needs_order(follower, clone) and _unordered(pacemaker, follower, clone):
+            done.add(frozenset((follower, clone)))
+            yield Finding(
+                f"'{follower.id}' runs with the promoted instance of '{clone.id}',"
+                " but does not wait for the promotion",
+                tie.constraint.span,
+                why="it can start before there is a primary on its node",
+                fix=fix(
+                    f"add an order constraint: promote '{clone.id}', then start '{follower.id}'"
+                ),
+            )
+
+
+def _needs_order(resource: Resource, clone: Resource) -> bool:
+    """DRBD does not serve the clients of an address; the service that does has its own order."""
+    agents = list(clone.primitives())
+    if any(one.traits.unordered or one.traits.generated for one in agents):
+        return False
+    only_addresses = all(map(is_address, resource.primitives()))
+    return not (only_addresses and all(is_agent(one, DRBD) for one in agents))
 
 
 def _unordered(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:

@@ -24,6 +24,10 @@ class Traits(NamedTuple):
     """The shortest failure-timeout in the vendor's guides, in milliseconds."""
     timeouts: tuple[tuple[str, int], ...] = ()
     """Actions for which the vendor's guides set a shorter timeout than the meta-data, in milliseconds."""
+    unordered: bool = False
+    """Whether the vendor's guides colocate resources with its promoted instance without an order."""
+    generated: bool = False
+    """Whether a tool of the vendor writes the constraints and defaults of the whole cluster."""
     sets: tuple[str, ...] = ()
     """Patterns for the node attributes that it sets, except those that a parameter names in full. `{name}`
     is the value of a parameter, `{id}` the id of the resource."""
@@ -43,6 +47,10 @@ _WITH_MANY_ATTRIBUTES = """
 _ORDINARY = Traits()
 TRAITS: Mapping[str, Traits] = {
     **{f"ocf:{name}": Traits(sets=("*",)) for name in _WITH_MANY_ATTRIBUTES},
+    **{
+        f"ocf:heartbeat:{name}": Traits(failure_timeout=10_000, generated=True)
+        for name in ("db2ethmon", "db2hadr", "db2inst")
+    },
     "ocf:heartbeat:MailTo": Traits(monitor="optional"),
     "ocf:heartbeat:SAPInstance": Traits(
         failure_timeout=60_000, sets=("runs_ers_{InstanceName:.3}",)
@@ -74,8 +82,11 @@ TRAITS: Mapping[str, Traits] = {
         "promotable clone",
         (Need("clone-max", ("2",)), *_ONE_PER_NODE, _ONE_PROMOTED),
         timeouts=(("stop", 600_000), ("promote", 900_000)),
+        unordered=True,
     ),
-    "ocf:suse:SAPHanaController": Traits("promotable clone", (*_ONE_PER_NODE, _ONE_PROMOTED)),
+    "ocf:suse:SAPHanaController": Traits(
+        "promotable clone", (*_ONE_PER_NODE, _ONE_PROMOTED), unordered=True
+    ),
     "ocf:suse:SAPHanaFilesystem": Traits("clone"),
     "ocf:suse:SAPHanaTopology": Traits(
         "clone", _ONE_PER_NODE[:1], sets=("hana_{SID}_*", "lpa_{SID}_*")
