@@ -13,7 +13,7 @@ hours or days.
 ## When to ignore it
 
 If a vendor's guide requires this value. hadoctor does not report the values that the guides of SUSE and
-Microsoft set for SAPInstance, SQL Server and azure-events-az.
+Microsoft set for SAPInstance, SQL Server and azure-events-az, nor those that IBM's db2cm sets for Db2.
 
 ## Bad
 
@@ -38,7 +38,9 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.expiry import LEAST, Expiry, expiries, longest
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import seconds
+from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
@@ -54,7 +56,7 @@ def failure_timeout_short(pacemaker: EachResource) -> Findings:
             found.setdefault(one.setting.value or "", []).append(one)
     for value, (expiry, *others) in found.items():
         notes = tuple(Note(other.setting.at, "this one, too") for other in others)
-        said = f"failure-timeout '{value}' is too short"
+        said = f"failure-timeout '{value}' {_whose(pacemaker, [expiry, *others])} is too short"
         if most is not None and expiry.milliseconds <= most.milliseconds:
             size = seconds(most.milliseconds)
             said += f": the {most.action} timeout of '{most.resource.id}' is {size}"
@@ -75,7 +77,15 @@ def failure_timeout_short(pacemaker: EachResource) -> Findings:
         )
 
 
+def _whose(pacemaker: Pacemaker, found: list[Expiry]) -> str:
+    if any(one.setting == pacemaker.rsc_defaults.get(one.setting.name) for one in found):
+        return "in rsc_defaults"
+    return f"of {quoted([resource.id for one in found for resource in one.resources])}"
+
+
 def _is_from_vendor(one: Expiry) -> bool:
-    """Whether all resources with this value have agents whose guides set it, or a shorter one."""
-    times = {resource.traits.failure_timeout for resource in one.resources}
+    """Whether all resources with this value have agents whose guides set it, or a shorter one. A vendor's
+    tool also sets it for the other resources of its cluster."""
+    traits = [resource.traits for resource in one.resources]
+    times = {each.failure_timeout for each in [t for t in traits if t.generated] or traits}
     return bool(times) and all(time is not None and one.milliseconds >= time for time in times)
