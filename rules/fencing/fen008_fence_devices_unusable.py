@@ -40,12 +40,13 @@ daemons/fenced/pacemaker-fenced.c and fenced_commands.c of Pacemaker 2.1.5
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
-from hadoctor.model.pacemaker.node_names import NodeNames
+from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.placement import banned_from, bans
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.unusable_devices import unusable_devices
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import node, resources
 
@@ -58,49 +59,31 @@ from hadoctor.thing import node, resources
     advice="let the device run on a node other than its target",
 )
 def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
-    devices = fence_devices(pacemaker)
-    if not devices or pacemaker.fencing is not True:
-        return
-    nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
-    known = bans(pacemaker, nodes.members) if nodes.complete else {}
-    members = set(nodes.members) if nodes.complete else set()
-
-    def unusable(device: FenceDevice) -> tuple[str, tuple[Note, ...]] | None:
-        if device.disabled:
-            role = device.resource.meta("target-role")
-            at = role.at if role is not None else device.resource.id_at
-            return "it is stopped (target-role)", (Note(at, "here"),)
-        banned = banned_from(device.resource, known)
-        left = frozenset(members - banned.keys())
-        notes = tuple(Note(at, "a ban") for at in dict.fromkeys(c.span for c in banned.values()))
-        if members and not left:
-            return "it is banned from all nodes", notes
-        if len(members) > 1 and len(left) == 1 and left == device.targets:
-            name = nodes.members[next(iter(left))]
-            return f"it fences '{name}', the only node that may use it", notes
-        return None
-
-    states = {device.id: unusable(device) for device in devices}
-    covered: set[str] = set()
-    for device in devices:
-        if states[device.id] is None:
-            covered |= members if device.targets is None else device.targets
-    for device in devices:
-        state = states[device.id]
-        if state is None:
-            continue
-        others = device.targets is not None and device.targets <= covered
-        if covered and (others or device.targets is None):
-            continue  # Another one does its work.
-        if nodes.complete and device.targets and not any(map(nodes.has, device.targets)):
-            continue  # FEN010 says that its nodes are gone.
+    known = corosync if isinstance(corosync, Corosync) else None
+    for device, bans, only_on in unusable_devices(pacemaker, known):
+        role = device.resource.meta("target-role") if device.disabled else None
+        if role is not None:
+            reason = "it is stopped (target-role)"
+        elif only_on:
+            reason = f"it fences '{only_on}', the only node that may use it"
+        else:
+            reason = "it is banned from all nodes"
         yield Finding(
-            f"fence device '{device.id}' cannot be used: {state[0]}",
+            f"fence device '{device.id}' cannot be used: {reason}",
             device.resource.id_at,
-            state[1],
+            (Note(role.at, "here"),) if role else tuple(Note(at, "a ban") for at in bans),
             why=f"no device can fence {', '.join(sorted(device.targets))}"
             if device.targets and len(device.targets) < 5
             else "it cannot fence any node",
+            fix=_start(device.resource, role) if role else None,
             about=(*resources(device.id), *map(node, device.targets or ())),
             data=KeptFromRunning(),
         )
+
+
+def _start(device: Resource, role: Setting) -> Fix:
+    """Without the role of a group or of rsc_defaults, other resources could start, too."""
+    owner = next((one for one in device.lineage if one.own_meta.get(role.name) == role), None)
+    if owner is None or not all(one.is_fencing for one in owner.primitives()):
+        return fix("start the device: set target-role=Started on it")
+    return fix("start the device: remove target-role", remove_pair(role))

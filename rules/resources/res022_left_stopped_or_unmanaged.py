@@ -6,11 +6,13 @@ A resource is disabled, unmanaged or in maintenance.
 
 These switches are meant for an hour of work, and easy to forget. A disabled resource does not run anywhere.
 The cluster does not recover a resource that is unmanaged or in maintenance, and stopping its node fails or
-hangs.
+hangs. That also applies to an unmanaged group or clone whose members are managed: Pacemaker plans their start,
+but cannot carry it out. A member's own `target-role`, however, overrides that of its group.
 
 ## When to ignore it
 
-During the work, or if the resource should be off.
+During the work, or if the resource should be off. DRBD at a standby site is not reported: it stays unpromoted on
+purpose. FEN008 reports a stopped fence device that a node depends on.
 
 ## Bad
 
@@ -26,21 +28,28 @@ primitive web apache meta target-role=Started op monitor interval=10s
 
 ## Sources
 * Pacemaker Explained: target-role, is-managed, maintenance
+* crm_simulate of Pacemaker 2.1.5 and 3.0.0
+* DRBD user's guide: stacked resources; two SAN-backed Pacemaker clusters
 """
 
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Severity
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import GUESTS
-from hadoctor.model.pacemaker.alike import EachResource
+from hadoctor.model.pacemaker.agent_info import GUESTS, is_agent, plain
 from hadoctor.model.pacemaker.edits import fix, remove_pair, set_value
 from hadoctor.model.pacemaker.operations import Operation
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import UNPROMOTED, Resource
 from hadoctor.model.pacemaker.settings import Setting, Settings
+from hadoctor.model.pacemaker.stack import DRBD
+from hadoctor.model.pacemaker.ties import colocated
 from hadoctor.model.pacemaker.timing import interval
+from hadoctor.model.pacemaker.unusable_devices import unusable_devices
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import option, resources
@@ -69,21 +78,30 @@ class Switch(NamedTuple):
     """Whether the resource is a virtual machine: some of those are usually off."""
     resource: str
     """Its id; empty for the defaults of all."""
+    applies_to: tuple[Resource, ...]
+    """The resources that do not override it."""
 
 
 @rule("RES022", severity=Severity.WARNING, when=When.NOW, explains=("RUN108",))
-def left_stopped_or_unmanaged(pacemaker: EachResource) -> Findings:
-    for (state, default), found in _switches(pacemaker).items():
+def left_stopped_or_unmanaged(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
+    known = corosync if isinstance(corosync, Corosync) else None
+    for (state, default), found in _switches(pacemaker, known).items():
         first, *others = found
         names = quoted([one.resource for one in found])
         who = "resources are" if default else f"{names} {'are' if others else 'is'}"
         where = " in rsc_defaults" if default else ""
         guests = all(one.guest for one in found)
+        said, why = f"{who} {state.text}", state.why
+        affected = [resource for one in found for resource in one.applies_to]
+        if affected and all(one.children for one in affected):
+            verb, whose = ("are", "their") if affected[1:] else ("is", "its")
+            said = f"{quoted([one.id for one in affected])} {verb} {state.text}, unlike {whose} members"
+            why = "the members depend on their group or clone: they cannot start, recover or fail over"
         yield Finding(
-            f"{who} {state.text}: {first.setting.name} is '{first.setting.value}'{where}",
+            f"{said}: {first.setting.name} is '{first.setting.value}'{where}",
             first.setting.at,
             tuple(Note(one.setting.at, f"'{one.resource}'") for one in others),
-            why=state.why,
+            why=why,
             severity=Severity.INFO if guests else None,
             fix=fix(f"remove {first.setting.name}", *(remove_pair(one.setting) for one in found)),
             about=(option(first.setting.name),)
@@ -99,31 +117,58 @@ def left_stopped_or_unmanaged(pacemaker: EachResource) -> Findings:
         )
 
 
-def _switches(pacemaker: Pacemaker) -> dict[tuple[State, bool], list[Switch]]:
+def _switches(
+    pacemaker: Pacemaker, corosync: Corosync | None
+) -> dict[tuple[State, bool], list[Switch]]:
     """By state, those of the defaults apart."""
     found: dict[tuple[State, bool], list[Switch]] = {}
     everywhere: list[tuple[Settings, Resource | None]] = [
         *((r.own_meta, r) for r in pacemaker.resources.values()),
         (pacemaker.rsc_defaults, None),
     ]
+    others = [one for one in pacemaker.resources.values() if not one.is_fencing]
+    needed = {one.device.resource for one in unusable_devices(pacemaker, corosync)}
     seen: set[int] = set()
     for settings, resource in everywhere:
         for setting in settings:
             state = None if settings.depends(setting.name) else _state(setting, resource)
-            if resource is None and not _is_default_in_use(pacemaker, setting):
+            if state is None or id(setting.pair) in seen:
                 continue
-            if state is not None and id(setting.pair) not in seen:
+            below = list(resource.walk()) if resource else others
+            affected = [one for one in below if _inherits(one, setting)]
+            if state is STOPPED:
+                affected = [one for one in affected if one not in needed]  # FEN008 says more.
+            elif state is DEMOTED:
+                affected = [one for one in affected if not _is_standby(pacemaker, one)]
+            # Without any resource, a default applies to those to come.
+            if affected or not below:
                 seen.add(id(setting.pair))
-                switch = Switch(setting, _is_guest(resource), resource.id if resource else "")
+                name = resource.id if resource else ""
+                switch = Switch(setting, _is_guest(resource), name, tuple(affected))
                 found.setdefault((state, resource is None), []).append(switch)
     return found
 
 
-def _is_default_in_use(pacemaker: Pacemaker, default: Setting) -> bool:
-    """Whether a resource inherits a value from rsc_defaults. Without resources, those to come will."""
-    # Groups and clones inherit it, too, and then their members do not start.
-    used = [one.meta(default.name) for one in pacemaker.resources.values() if not one.is_fencing]
-    return not used or any(one is not None and one.pair is default.pair for one in used)
+def _inherits(resource: Resource, setting: Setting) -> bool:
+    """Whether the setting has an effect on the resource. Only the roles of its members count for a
+    group or clone."""
+    if setting.name == "target-role" and resource.children and resource.kind != "bundle":
+        return False
+    effective = resource.meta(setting.name)
+    return effective is not None and effective.pair is setting.pair
+
+
+def _is_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
+    """Whether it is DRBD with its primary at another site: it has no peer here, or nothing needs it
+    promoted. Promoting it would cause a split brain."""
+    clone = resource.clone
+    if clone is None or not is_agent(resource, DRBD):
+        return False
+    return plain(clone.meta("clone-max")) == "1" or clone not in pacemaker.once(_needed_promoted)
+
+
+def _needed_promoted(pacemaker: Pacemaker) -> set[Resource]:
+    return {tie.leader.top for tie in pacemaker.once(colocated) if is_promoted(tie.as_leader.role)}
 
 
 def _state(setting: Setting, resource: Resource | None) -> State | None:

@@ -95,7 +95,7 @@ LEFTOVERS = (
         "fence-device-stopped",
         f"crm resource stop fence-n2; {WAIT}",
         "crm resource start fence-n2",
-        "RES022",
+        "FEN008",
         "restart",
     ),
     Mend(

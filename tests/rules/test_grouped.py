@@ -41,6 +41,18 @@ from tests.examples import check
             1,
         ),
         (
+            "RES009",
+            "primitive db pgsql op start timeout=400s\nprimitive web apache meta failure-timeout=60s",
+            "failure-timeout '60s' of 'web' is too short: the start timeout of 'db' is 400s",
+            1,
+        ),
+        (
+            "RES022",
+            "primitive web apache meta is-managed=true\ngroup site web\nrsc_defaults is-managed=false",
+            "'site' is unmanaged, unlike its members: is-managed is 'false' in rsc_defaults",
+            0,
+        ),
+        (
             "RES012",
             "primitive web apache\nclone c web params clone-max=2 interleave=true notify=true",
             "'c': 'clone-max', 'interleave' and 'notify' are meta attributes, not parameters",
@@ -101,3 +113,17 @@ def test_same_defect_of_several_resources(code: str, text: str) -> None:
     assert len(found) == 2
     (shown,) = fold(found)
     assert shown.covered == (found[1],)
+
+
+def test_stopped_fence_devices_are_to_be_started() -> None:
+    devices = "".join(
+        f"node {name}\nprimitive off-{name} stonith:fence_ipmilan params pcmk_host_list={name}"
+        " meta target-role=Stopped\n"
+        for name in "ab"
+    )
+    report = check(f"{devices}property stonith-enabled=true\n", name="web.crm")
+    found = [one for one in report.findings if one.code in ("FEN008", "RES022")]
+    assert [(one.code, one.finding.fix.title) for one in found] == [
+        ("FEN008", "start the device: remove target-role")
+    ] * 2
+    assert all(one.finding.fix.edits for one in found)

@@ -21,7 +21,7 @@ MOST = 8
 LARGE = 512 * 1024
 """If the CIB has more bytes, simulating the change is too slow for a suggestion."""
 HEALTHY = "Only if the cluster is healthy and idle:"
-SWITCHES = ("PCM004", "PCM005", "RES022")
+SWITCHES = ("PCM004", "PCM005", "RES022", "FEN008")
 FAMILIES = ("PCM", "CON", "RES", "OPS", "FEN", "RUN006", "RUN008")
 SAME = "nothing moves, starts or stops"
 
@@ -58,7 +58,7 @@ def changed(
     if isinstance(expected, str):
         yield _by_hand(context, one, site, expected)
         return
-    meant = _resources(one) if one.code == "RES022" else frozenset()
+    meant = _resources(one) if one.code in ("RES022", "FEN008") else frozenset()
     first = wrong(context, one, expected.touched.union(meant))
     if expected.disruption is Disruption.FENCE_RISK:
         yield _by_hand(context, one, site, f"it would {expected.lines[0]}")
