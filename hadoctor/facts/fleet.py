@@ -14,9 +14,10 @@ class Fleet:
 
     ABSENT = "needs more than one corosync.conf"
 
-    def __init__(self, files: Iterable[Corosync]) -> None:
+    def __init__(self, files: Iterable[Corosync], *, from_nodes: bool = False) -> None:
         self.files = tuple(files)
+        self._from_nodes = from_nodes
 
     @cached_property
     def clusters(self) -> tuple[Cluster, ...]:
-        return clusters(self.files)
+        return clusters(self.files, from_nodes=self._from_nodes)

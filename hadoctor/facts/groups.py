@@ -110,7 +110,8 @@ def _fleet(subjects: Sequence[Subject]) -> Iterator[Group]:
     files = [corosync for _, corosync in found if isinstance(corosync, Corosync)]
     if len(files) > 1:
         members = tuple(s for s, corosync in found if isinstance(corosync, Corosync))
-        yield Group(FLEET, f"{len(files)} files", members, Facts({Fleet: Fleet(files)}))
+        fleet = Fleet(files, from_nodes=all(member.saved for member in members))
+        yield Group(FLEET, f"{len(files)} files", members, Facts({Fleet: fleet}))
 
 
 def _peers(nodes: Sequence[Subject]) -> Iterator[Group | Input]:

@@ -6,6 +6,7 @@ Files are never compared in pairs: values that must be equal are the keys of a d
 
 from __future__ import annotations
 
+import re
 from collections.abc import Hashable, Iterable, Iterator
 from functools import cached_property
 from typing import NamedTuple
@@ -18,6 +19,9 @@ from hadoctor.source import Span
 
 BROADCAST = address.Literal(4, 0xFFFFFFFF)
 """The address that udp sends to with `broadcast: yes`."""
+COMMON_NAMES = ("debian", "hacluster", "cluster", "mycluster", "my_cluster", "ha_cluster")
+"""The cluster names of Debian's package, of the crm shell and of the usual guides."""
+_COMMON_NODE = r"(?i)(?:ha-?)?(?:node|n|host|server|vm|pcmk|pve)[-_]?(?:\d+|[a-c])"
 
 
 class Cluster:
@@ -50,16 +54,25 @@ class Cluster:
         )
 
 
-def clusters(files: Iterable[Corosync]) -> tuple[Cluster, ...]:
-    """Groups files by cluster: the same cluster_name, and the same nodes or a common address."""
+def clusters(files: Iterable[Corosync], *, from_nodes: bool = False) -> tuple[Cluster, ...]:
+    """Groups files by cluster: the same cluster_name, and a common address or the same nodes.
+
+    Many clusters keep the names of an example, so such names are not enough if the IP addresses
+    differ. `from_nodes`: the files come from hosts that are examined together, so one of them is
+    more likely out of date.
+    """
     all_files = tuple(files)
     head = list(range(len(all_files)))
-    # A file without a nodelist has only its name as a key, and joins a cluster of that name.
+    # A file that has fewer keys joins one that has more: by its name if it has no nodelist, and by
+    # its nodes if it has no IP addresses.
     seen: dict[Hashable, int] = {
-        file.text("totem.cluster_name"): n for n, file in enumerate(all_files) if file.nodes
+        key: number
+        for number, file in enumerate(all_files)
+        if file.nodes
+        for key in (file.text("totem.cluster_name"), _members(file))
     }
     for number, file in enumerate(all_files):
-        for key in _identity(file):
+        for key in _identity(file, from_nodes):
             one, two = _top(head, seen.setdefault(key, number)), _top(head, number)
             head[max(one, two)] = min(one, two)
     groups: dict[int, list[Corosync]] = {}
@@ -75,7 +88,7 @@ def _top(head: list[int], number: int) -> int:
     return number
 
 
-def _identity(file: Corosync) -> Iterator[Hashable]:
+def _identity(file: Corosync, from_nodes: bool) -> Iterator[Hashable]:
     """Files with a common key belong to one cluster."""
     name = file.text("totem.cluster_name") or ""
     if not file.nodes:
@@ -84,8 +97,9 @@ def _identity(file: Corosync) -> Iterator[Hashable]:
         for group in groups(file) if not name else ():
             yield name, group.what, group.ports
         return
-    # Without a cluster name, node names are not enough: many clusters have a node1.
-    yield name, frozenset(map(_node if name else _whole, file.nodes))
+    common = name in COMMON_NAMES or all(re.fullmatch(_COMMON_NODE, _node(n)) for n in file.nodes)
+    if from_nodes or not common or not any(node_addresses(file)):
+        yield _members(file)
     for node in file.nodes:
         for entry in node.addresses.values():
             parsed = address.parse(entry.text)
@@ -94,6 +108,12 @@ def _identity(file: Corosync) -> Iterator[Hashable]:
                     yield name, parsed
             elif name:
                 yield name, entry.text
+
+
+def _members(file: Corosync) -> Hashable:
+    name = file.text("totem.cluster_name") or ""
+    # Without a cluster name, node names are not enough: many clusters have a node1.
+    return name, frozenset(map(_node if name else _whole, file.nodes))
 
 
 def _node(node: Node) -> str:

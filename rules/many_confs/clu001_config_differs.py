@@ -10,7 +10,7 @@ other timers it declares nodes lost while the rest still waits for them.
 
 Comments, order, `logging` and the settings of a single node (`bindnetaddr`, `keyfile`, `system`, `uidgid`)
 may differ. Files belong to one cluster if they have the same `cluster_name`, and the same nodes or a common
-address.
+address. Names from an example (`debian`, `node1`) are not enough if all IP addresses differ.
 
 ## When to ignore it
 

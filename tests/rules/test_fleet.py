@@ -131,6 +131,14 @@ def test_two_sound_clusters() -> None:
     assert "2 files, 2 clusters" in summary(report)
 
 
+@pytest.mark.parametrize(("name", "prefix"), [("debian", "web"), ("shop", "node")])
+def test_the_names_of_an_example_do_not_make_one_cluster(name: str, prefix: str) -> None:
+    one, other = (conf(name, f"10.0.{n}.1", f"10.0.{n}.2", prefix=prefix) for n in (0, 1))
+    assert [code for code, _, _ in found(report_on(one, other))] == ["CLU016"]
+    by_name = conf(name, f"{prefix}1", f"{prefix}2", prefix=prefix)
+    assert len(report_on(by_name, one).clusters) == 1
+
+
 def test_one_cluster_copied_to_two_nodes() -> None:
     copy = "# node 2\n" + SHOP.replace("quorum {", "logging {\n    debug: off\n}\nquorum {")
     report = report_on(SHOP, copy, WEB)
