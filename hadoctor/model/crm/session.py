@@ -208,6 +208,8 @@ class _Masked:
         """A line without wrapping; between wrappings it can be a command or the output of one."""
         first = _FIRST.search(line)
         word = first[0].lower() if first else ""
+        if self.wrapped and not self.marker and _is_prose(line):
+            return _blank(line)
         if word in KEYWORDS:
             self.statements += self.at is None
             return line
@@ -236,6 +238,15 @@ class _Masked:
         if not word or word in COMMANDS or word == "#":
             return before + _blank(rest)
         return before + rest
+
+
+def _is_prose(line: str) -> bool:
+    """Whether a line between commands is a sentence or a heading, even if its first word is one of
+    the shell's: "Order the disks", "configure the guests"."""
+    first, second, *_ = *line.split(None, 2), "", ""
+    if first.lower() == "configure" and second.isalpha():
+        return second not in KEYWORDS and "=" not in line and not suggest(second, list(KEYWORDS))
+    return first[:1].isupper() and "=" not in line
 
 
 def _here_document(line: str) -> re.Match[str] | None:
