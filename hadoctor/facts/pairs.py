@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Iterator
+from itertools import takewhile
+from operator import eq
 from typing import TYPE_CHECKING
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Subject
+from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.model.corosync import Corosync
@@ -15,54 +18,127 @@ if TYPE_CHECKING:
 Pair = tuple[Subject | None, Subject | None]
 
 
+class _Half(NamedTuple):
+    """A configuration, and the signs of which cluster it belongs to."""
+
+    subject: Subject
+    folder: tuple[str, ...]
+    name: str | None = None
+    hosts: frozenset[str] = frozenset()
+    """The names of its nodes, in lower case and without a domain."""
+    corosync: Corosync | None = None
+    common: bool = False
+    """Whether many clusters have its name, so that it proves nothing."""
+
+    def other_name(self, other: _Half) -> bool:
+        return bool(self.name and other.name and self.name != other.name)
+
+    def same_name(self, other: _Half) -> bool:
+        return bool(self.name) and self.name == other.name and not self.common
+
+    def other_hosts(self, other: _Half) -> bool:
+        return bool(self.hosts and other.hosts) and self.hosts.isdisjoint(other.hosts)
+
+    def nearness(self, other: _Half) -> tuple[int, bool]:
+        """How many folders their paths share, and whether that is all of them."""
+        shared = sum(takewhile(bool, map(eq, self.folder, other.folder)))
+        return shared, self.folder == other.folder
+
+
 def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
     """Each Pacemaker configuration with its corosync.conf, then each corosync.conf without one.
 
-    Files of one node belong together. Other files do if they are in the same folder, if the CIB
-    names the cluster, or if the run has only one cluster. A file with several possible partners
-    gets none.
+    Files of one node belong together. For other files, the folder, the cluster name and the node
+    names decide. A configuration that could belong to several clusters gets no partner.
     """
     subjects = list(subjects)
-    candidates = list(_candidates(subjects))
+    confs = [_conf(subject) for subject in subjects if subject.language == COROSYNC]
+    cibs = [_cib(subject) for subject in subjects if subject.language == PACEMAKER]
     paired: set[str] = set()
-    for subject in subjects:
-        if subject.language == PACEMAKER:
-            partner = _partner(subject, candidates)
-            if partner is not None:
-                paired.add(partner.input.path)
-            yield partner, subject
-    yield from ((s, None) for s, _ in candidates if s.input.path not in paired)
+    for cib in cibs:
+        partner = _partner(cib, confs, cibs)
+        if partner is None or partner.corosync is None:
+            yield None, cib.subject
+        else:
+            paired.add(partner.subject.input.path)
+            yield partner.subject, cib.subject
+    yield from (
+        (c.subject, None) for c in confs if c.corosync and c.subject.input.path not in paired
+    )
 
 
-def _candidates(subjects: list[Subject]) -> Iterator[tuple[Subject, Corosync]]:
-    for subject in subjects:
-        if subject.language == COROSYNC:
-            from hadoctor.model.corosync import Corosync
+def _conf(subject: Subject) -> _Half:
+    from hadoctor.model.corosync import Corosync
 
-            corosync = subject.facts.get(Corosync)
-            if isinstance(corosync, Corosync):
-                yield subject, corosync
+    corosync = subject.facts.get(Corosync)
+    if not isinstance(corosync, Corosync):
+        return _Half(subject, _folder(subject))
+    names = [node.name or node.addresses.get(0) for node in corosync.nodes]
+    hosts = _hosts(name.text for name in names if name)
+    return _Half(subject, _folder(subject), corosync.text("totem.cluster_name"), hosts, corosync)
 
 
-def _partner(subject: Subject, candidates: list[tuple[Subject, Corosync]]) -> Subject | None:
+def _cib(subject: Subject) -> _Half:
+    from hadoctor.model.clusters import COMMON_NAMES
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
     pacemaker = subject.facts.get(Pacemaker)
     if isinstance(pacemaker, Unknown):
-        return None
-    if subject.saved:
-        return next((s for s, _ in candidates if s.saved == subject.saved), None)
-    candidates = [(s, c) for s, c in candidates if not s.saved]
-    here = os.path.dirname(subject.input.path)
-    near = [s for s, _ in candidates if os.path.dirname(s.input.path) == here]
-    if len(near) == 1:
-        return near[0]
+        return _Half(subject, _folder(subject))
     setting = pacemaker.property("cluster-name")
-    if setting is not None:
-        named = [s for s, c in candidates if c.text("totem.cluster_name") == setting.value]
-        if named:
-            return named[0]
-    names = {c.text("totem.cluster_name") for _, c in candidates}
-    if len(candidates) == 1 or (len(names) == 1 and None not in names):
-        return candidates[0][0]
-    return None
+    hosts = _hosts(node.name for node in pacemaker.members)
+    name = setting.value if setting else None
+    return _Half(subject, _folder(subject), name, hosts, common=name in COMMON_NAMES)
+
+
+def _folder(subject: Subject) -> tuple[str, ...]:
+    return tuple(os.path.normpath(subject.input.path).split(os.sep)[:-1])
+
+
+def _hosts(names: Iterable[str]) -> frozenset[str]:
+    """Without IP addresses: Pacemaker knows such a node by a name that the file does not show."""
+    short = (name.partition(".")[0].lower() for name in names if ":" not in name)
+    return frozenset(name for name in short if name and not name.isdigit())
+
+
+def _partner(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
+    if not confs:
+        return None
+    from hadoctor.model.clusters import clusters
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+    if isinstance(cib.subject.facts.get(Pacemaker), Unknown):
+        return None
+    confs = [conf for conf in confs if conf.subject.saved == cib.subject.saved]
+    if cib.subject.saved:
+        return next(iter(confs), None)
+
+    def rank(conf: _Half) -> tuple[object, ...]:
+        signs = not cib.other_name(conf), not cib.other_hosts(conf), bool(cib.hosts & conf.hosts)
+        return conf.folder == cib.folder, cib.same_name(conf), cib.nearness(conf), signs
+
+    possible = [conf for conf in confs if _possible(cib, conf)]
+    highest = max(map(rank, possible), default=None)
+    best = [conf for conf in possible if rank(conf) == highest]
+    files = [conf.corosync for conf in best if conf.corosync]
+    if not files or (len(files) > 1 and len(clusters(files)) > 1):
+        return None
+    found = next(conf for conf in best if conf.corosync)
+    return None if _taken(found, cib, cibs) else found
+
+
+def _possible(cib: _Half, conf: _Half) -> bool:
+    """In one folder, or with text from a pipe, a single contradiction is a mistake for the rules to
+    report. Elsewhere it means another cluster."""
+    if conf.folder == cib.folder or cib.subject.beside is None:
+        return not (cib.other_name(conf) and cib.other_hosts(conf))
+    if cib.subject.apart:
+        return cib.same_name(conf) and not cib.other_hosts(conf)
+    return cib.same_name(conf) or not (cib.other_name(conf) or cib.other_hosts(conf))
+
+
+def _taken(conf: _Half, cib: _Half, cibs: list[_Half]) -> bool:
+    """Whether a corosync.conf in an unrelated folder is nearer to another Pacemaker configuration."""
+    if cib.same_name(conf) or (conf.folder and cib.folder[: len(conf.folder)] == conf.folder):
+        return False
+    return any(other.nearness(conf) > cib.nearness(conf) for other in cibs)

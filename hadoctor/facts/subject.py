@@ -65,6 +65,8 @@ class Subject(NamedTuple):
     """The file with the node's saved facts, if it comes from one."""
     allows: Callable[[Edit], bool] | None = None
     """Which edits cannot damage the file, if it is more than a plain configuration."""
+    apart: bool = False
+    """Whether the corosync.conf of its cluster may have been left out of the run."""
 
     @property
     def prefix(self) -> str:

@@ -11,7 +11,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.kinds import AuthkeyFile, DefaultsFile, ServiceFiles
 from hadoctor.facts.subject import Input
 from hadoctor.inputs import sbd
-from hadoctor.inputs.reading import read_bytes
+from hadoctor.inputs.reading import read_bytes, reason
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.tree import Document
@@ -38,14 +38,22 @@ def beside(folder: str, target: Target) -> dict[type, object]:
     known.update(sbd.beside(folder))
     plugins = os.path.join(folder, "service.d")
     if os.path.isdir(plugins):
-        documents: list[Document] = []
-        for name in sorted(os.listdir(plugins)):
-            file = os.path.join(plugins, name)
-            data = read_bytes(file) if os.path.isfile(file) else None
-            if isinstance(data, bytes):
-                documents.append(parse(Source(file, data), target))
-        known[ServiceFiles] = ServiceFiles(tuple(documents))
+        known[ServiceFiles] = _services(plugins, target)
     return known
+
+
+def _services(folder: str, target: Target) -> ServiceFiles | Unknown:
+    try:
+        files = [os.path.join(folder, name) for name in sorted(os.listdir(folder))]
+    except OSError as error:
+        return Unknown(f"{folder}: {reason(error)}")
+    documents: list[Document] = []
+    for file in filter(os.path.isfile, files):
+        data = read_bytes(file)
+        if isinstance(data, Input):
+            return Unknown(f"{file}: {data.error}")
+        documents.append(parse(Source(file, data), target))
+    return ServiceFiles(tuple(documents))
 
 
 SEALS = (

@@ -7,7 +7,7 @@ facts; crm text or a CIB forms another.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.facts import Facts
@@ -19,6 +19,7 @@ from hadoctor.inputs.language import (
     CONF,
     CRM,
     FACTS,
+    TEMPLATES,
     Recognised,
     recognise,
     template_tag,
@@ -34,15 +35,31 @@ if TYPE_CHECKING:
 
 
 def subjects(
-    paths: list[str], targets: Targets, unread: list[Unread] | None = None
+    paths: list[str], targets: Targets, unread: list[Unread] | None = None, *, hook: bool = False
 ) -> Iterator[Subject | Input]:
     """Facts for each file, folder by folder; just an Input if there is nothing to check. `unread`
-    collects files in folders that look like configurations but were skipped."""
+    collects files that look like configurations but were skipped. `hook`: the paths come from a
+    pre-commit hook, and nobody has chosen them one by one."""
+    unread = [] if unread is None else unread
     for path in paths:
         if os.path.isdir(path):
-            yield from _folder(path, targets, unread if unread is not None else [])
+            yield from _folder(path, targets, unread, hook)
+        elif (hook and os.path.lexists(path)) or _is_template(path):
+            for one in _sifted([path], targets, unread):
+                yield one._replace(apart=True) if isinstance(one, Subject) else one
         else:
             yield from _file(path, targets)
+
+
+def _is_template(path: str) -> bool:
+    """Whether both the path and the content show that a file is a template."""
+    if not path.endswith(TEMPLATES) and "templates" not in path.split(os.sep)[:-1]:
+        return False
+    from hadoctor.inputs.folders import TEMPLATE, left_out
+
+    data = read_bytes(path) if os.path.isfile(path) else None
+    tagged = isinstance(data, bytes) and template_tag(path, data, CONF) is not None
+    return tagged and left_out(path) == TEMPLATE
 
 
 def is_companion(path: str, paths: Sequence[str]) -> bool:
@@ -176,34 +193,39 @@ def _with_place(found: Subject | Input, folder: str) -> Subject | Input:
 
         path = os.path.join(folder, os.path.basename(found.source.name))
         known[SecretsFile] = SecretsFile(not os.path.islink(path) and exposed(path))
-    return found._replace(facts=found.facts.merged(Facts(known)), beside=folder)
+    apart = any(os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATES))
+    return found._replace(facts=found.facts.merged(Facts(known)), beside=folder, apart=apart)
 
 
-def _folder(path: str, targets: Targets, unread: list[Unread]) -> Iterator[Subject | Input]:
-    from hadoctor.inputs.folders import Unread, left_out, walk
+def _folder(
+    path: str, targets: Targets, unread: list[Unread], hook: bool
+) -> Iterator[Subject | Input]:
+    from hadoctor.inputs.folders import tracked, walk
 
-    found = False
-    before = len(unread)
-    for file in walk(path, unread):
-        inside = os.path.basename(os.path.dirname(file)) == "uidgid.d"
-        if not inside:
-            why = left_out(file)
-            if why is None:
-                continue
-            if why:
-                unread.append(Unread(file, why))
-                continue
-            found = True
-        yield from _file(file, targets)
-    if not found:
-        # An unreadable folder may contain a configuration.
-        closed = next((one for one in unread[before:] if os.path.isdir(one.path)), None)
-        if closed is None:
-            yield Input(path, "folder", "no corosync.conf, crm or CIB file in this folder")
-            return
-        unread.remove(closed)
-        where = "" if closed.path == path else f"{closed.path}: "
-        yield Input(path, "folder", f"{where}{closed.why}")
+    found, before = False, len(unread)
+    for one in _sifted(tracked(path) if hook else walk(path), targets, unread):
+        found = found or (one.input if isinstance(one, Subject) else one).kind != "uidgid.d"
+        yield one
+    if not found and not hook:
+        which = " that can be checked" if unread[before:] else ""
+        yield Input(path, "folder", f"no corosync.conf, crm or CIB file in this folder{which}")
+
+
+def _sifted(
+    files: Iterable[str | Unread | Input], targets: Targets, unread: list[Unread]
+) -> Iterator[Subject | Input]:
+    """Reads the configurations among files of all kinds."""
+    from hadoctor.inputs.folders import Unread, left_out
+
+    for file in files:
+        if isinstance(file, Input):
+            yield file
+        elif isinstance(file, Unread):
+            unread.append(file)
+        elif why := left_out(file):
+            unread.append(Unread(file, why))
+        elif why is not None:
+            yield from _file(file, targets)
 
 
 def _uidgid(path: str, data: bytes, targets: Targets) -> Subject:

@@ -4,14 +4,34 @@ from __future__ import annotations
 
 import os
 import re
+import stat
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.inputs.foreign import is_packed, printed
-from hadoctor.inputs.language import CONF, CRM, CRM_NAMES, TEMPLATES, clearly, recognise
+from hadoctor.facts.subject import Input
+from hadoctor.inputs import foreign
+from hadoctor.inputs.language import (
+    CONF,
+    CRM,
+    CRM_NAMES,
+    TEMPLATES,
+    clearly,
+    misnamed,
+    recognise,
+    template_tag,
+)
+from hadoctor.inputs.reading import reason
 
 _HEAD = 65536
 _LOOKED_INTO = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
+_SIGNS = (
+    *(b"totem", b"nodelist", b"<cib", b"<crm_config", b"crm ", b"crm(", b"primitive ", b"stonith"),
+    *(b"pcs ", b"Cluster Name:", b"(class=", b"hadoctor-facts"),
+)
+"""Every configuration has one of these. Most other files need no closer look."""
+_PRIVATE = ("lost+found", "nssdb", "qdevice", "qnetd")
+"""Folders that only root can read, and that never hold a configuration."""
+TEMPLATE = "a template; check the file that is rendered from it"
 _LIKELY = re.compile(
     # corosync.conf.node2, old-corosync.conf, cib-5.raw, cib.txt.gz, pe-input-12.bz2, web.crm.bak
     r"corosync[\w.-]*\.conf|(?:\b|_)cib\b[\w.-]*\.(?:xml|raw|txt|bz2|gz|xz)\b|\bpe-(?:input|warn|error)-\d"
@@ -23,6 +43,7 @@ _COPY = re.compile(
     r"|[.-]\d{6}[\w.:-]*)$",
     re.IGNORECASE,
 )
+_CONFIGURES = re.compile(r"\bcrm (?:-\S+ )*configure \w|\btotem \{")
 _HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
 _OF_BUNDLES = {
     "ha.txt": "basic-environment.txt",
@@ -39,55 +60,121 @@ class Unread(NamedTuple):
     why: str
 
 
-def walk(path: str, unread: list[Unread]) -> Iterator[str]:
-    """The files in a folder and its subfolders, in order, without hidden folders."""
-
-    def failed(error: OSError) -> None:
-        unread.append(Unread(str(error.filename), str(error.strerror or error).lower()))
-
-    for folder, folders, files in os.walk(path, onerror=failed):
+def walk(path: str) -> Iterator[str | Unread | Input]:
+    """The files in a folder and its subfolders, in order, without hidden folders. An Input is a
+    folder that cannot be read."""
+    errors: list[OSError] = []
+    inside = os.path.join(os.path.realpath(path), "")
+    for folder, folders, files in os.walk(path, onerror=errors.append):
         folders[:] = sorted(f for f in folders if not f.startswith("."))
-        for name in sorted(files):
-            yield os.path.join(folder, name)
+        yield from (os.path.join(folder, name) for name in sorted(files))
+        for link in filter(os.path.islink, (os.path.join(folder, name) for name in folders)):
+            if not os.path.join(os.path.realpath(link), "").startswith(inside):
+                yield Unread(link, "a link to another folder; give it by name to check it")
+    for error in errors:
+        name = str(error.filename)
+        private = name != path and os.path.basename(name) in _PRIVATE
+        yield Unread(name, reason(error)) if private else Input(name, "folder", reason(error))
+
+
+def tracked(path: str) -> Iterator[str | Input]:
+    """The files of `walk` that Git tracks, or would after the next commit."""
+    import subprocess
+
+    # The file system monitor is a program that the repository's settings name.
+    command = ("git", "-c", "core.fsmonitor=", "--literal-pathspecs", "ls-files", "-z", "--", path)
+    try:
+        done = subprocess.run(command, capture_output=True, check=False)
+    except OSError as error:
+        yield Input(path, "folder", f"git: {reason(error)}")
+        return
+    if done.returncode:
+        yield Input(path, "folder", f"git: {os.fsdecode(done.stderr).strip()}")
+    files = {os.path.split(name) for name in os.fsdecode(done.stdout).split("\0") if name}
+    for folder, name in sorted(files, key=lambda file: (file[0].split("/"), file[1])):
+        file = os.path.join(folder, name)
+        hidden = re.search(r"(?:^|/)\.[^./]", os.path.relpath(folder or ".", path))
+        if not hidden and os.path.lexists(file) and not os.path.isdir(file):
+            yield file
 
 
 def left_out(file: str) -> str | None:
     """Why a file in a folder is not read: empty if it is read, None if it has nothing to do with a
     cluster."""
-    name = os.path.basename(file)
-    if name == CONF or name.endswith(CRM_NAMES):
-        return ""
+    folder, name = os.path.split(file)
     if name in _OF_BUNDLES and os.path.lexists(file.removesuffix(name) + _OF_BUNDLES[name]):
         return "part of a support bundle; run: hadoctor diagnose FOLDER"
-    likely = _LIKELY.search(name) is not None
+    if os.path.basename(folder) == "uidgid.d":
+        return TEMPLATE if name.endswith(TEMPLATES) else ""
+    named = CONF if name == CONF else CRM if name.endswith(CRM_NAMES) else ""
+    likely = not named and _LIKELY.search(name) is not None
     if likely and _HISTORY.match(name):
         return "an earlier state of the cluster"
     if likely and _COPY.search(name):
         return "a copy or an example"
-    if not likely and not name.lower().endswith(_LOOKED_INTO):
+    if likely and name.endswith(TEMPLATES):
+        return TEMPLATE
+    usual = likely or name.lower().endswith(_LOOKED_INTO)
+    if not named and not usual and name.lower().endswith((*foreign.SOURCES, ".log")):
         return None
-    head = _head(file, 1024 if name.endswith(".json") else _HEAD)
-    if isinstance(head, str):
-        return head if likely else None
-    if likely and is_packed(head):
+    try:
+        head = _head(file, 1024 if name.endswith(".json") else _HEAD)
+    except OSError as error:
+        # Reading it will fail the run, as it does for a file that is given by name.
+        if named or (likely and isinstance(error, PermissionError)):
+            return ""
+        return reason(error) if likely or (usual and isinstance(error, PermissionError)) else None
+    if named:
+        return _not_as_named(file, named, head)
+    if likely and foreign.is_packed(head):
         return "compressed; give it by name to check it"
-    if name.endswith(TEMPLATES):
-        return "a template"
-    kind = clearly(name, head)
+    kind = clearly(name, head) if usual else ""
     # Scripts and notes only count if they contain crm shell commands.
     if kind and (kind == CRM or not name.lower().endswith(".sh")):
-        return ""
-    if name.endswith(".txt") and (output := printed(head.decode("latin-1"))):
+        return TEMPLATE if _has_tags(file, kind, head) else ""
+    if name.endswith(".txt") and (output := foreign.printed(head.decode("latin-1"))):
         return output
-    return recognise("", head).why or "not clearly a configuration" if likely else None
+    found = _resembled(name, head)
+    return found or (recognise("", head).why or "not clearly a configuration" if likely else None)
 
 
-def _head(file: str, size: int) -> bytes | str:
-    """The beginning of a file, or why it cannot be read."""
-    if not os.path.isfile(file):
-        return "not a regular file"
-    try:
-        with open(file, "rb") as stream:
-            return stream.read(size)
-    except OSError as error:
-        return str(error.strerror or error).lower()
+def _not_as_named(file: str, kind: str, head: bytes) -> str:
+    """Why a file is not what its name says. The daemon reads its own file whatever it contains."""
+    if os.path.realpath(file) in (f"/etc/corosync/{CONF}", f"/etc/pve/{CONF}"):
+        return ""
+    if misnamed(kind, head):
+        return "only named like a configuration; give it by name to check it"
+    return TEMPLATE if _has_tags(file, kind, head) else ""
+
+
+def _has_tags(file: str, kind: str, head: bytes) -> bool:
+    """In crm text and XML, braces can also be part of a value."""
+    tag = template_tag(file, head, kind)
+    return tag is not None and (tag[1] or kind == CONF)
+
+
+def _resembled(name: str, head: bytes) -> str:
+    """Why a file that has something of a configuration is not read; empty for all others."""
+    if not any(sign in head for sign in _SIGNS) or b"\0" in head or foreign.is_packed(head):
+        return ""
+    kind = recognise("", head).kind
+    if kind and (name.endswith(TEMPLATES) or _has_tags(name, kind, head)):
+        return TEMPLATE
+    text = head.decode("latin-1")
+    if kind:
+        return (
+            foreign.around(name, text, kind)
+            or "may be a configuration; give it by name to check it"
+        )
+    return foreign.pcs(text) or (foreign.playbook(text) if _CONFIGURES.search(text) else "")
+
+
+def _head(file: str, size: int) -> bytes:
+    """The beginning of a file. Pipes and the files in /proc could block."""
+    status = os.stat(file)
+    if not stat.S_ISREG(status.st_mode):
+        raise OSError("not a regular file")
+    if not status.st_size:
+        return b""
+    with open(file, "rb") as stream:
+        return stream.read(size)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 
 from hadoctor.util.record import NamedTuple
 
@@ -15,11 +16,11 @@ EMPTY = "the file is empty"
 _HEAD = 65536
 COMPANIONS = ("sbd", "hosts", "authkey", "ip-addr.json")
 """Files that are read together with a configuration next to them."""
-_SOURCES = (".c", ".go", ".h", ".js", ".pp", ".py", ".rb", ".tf", ".ts")
+SOURCES = (".c", ".go", ".h", ".js", ".pp", ".py", ".rb", ".tf", ".ts")
 _PAGES = (".adoc", ".html", ".md", ".rst", ".sh", ".yaml", ".yml")
 """Files that may contain a configuration; crm shell commands are read from them."""
 _CIB = r"<(?:cib|configuration)[\s/>]"
-_CIB_PART = r"<(?:primitive|rsc_[a-z]+|nvpair|fencing-level) |<node [^<>]*uname="
+_CIB_PART = r"<(?:primitive|rsc_[a-z]+|nvpair|fencing-level) |<node [^<>]*uname=|<crm_config[\s/>]"
 _NO_CONTROLS = dict.fromkeys((*range(1, 9), *range(14, 27), *range(28, 32)))
 BINARY = "binary data, not a configuration"
 _DIFF = r"(?m)^--- [^\n]*\n\+\+\+ [^\n]*\n@@ -"
@@ -79,8 +80,9 @@ _OUTPUTS = (
     ),
 )
 
+_PCS = r"\bpcs (?:-f \S+ )?(?:resource|stonith|constraint|property|cluster setup) "
 _OTHERS = (
-    (r"\bpcs (?:-f \S+ )?(?:resource|stonith|constraint|property) ", f"pcs commands; {_GIVE_CIB}"),
+    (_PCS, f"pcs commands; {_GIVE_CIB}"),
     (
         r"\):\s+(?:Started|Stopped|FAILED)\b|^[ *]*Online: \[|^Failed (?:Resource )?Actions:",
         "; ".join(_STATUS),
@@ -130,10 +132,10 @@ def structured(text: str) -> str:
     return ""
 
 
-def printed(text: str) -> str:
+def printed(text: str, outputs: Iterable[_Output] = _OUTPUTS) -> str:
     """Human-readable output of cluster tools."""
     head = text[:_HEAD]
-    for one in _OUTPUTS:
+    for one in outputs:
         if one.hint in head and re.search(one.pattern, head):
             return f"{one.what}; {one.instead}"
     return ""
@@ -181,12 +183,28 @@ def xml(text: str) -> str:
     return f"XML with <{root[1]}>, not a CIB" if root else "XML without elements, not a CIB"
 
 
+def without_comments(text: str) -> str:
+    return re.sub(r"(?m)^[ \t]*#.*", "", text)
+
+
+def pcs(text: str) -> str:
+    """pcs commands anywhere in a text, or a configuration that pcs has printed."""
+    if re.search(_PCS, text):
+        return f"pcs commands; {_GIVE_CIB}"
+    return printed(
+        text, [one for one in _OUTPUTS if one.instead == _GIVE_CIB and one.hint != "pcs "]
+    )
+
+
 def around(base: str, text: str, kind: str) -> str:
     """Programs, web pages and playbooks, which may contain a configuration."""
-    suffixes = _SOURCES if kind == "crm" else (*_SOURCES, *_PAGES)
+    suffixes = SOURCES if kind == "crm" else (*SOURCES, *_PAGES)
     if not kind or not (
         base.lower().endswith(suffixes) or (kind != "crm" and text.startswith("#!"))
     ):
+        return ""
+    bare = without_comments(text).strip()
+    if kind != "crm" and re.match(r"\w+\s*\{\s+[\w.]+\s*[:{]", bare) and bare.endswith("}"):
         return ""
     what = "crm text" if kind == "crm" else "a corosync.conf"
     return f"{what} embedded in another file; check the configuration generated from it"

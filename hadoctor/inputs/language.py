@@ -49,11 +49,11 @@ _CRM_ONLY = (
     r"|(?:colocation|collocation)[ \t]+\S+[ \t]+(?:[+-]?\w+:|\w+[ \t]*$))"
 )
 _STATEMENT = rf"(?i)[ \t]*{_KEYWORD}[ \t]+(?!\{{)[^\s=]"
-_SECTION = r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[ \t:]*\{"
-_ANY_SECTION = r"(?m)^[ \t]*([A-Za-z_]\w*)[ \t:]*(?:\{[ \t]*)?\{[^\n{}:]*$"
+_SECTION = r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[\s:]*\{"
+_ANY_SECTION = r"(?m)^[ \t]*([A-Za-z_]\w*)[\s:]*(?:\{[ \t]*)?\{[^\n{}:]*$"
 _SHARED_SECTION = (
     # Other programs have these sections, too, so their first line must be a corosync option.
-    r"(?m)^[ \t]*(?:logging|interface|service|system|resources|device|nozzle|node)[ \t:]*\{[ \t]*\r?\n"
+    r"(?m)^[ \t]*(?:logging|interface|service|system|resources|device|nozzle|node)[\s:]*\{[ \t]*\r?\n"
     r"(?:[ \t]*(?:#[^\n]*)?\n)*[ \t]*([\w.]+)[ \t]*:"
 )
 _PAIR = r"(?m)^[ \t]*([a-z]+\d?_[a-z_]+)[ \t]*:"
@@ -173,6 +173,8 @@ def _identify(name: str, text: str) -> Recognised:
         kind = CONF
     elif named == CONF and "{" not in text and _is_crm(text[:_ENDS]):
         kind = CRM
+    elif not named and kind == CONF and foreign.around(base, text, CONF) and _runs_crm(text):
+        kind = CRM  # a script that also writes a corosync.conf
     other = "" if named else foreign.around(base, text, kind)
     if kind and not other:
         return Recognised(kind)
@@ -186,11 +188,32 @@ def _foreign(text: str, named: str) -> str:
     if other:
         return other
     other = foreign.printed(text)
-    if other and not re.search(_SECTION, text):
+    if other and not re.search(_SECTION, text) and not _runs_crm(text):
         return other
     if named:
         return foreign.BINARY if foreign.is_noise(text) and not _language(text) else ""
-    return foreign.unreadable(text) or foreign.playbook(text) or foreign.surrounded(text)
+    other = foreign.playbook(text) or foreign.surrounded(text)
+    # Comments and descriptions in a configuration may quote other things.
+    bare = foreign.without_comments(text[:_ENDS]).lstrip() if other else ""
+    begins = other and (re.match(_SECTION, bare) or re.match(rf"{_KEYWORD} ", bare))
+    return foreign.unreadable(text) or ("" if begins else other)
+
+
+def misnamed(kind: str, head: bytes) -> bool:
+    """Whether a file has the name of a configuration, but nothing else of one. An empty or damaged
+    file is not misnamed."""
+    if _language(_text(head)) or foreign.is_packed(head) or b"\0" in head:
+        return False
+    from hadoctor.model.options import OPTIONS
+
+    known = re.findall(r"\w+", _KEYWORD)
+    if kind == CONF:
+        known = [*_OWN_SECTIONS, *(option.key for option in OPTIONS)]
+    text = _text(_unpacked("", head, kind).restored)
+    pattern = r"(?m)^[ \t]*([\w.]+)[ \t\r]*(?:[:={]|$)" if kind == CONF else r"(?m)^[ \t]*(\w+)"
+    words = re.findall(pattern, foreign.without_comments(text))[:100]
+    other = bool(foreign.without_comments(text).strip()) and not _language(text)
+    return other and not any(word in known or suggest(word, known) for word in words)
 
 
 def clearly(name: str, head: bytes) -> str:
@@ -206,7 +229,7 @@ def clearly(name: str, head: bytes) -> str:
     if foreign.structured(text) or foreign.printed(text):
         return ""
     if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
-        return "" if foreign.around(name, text, CONF) else CONF
+        return CONF if not foreign.around(name, text, CONF) else CRM if _runs_crm(text) else ""
     return CRM if _is_crm(text) else ""
 
 
@@ -240,8 +263,13 @@ def _is_crm(text: str) -> bool:
     """Whether a text contains statements or commands that exist only in the crm shell."""
     if text.startswith("#!"):
         # Comments in a script may mention commands that it does not run.
-        text = re.sub(r"(?m)^[ \t]*#.*", "", text)
+        text = foreign.without_comments(text)
     return bool(re.search(_CRM_ONLY, text) or ("crm" in text and re.search(_COMMAND, text)))
+
+
+def _runs_crm(text: str) -> bool:
+    """Whether a text has `crm configure` commands outside comments."""
+    return "crm" in text and bool(re.search(_COMMAND, foreign.without_comments(text[:_ENDS])))
 
 
 def _is_damaged_conf(text: str) -> bool:
@@ -257,7 +285,8 @@ def _is_damaged_conf(text: str) -> bool:
         r"\bring\d_addr\b", text
     ):
         return True
-    if any(found in keys for found in re.findall(_SHARED_SECTION, text)):
+    shared = re.findall(_SHARED_SECTION, text)[:10]
+    if any(found in keys or ("_" in found and suggest(found, sorted(keys))) for found in shared):
         return True
     sections = set(re.findall(_ANY_SECTION, text))
     return any(suggest(section, _OWN_SECTIONS) for section in sections)

@@ -18,10 +18,14 @@ def read_bytes(path: str) -> bytes | Input:
         with open(path, "rb") as stream:
             data = stream.read(SIZE_MAX + 1)
     except OSError as error:
-        return Input(path, "unknown", str(error.strerror or error).lower())
+        return Input(path, "unknown", reason(error))
     except ValueError as error:  # a NUL in the name
         return Input(path, "unknown", str(error))
     return Input(path, "unknown", too_many_bytes(data)) if len(data) > SIZE_MAX else data
+
+
+def reason(error: OSError) -> str:
+    return str(error.strerror or error).lower()
 
 
 def too_many_bytes(data: bytes) -> str:
