@@ -22,7 +22,7 @@ LEFT_OUT = ("internal_configuration.", "runtime.services.", "runtime.connections
 SECRETS = ("totem.key",)
 _LINE = re.compile(r"(\S+) \(\w+\) = ?(.*)")
 _KNET = re.compile(r"stats\.knet\.node(\d+)\.link(\d+)\.(\w+)")
-_VOTER = re.compile(r" +(\d+) +(\d+)(?: +([AVMNWR,]+)(?= ))?(?: .*)?")
+_VOTER = re.compile(r" *(\d+) +(\d+)(?: +([AVMNWR,]+)(?= ))?(?: .*)?")
 _RING = re.compile(r"(?:LINK|RING) ID (\d+)\b")
 PING = 0.8
 """Seconds between two pings of knet with corosync's default timeouts."""

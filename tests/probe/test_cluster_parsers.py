@@ -56,6 +56,13 @@ def test_quorum() -> None:
     assert corosync.read_quorum("Cannot initialize QUORUM service\n") is None
 
 
+def test_node_ids_that_fill_their_column() -> None:
+    """Corosync 2 derives such IDs from the addresses."""
+    found = corosync.read_quorum(QUORUM.replace("\n         2 ", "\n3232235778 "))
+    assert found is not None
+    assert [one.nodeid for one in found.voters] == [1, 3232235778, 0]
+
+
 def test_map() -> None:
     found = corosync.read_map(
         "totem.version (u32) = 2\ntotem.key (str) = secret\nempty (str) = \n"
