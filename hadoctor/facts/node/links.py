@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.running import RunningMap, number
 
 
@@ -87,3 +88,24 @@ class RingAddress(NamedTuple):
 
 class RingAddresses(NamedTuple):
     links: tuple[RingAddress, ...]
+
+
+class LinkHealth(NamedTuple):
+    """What tells whether a link is down: knet's links to the members, or the rings of corosync 2."""
+
+    running: RunningMap
+    knet: KnetLinks
+    rings: RingAddresses
+
+    @staticmethod
+    def derived(facts: Facts) -> LinkHealth | Unknown:
+        """A faulty ring speaks for itself: some bundles have nothing but corosync-cfgtool's output."""
+        running, knet, rings = facts.get(RunningMap), facts.get(KnetLinks), facts.get(RingAddresses)
+        rings = RingAddresses(()) if isinstance(rings, Unknown) else rings
+        if isinstance(running, Unknown) and not any(one.faulty for one in rings.links):
+            return running
+        return LinkHealth(
+            RunningMap({}) if isinstance(running, Unknown) else running,
+            KnetLinks(()) if isinstance(knet, Unknown) else knet,
+            rings,
+        )

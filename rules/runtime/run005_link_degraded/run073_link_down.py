@@ -1,6 +1,6 @@
 """# RUN073 link-down
 
-A link to a member is down.
+A link to a member is down, or corosync 2 has marked a ring as faulty.
 
 ## Why
 
@@ -35,10 +35,8 @@ While somebody works on the network.
 * the daemon, with interfaces taken down
 """
 
-from hadoctor.facts import Unknown
-from hadoctor.facts.node.links import KnetLinks, RingAddresses
+from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, node
@@ -54,12 +52,10 @@ from . import STATS, own
     explains=("RUN036",),
     advice="check the cables and switch of that link, and run 'hadoctor diagnose' on the other node",
 )
-def link_down(
-    running: RunningMap, knet: KnetLinks | Unknown, rings: RingAddresses | Unknown
-) -> Findings:
-    known = () if isinstance(knet, Unknown) else knet.links
+def link_down(health: LinkHealth) -> Findings:
+    running, knet, rings = health
     # All links to a node that is not a member are down: that is RUN029.
-    members = [one for one in known if one.nodeid in running.joined]
+    members = [one for one in knet.links if one.nodeid in running.joined]
     up = [one.nodeid for one in members if one.connected and one.enabled]
     for link in sorted({one.link for one in members}):
         down = [one for one in members if one.link == link and not (one.connected and one.enabled)]
@@ -79,11 +75,14 @@ def link_down(
                 else f"{others} other link{'s still work' if others > 1 else ' still works'}",
                 about=(*links(link), *map(node, names)),
             )
-    for ring in () if isinstance(rings, Unknown) else rings.links:
+    for ring in rings.links:
         if ring.faulty:
             yield Finding(
                 f"ring {ring.link}{own(rings, ring.link)} is marked as faulty",
                 at=evidence("corosync-cfgtool -s", "FAULTY"),
-                why="only the other ring still works",
+                why="no ring works"
+                if all(one.faulty for one in rings.links)
+                else "only the other ring still works: the cluster has no redundancy",
                 about=links(ring.link),
+                layer="network",
             )
