@@ -60,11 +60,12 @@ nodelist {
 from hadoctor import thing
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.node_lists import nodeid
 from hadoctor.model.pacemaker.nodes import Node
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
-from . import comparable, nodeid
+from . import comparable
 
 WHY = "for Pacemaker these are two nodes, and one of them is lost forever"
 

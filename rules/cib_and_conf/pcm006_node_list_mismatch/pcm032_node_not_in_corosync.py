@@ -5,7 +5,8 @@ A node in the CIB is missing in corosync.conf.
 ## Why
 
 Pacemaker considers it lost: it fences the node, or doesn't start resources until it can. Usually the node was removed only
-from corosync.conf, or it comes from the defaults of an installation (`node1`, `localhost`).
+from corosync.conf, or it comes from the defaults of an installation (`node1`, `localhost`). If corosync.conf has no
+names, the node IDs decide.
 
 ## When to ignore it
 
@@ -67,10 +68,9 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.node_lists import lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
-
-from . import lists
 
 
 @rule("PCM032", severity=Severity.ERROR, explains=("FEN009", "RUN004", "RUN008"))
@@ -84,20 +84,21 @@ def node_not_in_corosync(
         why = "a node in corosync.conf has no name: Pacemaker uses its host name"
         yield Unchecked(why, found.nameless[0].span)
         return
-    for name, node in found.cib.items():
-        if name not in found.corosync and found.renamed(name) is None:
-            from hadoctor.facts.node.shell import shell_of  # most checks never need it
+    for node in found.forgotten:
+        from hadoctor.facts.node.shell import shell_of  # most checks never need it
 
-            yield Finding(
-                f"node '{node.name}' is missing in corosync.conf",
-                node.name_at,
-                notes=(Note(corosync.place("nodelist"), "its nodes"),),
-                why="the cluster waits for this node and fences it",
-                fix=Fix(
-                    f"if the node is gone: {shell_of(identity).forget_node(node.name)}",
-                    (),
-                    Applicability.GUIDED,
-                ),
-                about=(thing.node(node.name),),
-                data=ForgottenNode(node.name),
-            )
+        yield Finding(
+            f"node '{node.name}' is missing in corosync.conf",
+            node.name_at,
+            notes=(Note(corosync.place("nodelist"), "its nodes"),),
+            why="once fencing is on, the cluster waits for this unseen node, and usually cannot fence it"
+            if pacemaker.fencing is False
+            else "the cluster waits for this node and fences it",
+            fix=Fix(
+                f"if the node is gone, remove it: {shell_of(identity).forget_node(node.name)}",
+                (),
+                Applicability.GUIDED,
+            ),
+            about=(thing.node(node.name),),
+            data=ForgottenNode(node.name),
+        )
