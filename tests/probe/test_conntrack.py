@@ -1,0 +1,42 @@
+"""One probe serves this machine, nodes over ssh and support bundles."""
+
+from __future__ import annotations
+
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from hadoctor.bundle import layouts
+from hadoctor.bundle.load import load
+from hadoctor.bundle.world import BundleWorld
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.conntrack import Conntrack
+from hadoctor.probe.conntrack import READS, conntrack
+from tests.probe.worlds import world
+
+SOS = Path(__file__).parents[2] / "fixtures" / "bundles" / "healthy-sos.tar.xz"
+
+
+def test_without_the_kernel_module_nothing_is_tracked():
+    assert conntrack(world()) == Conntrack()
+
+
+@pytest.mark.parametrize("count", ["", "-1\n", "many\n"])
+def test_what_is_no_number_is_unknown(count):
+    assert isinstance(conntrack(world(dict(zip(READS, (count, "8\n"), strict=True)))), Unknown)
+
+
+def test_in_a_sos_report(tmp_path):
+    def found():
+        (node,) = layouts.collected(load(str(tmp_path))[0], "report")
+        return conntrack(BundleWorld(node, ()))
+
+    with tarfile.open(SOS) as archive:
+        archive.extractall(tmp_path)
+    assert found() == Unknown("not in the bundle")
+    (top,) = tmp_path.iterdir()
+    (top / "proc/sys/net/netfilter").mkdir()
+    for path, text in zip(READS, ("65530\n", "65536\n"), strict=True):
+        (top / path[1:]).write_text(text)
+    assert found() == Conntrack(65530, 65536)
