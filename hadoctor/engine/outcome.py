@@ -12,6 +12,7 @@ from hadoctor.target import Target, Targets
 from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
+    from hadoctor.facts import Missing
     from hadoctor.facts.node.cluster import Failure
     from hadoctor.facts.node.unseen import Unseen
     from hadoctor.inputs.folders import Unread
@@ -28,6 +29,8 @@ class Skipped(NamedTuple):
     at: Span | None = None
     cut_off: Severity | None = None
     """If the rule had too many findings to list them all: how severe they are."""
+    gap: Missing | None = None
+    """Why a fact that the rule reads is incomplete, if that is the reason."""
 
 
 class Broken(NamedTuple):

@@ -16,6 +16,7 @@ from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group, groups
+from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject
 from hadoctor.finding import Applicability, Finding, Fix, Reported, Unchecked
 from hadoctor.rule import Rule
@@ -150,10 +151,12 @@ class _Judge:
             return
         ignored = [self.settings.ignored(member.input.path) for member in group.members]
         here: list[Reported] = []
+        gaps = facts.get(Gaps)
         for rule in self.rules.of(group.scope):
             if not applies(rule, facts) or (all(ignored) and all(map(rule.within, ignored))):
                 continue
             before, looked = len(here), True
+            gap = None if isinstance(gaps, Unknown) else gaps.of(rule.needs.values())
             for answer in self._answers(rule, facts, prefix):
                 if isinstance(answer, Finding):
                     here.append(self._reported(rule, answer))
@@ -163,7 +166,8 @@ class _Judge:
                 elif isinstance(answer, Unknown):
                     listed = (one.severity for one in here[before:])
                     cut = max(listed, default=rule.severity) if answer == CUT_OFF else None
-                    self.skipped.append(Skipped(rule.code, rule.name, answer.why, name, None, cut))
+                    skipped = Skipped(rule.code, rule.name, answer.why, name, None, cut)
+                    self.skipped += [] if answer == gap else [skipped]
                     looked = False
                 elif site := self.rules.site.get(rule.code):
                     why = f"site rule failed on {name}: {answer.error}"
@@ -171,6 +175,8 @@ class _Judge:
                     looked = False
                 else:
                     self.broken.append(Broken(rule.code, rule.name, answer.error, name))
+            if gap:
+                self.skipped.append(Skipped(rule.code, rule.name, gap.why, name, gap=gap.kind))
             self.passed += len(here) == before
             if looked:
                 self.checked.add(rule.code)

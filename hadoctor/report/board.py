@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.diagnosis.root_cause import current, layer, layer_of, when
 from hadoctor.engine.registry import rule_of
+from hadoctor.facts import Missing
 from hadoctor.facts.node.unseen import Part
 from hadoctor.finding import Reported, Severity
 from hadoctor.report import human
@@ -153,7 +154,8 @@ def unknown(report: Report, name: str) -> str:
         return f"configuration checked, live state unavailable: {live.why}"
     for one in skipped:
         rule = rule_of(one.code)
-        if rule is not None and rule.within(DECISIVE):
+        decisive = rule is not None and rule.within(DECISIVE) and one.gap is None
+        if decisive or one.gap is Missing.NO_ANSWER:
             return f"not certain: {one.why}"
     return ""
 

@@ -1,0 +1,95 @@
+"""A question without an answer never leads to a silent pass or to a false finding."""
+
+from __future__ import annotations
+
+import io
+import json
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.gaps import Gaps
+from hadoctor.facts.unknown import dump_unknown
+from hadoctor.inputs import saved
+from hadoctor.inputs.snapshot import subjects
+from hadoctor.probe import node
+from hadoctor.probe.frozen import Frozen
+from hadoctor.probe.watched import Watched
+from hadoctor.report import board
+from hadoctor.target import DEFAULTS
+
+SOUND = Path(__file__).parents[2] / "fixtures" / "worlds" / "healthy-with-firewalld.json"
+LATE = Unknown("it did not answer in 5 s", Missing.NO_ANSWER)
+DENIED = Unknown("it needs root to be read", Missing.NO_PERMISSION)
+FAILURES = {"late": dump_unknown(LATE), "failed": [1, "", "an error"], "garbled": [0, "?", ""]}
+
+
+@cache
+def answers():
+    return json.loads(SOUND.read_text())
+
+
+def with_answer(question, about, answer):
+    return Frozen({**answers(), question: {**answers()[question], about: answer}})
+
+
+class Spy(Frozen):
+    def __init__(self):
+        super().__init__(answers())
+        self.asked = set()
+
+    def _answer(self, question, about):
+        self.asked.add((question, about))
+        return super()._answer(question, about)
+
+
+def judged(snapshot):
+    return run(subjects(snapshot, DEFAULTS), chosen(), DEFAULTS)
+
+
+def said(report):
+    return {(one.code, one.finding.message) for one in report.findings}
+
+
+@pytest.mark.parametrize("failure", [LATE, DENIED], ids=["late", "denied"])
+@pytest.mark.parametrize("probe", tuple(node.probes()), ids=lambda one: one.name)
+def test_a_fact_is_the_same_or_says_what_is_missing(probe, failure):
+    spy = Spy()
+    whole = probe.ask(spy)
+    for question, about in sorted(spy.asked):
+        world = with_answer(question, about, dump_unknown(failure))
+        watched = Watched(world)
+        fact = watched.fact(probe.ask, world)
+        # The resolver's silence is a finding of its own.
+        if question != "resolve":
+            assert fact in (whole, failure) or failure in watched.gaps, (question, about)
+
+
+@pytest.mark.parametrize("failure", FAILURES)
+def test_a_command_without_an_answer_adds_no_finding(failure):
+    whole = node.ask(Frozen(answers())).node
+    expected = judged(whole)
+    assert not expected.unseen
+    for command in answers()["run"]:
+        snapshot = node.ask(with_answer("run", command, FAILURES[failure])).node
+        if snapshot != whole:
+            report = judged(snapshot)
+            # That corosync or Pacemaker does not answer is a finding of its own.
+            new = {code for code, _ in said(report) - said(expected)}
+            assert new <= ({"RUN024", "RUN025"} if failure == "late" else set()), command
+            assert not report.broken, command
+            assert report.unseen or failure != "late", command
+
+
+def test_a_slow_firewall_cmd_gets_no_tick():
+    world = with_answer("run", "firewall-cmd\0--list-all-zones", FAILURES["late"])
+    snapshot = saved.load(saved.dump(node.ask(world).node).encode())
+    assert snapshot.facts[Gaps] == Gaps({"FirewallUnits": LATE})
+    out = io.StringIO()
+    board.render(judged(snapshot), board.Node("n1"), out)
+    assert f"– firewall   not certain: {LATE.why}" in out.getvalue()
+    assert f"not checked: parts of the host ({LATE.why})" in out.getvalue()
