@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.kinds import SbdInUse
 from hadoctor.facts.pairs import pairs
 from hadoctor.facts.subject import (
     CLOUD,
@@ -49,8 +50,11 @@ def groups(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Grou
     another. `platform`: the name of a cloud platform, `auto` or `none`."""
     paired = tuple(pairs(subject for subject in subjects if subject.whole))
     together = {id(c): c.facts.merged(conf.facts) for conf, c in paired if conf and c}
+    with_sbd = {id(conf): found for conf, c in paired if conf and c and (found := _sbd(c))}
     for subject in subjects:
         facts = together.get(id(subject), subject.facts)
+        if id(subject) in with_sbd:
+            facts = facts.with_({SbdInUse: with_sbd[id(subject)]})
         agents = _agents(subject)
         if subject.language == PACEMAKER:
             facts = facts.with_(_platform(platform, agents))
@@ -78,6 +82,19 @@ def _agents(subject: Subject) -> set[str]:
     found = subject.facts.get(Pacemaker)
     primitives = () if isinstance(found, Unknown) else found.primitives
     return {one.agent.type for one in primitives if one.agent}
+
+
+def _sbd(cib: Subject) -> SbdInUse | None:
+    from hadoctor.model.pacemaker import watchdog
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+    found = cib.facts.get(Pacemaker)
+    if isinstance(found, Unknown):
+        return None
+    timeout = watchdog.watchdog_timeout(found)
+    if timeout is None:
+        return SbdInUse("") if watchdog.runs(found) else None
+    return SbdInUse("" if (timeout.value or "").startswith("-") else timeout.name)
 
 
 def _platform(name: str, agents: set[str]) -> dict[type, object]:

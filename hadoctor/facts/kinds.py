@@ -66,3 +66,11 @@ class SbdFile:
 
     def __init__(self, sbd: Sbd) -> None:
         self.sbd = sbd
+
+
+class SbdInUse(NamedTuple):
+    """The CIB that belongs to a corosync.conf shows that the cluster runs SBD. Rules about a corosync.conf
+    ask for this, as loading the model of Pacemaker would slow every check."""
+
+    timeout_name: str
+    """The name of the property for the cluster's watchdog timeout; empty if it sets no fixed time."""

@@ -9,7 +9,8 @@ device. Until then quorum is uncertain. If that can take longer than the watchdo
 quorum. Without disks it then doesn't start, and neither does Pacemaker; with disks, a node resets itself if it loses
 its disks. Older releases of SBD reset healthy nodes while corosync is waiting.
 
-With disks, the watchdog timeout is in their headers; otherwise it is SBD_WATCHDOG_TIMEOUT.
+With disks, the watchdog timeout is in their headers; otherwise it is SBD_WATCHDOG_TIMEOUT. The node, or
+`have-watchdog` in the CIB, tells whether SBD runs without disks.
 
 ## When to ignore it
 
@@ -64,11 +65,11 @@ SBD_WATCHDOG_TIMEOUT=35
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.kinds import SbdFile, SbdInUse
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Finding, Note, Severity, Unchecked
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.sbd import Sbd
 from hadoctor.rule import Findings, rule
@@ -77,7 +78,7 @@ from hadoctor.source import Span
 DEFAULT = 30_000
 """sync_timeout in milliseconds."""
 MARGIN = 5
-EFFECT = ("does not start", "resets the node if it loses its disks")
+EFFECT = ("refuses to start", "ignores quorum, and resets the node if it loses its disks")
 """Without and with disks."""
 
 
@@ -85,13 +86,13 @@ EFFECT = ("does not start", "resets the node if it loses its disks")
     "FEN021",
     severity=Severity.WARNING,
     explains=("RUN018", "RUN020"),
-    advice="raise the watchdog timeout above the sync_timeout of the quorum device",
 )
 def sbd_vs_qdevice_timing(
     corosync: Corosync,
     sbd: SbdFile | Unknown,
     services: Services | Unknown,
     disks: SbdDisks | Unknown,
+    cluster: SbdInUse | Unknown,
 ) -> Findings:
     if not corosync.votes.counted or not corosync.votes.device:
         return
@@ -103,23 +104,36 @@ def sbd_vs_qdevice_timing(
     if isinstance(services, Services) and (unit is None or unit.enabled is False):
         return
     found = _watchdog(sbd.sbd, disks)
-    if found is None or (unit is None and not sbd.sbd.devices):
+    used = unit is not None or sbd.sbd.devices or isinstance(cluster, SbdInUse)
+    if found is None or not used:
         yield Unchecked("needs the node: whether it uses SBD, and the timeouts on its disks", place)
         return
     name, time, at = found
     entry = corosync.entry("quorum.device.sync_timeout")
     wait = (corosync.number("quorum.device.sync_timeout") or DEFAULT) // 1000
-    advice = f"use at least {wait + MARGIN} s"
+    why = "the watchdog can reset the surviving node just before the vote arrives"
     if time < wait:
-        advice = f"SBD then ignores quorum, and {EFFECT[bool(sbd.sbd.devices)]}; {advice}"
+        why = (
+            f"SBD before 1.4.2 resets the surviving node; newer SBD {EFFECT[bool(sbd.sbd.devices)]}"
+        )
     if time <= wait:
         yield Finding(
             f"{name} is {time} s, but corosync may wait {wait} s for its quorum device",
             at=at,
             notes=(Note(entry.span if entry else place, f"sync_timeout: {wait} s"),),
-            why=advice,
+            why=why,
+            fix=Fix(_advice(sbd.sbd, cluster, wait + MARGIN), (), Applicability.GUIDED),
             severity=Severity.ERROR if time < wait and not sbd.sbd.devices else None,
         )
+
+
+def _advice(sbd: Sbd, cluster: SbdInUse | Unknown, seconds: int) -> str:
+    """Pacemaker must wait twice as long as the watchdog before it considers a node reset."""
+    if sbd.devices:
+        return f"create the disks again with a watchdog timeout of {seconds} s and a msgwait of {2 * seconds} s"
+    name = cluster.timeout_name if isinstance(cluster, SbdInUse) else "stonith-watchdog-timeout"
+    own = f"SBD_WATCHDOG_TIMEOUT={seconds} on all nodes"
+    return f"set {name}={2 * seconds}, then {own}" if name else f"set {own}"
 
 
 def _watchdog(sbd: Sbd, disks: SbdDisks | Unknown) -> tuple[str, int, Span] | None:
