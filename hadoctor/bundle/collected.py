@@ -39,8 +39,14 @@ class Collected(NamedTuple):
         return (text for name, text in self.outputs.items() if re.fullmatch(pattern, name))
 
     @property
-    def logs(self) -> tuple[str, ...]:
-        return self.journal, self.files.text(PACEMAKER_LOG), self.files.text(COROSYNC_LOG)
+    def logs(self) -> dict[str, str]:
+        """By their origin, as findings name it."""
+        found = {
+            "journalctl": self.journal,
+            f"/{PACEMAKER_LOG}": self.files.text(PACEMAKER_LOG),
+            "corosync.log": self.files.text(COROSYNC_LOG),
+        }
+        return {origin: text for origin, text in found.items() if text}
 
 
 def command_name(command: str) -> str:

@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from hadoctor.bundle.collected import NOT_COLLECTED
 from hadoctor.bundle.nodes import Capture, chosen, combined
-from hadoctor.bundle.timeline import Event, timeline
 from hadoctor.diagnosis.diagnosis import Diagnosis, diagnose
 from hadoctor.diagnosis.members import Member, member
 from hadoctor.diagnosis.root_cause import layer
@@ -15,10 +14,12 @@ from hadoctor.engine.outcome import Report, Skipped
 from hadoctor.engine.registry import RuleSet, rule_of
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.hosts import Hosts
+from hadoctor.facts.node.log import Log, timeline_of
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import gather
 from hadoctor.facts.subject import Input
 from hadoctor.inputs.installed import installed
+from hadoctor.logs.timeline import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import Targets
@@ -34,7 +35,7 @@ class BundleDiagnosis(NamedTuple):
     unused: Sequence[Capture]
     absent: Sequence[str]
     """The nodes of the cluster that are in no bundle."""
-    timeline: Sequence[Event]
+    timeline: Sequence[Entry]
 
 
 def diagnose_bundles(
@@ -55,13 +56,13 @@ def diagnose_bundles(
         skipped=(*found.report.skipped, *_undecided(found.report, members, by_node)),
     )
     used = [one for some in by_node.values() for one in some]
-    end = max(one.node.taken for one in used)
+    logs = [(one.name, log) for one in used if isinstance(log := one.node.facts.get(Log), Log)]
     return BundleDiagnosis(
         found._replace(report=report),
         used,
         [one for one in captures if not any(one is other for other in used)],
         _absent(members),
-        timeline((event for one in used for event in one.events), end),
+        timeline_of(logs),
     )
 
 

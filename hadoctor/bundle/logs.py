@@ -2,25 +2,23 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 
 from hadoctor.bundle.collected import Collected
-from hadoctor.bundle.times import iso_time
 from hadoctor.inputs.compression import MIB
-from hadoctor.probe.log import TAIL
-from hadoctor.probe.logtimes import in_file
+from hadoctor.logs import events as reader
+from hadoctor.logs.catalogue import clues
+from hadoctor.logs.records import LINE_MAX, Record, in_text
+from hadoctor.probe.log_tasks import TAIL
 
 SEARCHED = 32 * MIB
 OLDER = 2 * MIB
-LINE_MAX = 2000
 _DAEMONS = "corosync|pacemaker|sbd|crmd|pengine|stonith-ng|lrmd|chronyd|kernel|audit"
 _RELEVANT = re.compile(_DAEMONS.encode())
-_ENTRY = re.compile(
-    rf"(?:\d\S+|\w+ +\d+ \S+) \S+ ((?:{_DAEMONS})[\w-]*|[\w.-]+\([^ )]+\))(?:\[(\d+)\])?: (.*)"
-)
+_OURS = re.compile(rf"{_DAEMONS}|[\w.-]+\([^ )]+\): |\S+: (?:corosync|pacemaker|sbd)\.service: ")
+"""The lines of the daemons, of resource agents, and of systemd about the daemons."""
 
 
 def condensed(content: Iterable[bytes]) -> bytes:
@@ -43,25 +41,17 @@ def condensed(content: Iterable[bytes]) -> bytes:
     return b"".join(reversed(parts))
 
 
-def timed(lines: Iterable[str], node: Collected) -> Iterator[tuple[float, str]]:
-    """Leaves out lines without a time."""
-    for when, line in in_file(lines, node.taken, node.zone):
-        if known := when or iso_time(line):
-            yield known, line[:LINE_MAX]
-
-
-def journal(node: Collected, most: int, pid: str = "") -> str:
-    """The latest messages of the cluster and the kernel, like `journalctl -o json`."""
-    entries = map(_ENTRY.match, node.journal.splitlines())
-    wanted = [one[0] for one in entries if one and pid in ("", one[2])]
-    return "\n".join(
-        json.dumps(
-            {
-                "__REALTIME_TIMESTAMP": int(when * 1e6),
-                "SYSLOG_IDENTIFIER": one[1],
-                "MESSAGE": one[3],
-            }
-        )
-        for when, line in timed(wanted[-most:], node)
-        if (one := _ENTRY.match(line))
+def events(node: Collected) -> list[reader.Event]:
+    """Of all logs, in order of time."""
+    found = (
+        event
+        for origin, text in node.logs.items()
+        for event in reader.events(origin, records(node, text, clues()), node.zone)
     )
+    return sorted(found, key=lambda one: one.time)
+
+
+def records(node: Collected, log: str, wanted: Mapping[str, int]) -> Iterator[Record]:
+    """Without the lines of other programs, which a live node is not asked for either."""
+    every = in_text(log, wanted, node.taken, node.zone)
+    return (one for one in every if not one.program or _OURS.match(one.line))

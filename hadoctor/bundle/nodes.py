@@ -8,8 +8,8 @@ from typing import Any, NamedTuple, TypeVar
 from hadoctor.bundle.collected import NOT_COLLECTED
 from hadoctor.bundle.layouts import TOGETHER, collected
 from hadoctor.bundle.load import load
+from hadoctor.bundle.logs import events
 from hadoctor.bundle.snapshot import snapshot, undecided
-from hadoctor.bundle.timeline import Event, events
 from hadoctor.bundle.tree import Tree
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.membership import Membership, Quorate
@@ -36,7 +36,6 @@ class Capture(NamedTuple):
     tool: str
     node: NodeSnapshot
     zone: int = 0
-    events: Sequence[Event] = ()
     undecided: Mapping[str, str] = {}
     cleaned: bool = False
 
@@ -63,9 +62,8 @@ def read(path: str) -> Iterator[Capture | Input]:
 
 def _captures(tree: Tree, path: str) -> Iterator[Capture]:
     for node in collected(tree, path):
-        logged = events(node)
-        facts = snapshot(node, logged)
-        yield Capture(path, node.tool, facts, node.zone, logged, undecided(node), node.cleaned)
+        facts = snapshot(node, events(node))
+        yield Capture(path, node.tool, facts, node.zone, undecided(node), node.cleaned)
     for name, file in tree.files.items():
         if name.endswith(".json") and SAVED.encode() in file.data[:200]:
             yield Capture(path, "saved facts", saved.load(file.data))

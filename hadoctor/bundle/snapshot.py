@@ -13,13 +13,13 @@ from hadoctor.bundle.collected import CONF_FILE, NOT_COLLECTED, PACEMAKER_LOG, C
 from hadoctor.bundle.outputs.fencing import history
 from hadoctor.bundle.outputs.firewall import firewall
 from hadoctor.bundle.outputs.status import ORIGIN, Status
-from hadoctor.bundle.timeline import Event
 from hadoctor.bundle.world import BundleWorld
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership, Quorate
 from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.offset import ClockOffset
@@ -30,7 +30,9 @@ from hadoctor.facts.node.stack import Stack
 from hadoctor.facts.subject import Subject
 from hadoctor.inputs.installed import installed
 from hadoctor.inputs.snapshot import CIB, SBD, NodeSnapshot, Text, subjects
+from hadoctor.logs.events import Event
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.probe import log
 from hadoctor.probe.gather import Probe, gather
 from hadoctor.probe.node import probes
 from hadoctor.probe.pacemaker import starting
@@ -46,6 +48,8 @@ def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
     facts: dict[type, Any] = dict.fromkeys((*kinds, ClockOffset), NOT_COLLECTED)
     facts.update(gather(world, (one for one in probes() if _answerable(one, world))).facts)
     facts[Firewall] = firewall(node)
+    if node.logs:
+        facts[Log] = log.logged(world, log.period(world), events, list(node.logs))
     if node.tool != "sos report":
         facts[PowerKey] = NOT_COLLECTED  # The drop-ins may be missing.
     if isinstance(facts[Names], Names):

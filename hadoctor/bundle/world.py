@@ -6,14 +6,15 @@ from collections.abc import Callable, Collection, Sequence
 from typing import Any, TypeVar
 
 from hadoctor.bundle import logs
-from hadoctor.bundle.collected import COROSYNC_LOG, NOT_COLLECTED, Collected, field, output_names
+from hadoctor.bundle.collected import NOT_COLLECTED, Collected, field, output_names
 from hadoctor.bundle.outputs import fencing, host, ip
 from hadoctor.bundle.outputs.systemd import Units
-from hadoctor.bundle.timeline import Event
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
+from hadoctor.logs.events import Event
 from hadoctor.probe import tasks
 from hadoctor.probe.declared import Recorded, declared
+from hadoctor.probe.log_tasks import Excerpt, journal
 from hadoctor.probe.storage import mount_of
 from hadoctor.probe.world import LIMIT, SIZE_MAX, Direct, FileStat, Mounts, ProcessInfo, Ran, Space
 from hadoctor.source import Source
@@ -64,10 +65,8 @@ class BundleWorld(Direct):
         return self._implied.get(path, "").encode()[:size] or NOT_COLLECTED
 
     def tail(self, path: str, size: int) -> bytes | Unknown:
-        file = self._node.files.get(COROSYNC_LOG if path.endswith("/corosync.log") else path)
-        if file is None:
-            return NOT_COLLECTED
-        return file.data[-size:].partition(b"\n")[2] if len(file.data) > size else file.data
+        """The logs of a bundle are read in full, by `logs.events`."""
+        return NOT_COLLECTED
 
     def stat(self, path: str) -> FileStat | Unknown:
         """Where owner and mode are lost, they are harmless ones; see `snapshot.undecided`."""
@@ -115,11 +114,6 @@ class BundleWorld(Direct):
                 return self.units.show(names)
             case ["systemctl", "list-unit-files", *names]:
                 return self.units.files(names)
-            case ["journalctl", *options, last] if node.journal:
-                key, _, value = last.partition("=")
-                pid = self.units.main_pid(value) if key == "_SYSTEMD_INVOCATION_ID" else ""
-                most = int(options[options.index("-n") + 1])
-                return None if pid is None else logs.journal(node, most, pid)
         return _CONVERTED[line](node) if line in _CONVERTED else None
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
@@ -142,8 +136,17 @@ class BundleWorld(Direct):
 
     def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
         replaced: dict[object, Callable[..., Any]] = {
-            tasks.utc_offset: lambda _: self._node.zone,
+            journal: self._last_run,
             tasks.timed_resolve: lambda _, name: (self.resolve(name), 0.0),
         }
         answer: Callable[..., T] = replaced.get(task, task)
         return answer(self, *arguments)
+
+    def _last_run(self, *arguments: Any) -> Excerpt | Unknown:
+        """What a unit logged in one invocation: the only question to the journal of a bundle."""
+        *_, (match,), most, _ = arguments
+        node, pid = self._node, self.units.main_pid(match.partition("=")[2])
+        if not pid or not node.journal:
+            return NOT_COLLECTED
+        every = logs.records(node, node.journal, {f"[{pid}]: ": 0})
+        return Excerpt(tuple(one for one in every if one.pid == pid)[-most:], node.zone)

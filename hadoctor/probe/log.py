@@ -1,174 +1,96 @@
-"""Known symptoms in the latest log messages of the cluster's daemons."""
+"""The events in the logs of the cluster's daemons, and where the journal is stored."""
 
 from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator
-from itertools import pairwise
+from collections.abc import Iterator, Sequence
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.log import (
-    AgentError,
-    FailedExit,
-    LinkDowns,
-    Log,
-    LogStorage,
-    Stuck,
-    Symptom,
-)
+from hadoctor.facts.node.log import Log, LogStorage
 from hadoctor.facts.node.stack import CONF
+from hadoctor.logs.catalogue import clues
+from hadoctor.logs.events import PERIOD, Event, events
 from hadoctor.model.distributions import CHRONY_UNITS
-from hadoctor.model.symptoms import KNOWN
 from hadoctor.probe.configuration import corosync, lines
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.identity import runs_systemd
-from hadoctor.probe.log_exit import agent_errors, failed_exit
-from hadoctor.probe.log_links import SHOWN, downs, most, stuck
-from hadoctor.probe.logtimes import Line, in_file, in_journal
+from hadoctor.probe.log_tasks import Excerpt, journal, log_file
 from hadoctor.probe.processes import running
 from hadoctor.probe.stack import daemons
-from hadoctor.probe.tasks import utc_offset
 from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 HOUR = 3600.0
-LINES = 5000
-"""Maximum number of lines to read from the end of the journal."""
-TAIL = 1024 * 1024
-"""Maximum number of bytes to read from the end of a log file."""
-ECHO = 5.0
-"""Seconds within which all daemons have logged the same event."""
-UNITS = ("corosync", "pacemaker", "sbd", "corosync-qdevice", *CHRONY_UNITS)
-TRANSPORTS = ("kernel", "audit")
+LINES, EARLIER_LINES = 5000, 500
+"""Maximum numbers of lines to read from the journal: of the current period, and before it."""
+KEPT = 100
+"""Maximum number of events of one kind to keep from one log. Symptoms count all of them."""
+DAEMONS = ("corosync", "pacemaker", "sbd")
+_OWN = [f"_SYSTEMD_UNIT={name}.service" for name in DAEMONS]
+_OWN += [f"UNIT={name}.service" for name in DAEMONS]
+MATCHES = [*_OWN, *(f"_SYSTEMD_UNIT={n}.service" for n in ("corosync-qdevice", *CHRONY_UNITS))]
+MATCHES += ["_TRANSPORT=kernel", "_TRANSPORT=audit"]
+EARLIER_MATCHES = [*_OWN, "_TRANSPORT=kernel PRIORITY=3"]
+"""Only the errors of the kernel, as its other lines can be countless."""
 PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
 
 
 def log(world: World) -> Log | Unknown:
-    now = world.now()
-    start = corosync_start(optional(world))
-    since = now - HOUR if start is None else max(now - HOUR, start - 1)
-    found: list[Symptom] = []
-    down: list[LinkDowns] = []
-    again: list[Stuck] = []
-    exits: list[FailedExit] = []
-    errors: list[AgentError] = []
-    read: list[str] = []
-    why = "no journal and no log file found"
-    cut = False
-    for origin, text in _sources(optional(world), since):
-        if isinstance(text, Unknown):
-            why = text.why
-            continue
-        read.append(origin)
-        cut |= len(text) >= LINES
-        recent = [(when, line) for when, line in text if when is None or when >= since]
-        found += symptoms(origin, recent, running=start is not None)
-        down += downs(origin, recent)
-        errors += agent_errors(origin, recent)
-        one = stuck(origin, recent)
-        again += [one] if one else []
-        last = failed_exit(origin, recent) if start is None else None
-        exits += [last] if last else []
+    world = optional(world)
+    found = period(world)
+    sources = list(_sources(world, found))
+    read = [(origin, one) for origin, one in sources if isinstance(one, Excerpt)]
     if not read:
-        return Unknown(why)
-    longest = max(again, key=lambda one: one.times, default=None)
-    last = next(iter(exits), None)
-    written = _conf_written(world, now) if start is None else 0.0
-    return Log(
-        tuple(_best(found)),
-        tuple(read),
-        since,
-        now,
-        cut,
-        most(down),
-        longest,
-        last,
-        tuple(errors),
-        written,
-    )
+        return next(one for _, one in reversed(sources) if isinstance(one, Unknown))
+    every = [event for origin, one in read for event in events(origin, one.records, one.zone)]
+    found = logged(world, found, every, [origin for origin, _ in read])
+    return found._replace(events=_latest(found.events), cut=any(one.cut for _, one in read))
 
 
-def _conf_written(world: World, now: float) -> float:
-    """A bundle that has lost the time gives that of its collection."""
-    found = world.stat(CONF)
-    return 0.0 if isinstance(found, Unknown) or found.modified >= now else found.modified
+def logged(world: World, period: Log, every: Sequence[Event], read: Sequence[str]) -> Log:
+    """The fact for these events."""
+    conf = corosync(world)
+    nodes = () if isinstance(conf, Unknown) else conf.nodes
+    return period._replace(
+        events=tuple(one for one in every if not 0 < one.time < period.now - PERIOD),
+        read=tuple(read),
+        names={str(one.nodeid): one.label[:64] for one in nodes if one.nodeid and one.nameable},
+    ).summarized()
 
 
-def symptoms(origin: str, text: Iterable[Line], *, running: bool) -> Iterator[Symptom]:
-    patterns = [(k, re.compile(k.pattern, re.I)) for k in KNOWN if not (k.stopped and running)]
-    if not patterns:
-        return
-    either = re.compile("|".join(f"(?:{k.pattern})" for k, _ in patterns), re.I)
-    hits: dict[str, list[Line]] = {}
-    alike: dict[str, Counter[tuple[str, ...]]] = {}
-    for when, line in text:
-        line = line[:2000]
-        if either.search(line):
-            for kind, pattern in patterns:
-                match = pattern.search(line)
-                if match:
-                    alike.setdefault(kind.name, Counter())[match.groups()] += 1
-                    hits.setdefault(kind.name, []).append((when, line))
-                    break
-    best = {k.name: re.compile(k.best) for k, _ in patterns if k.best}
-    echoed = {k.name for k, _ in patterns if k.echoed}
-    for name, those in hits.items():
-        telling = (line for _, line in reversed(those) if name in best and best[name].search(line))
-        times = [when for when, _ in those if when is not None]
-        yield Symptom(
-            name,
-            _events(times) if times and name in echoed else max(alike[name].values()),
-            next(telling, those[-1][1]).strip()[:SHOWN],
-            origin,
-            min(times, default=None),
-            max(times, default=None),
-        )
+def period(world: World) -> Log:
+    """The fact without any events."""
+    now, processes = world.now(), daemons(world)
+    every = () if isinstance(processes, Unknown) else processes
+    if start := [one.started or 0.0 for one in every if one.name == "corosync"]:
+        return Log(since=max(now - HOUR, start[0] - 1), now=now)
+    conf = world.stat(CONF)
+    # A bundle that has lost the time gives that of its collection.
+    written = 0.0 if isinstance(conf, Unknown) or conf.modified >= now else conf.modified
+    return Log(since=now - HOUR, now=now, conf_written=written, running=False)
 
 
-def _events(times: list[float]) -> int:
-    return 1 + sum(later - earlier > ECHO for earlier, later in pairwise(sorted(times)))
-
-
-def _best(found: Iterable[Symptom]) -> Iterator[Symptom]:
-    """Each symptom once, even if the journal and a file both have it."""
-    best: dict[str, Symptom] = {}
-    for one in found:
-        other = best.get(one.kind)
-        if other is None or one.times > other.times:
-            best[one.kind] = one
-    yield from best.values()
-
-
-def _sources(world: World, since: float) -> Iterator[tuple[str, list[Line] | Unknown]]:
+def _sources(world: World, period: Log) -> Iterator[tuple[str, Excerpt | Unknown]]:
+    # The times are rounded, so that a recorded answer is found again.
+    begin, since, wanted = int(period.now - PERIOD), int(period.since), clues()
     if runs_systemd(world):
-        matches = [f"_SYSTEMD_UNIT={name}.service" for name in UNITS]
-        matches += [f"_TRANSPORT={name}" for name in TRANSPORTS]
-        yield "journalctl", journal(world, since, matches, LINES)
-    zone = world.on_node(utc_offset)
-    for path in _files(world):
-        data = world.tail(path, TAIL)
-        if isinstance(data, Unknown):
-            yield path, data
-        else:
-            yield (
-                path,
-                list(in_file(lines(data), world.now(), zone if isinstance(zone, int) else None)),
-            )
+        recent = world.on_node(journal, since, 0, MATCHES, LINES, wanted)
+        if isinstance(recent, Excerpt):
+            earlier = world.on_node(journal, begin, since, EARLIER_MATCHES, EARLIER_LINES, wanted)
+            if isinstance(earlier, Excerpt):
+                recent = recent._replace(records=earlier.records + recent.records)
+        yield "journalctl", recent
+    yield from ((path, world.on_node(log_file, path, begin, wanted)) for path in _files(world))
 
 
-def journal(world: World, since: float, matches: list[str], most: int) -> list[Line] | Unknown:
-    """The latest lines with any of the matches."""
-    terms = " + ".join(matches).split()
-    options = ("-o", "json", "--output-fields=MESSAGE,SYSLOG_IDENTIFIER", "--no-pager", "-q")
-    # The time is rounded, so that a recorded answer is found again.
-    begin = f"--since=@{int(since)}"
-    ran = world.run("journalctl", *options, "-n", str(most), begin, *terms, limit=15.0)
-    if isinstance(ran, Unknown):
-        return ran
-    if not ran.ok:
-        return Unknown(f"journalctl: {ran.err.strip() or ran.code}")
-    return list(in_journal(ran.out.splitlines()))
+def _latest(every: Sequence[Event]) -> tuple[Event, ...]:
+    left = Counter((one.kind, one.origin) for one in every)
+    kept = []
+    for one in every:
+        left[one.kind, one.origin] -= 1
+        kept += [one] if left[one.kind, one.origin] < KEPT else []
+    return tuple(kept)
 
 
 def _files(world: World) -> list[str]:
@@ -179,14 +101,6 @@ def _files(world: World) -> list[str]:
     if not isinstance(conf, Unknown) and on(conf, "to_logfile"):
         found += [e.text for e in logfiles(conf) if e.text.startswith("/")]
     return list(dict.fromkeys(found))[:8]
-
-
-def corosync_start(world: World) -> float | None:
-    """The start time of the daemon, from the kernel; None if it is not running."""
-    processes = daemons(world)
-    if isinstance(processes, Unknown):
-        return None
-    return next((one.started or 0.0 for one in processes if one.name == "corosync"), None)
 
 
 JOURNALD = "/etc/systemd/journald.conf"
@@ -215,6 +129,6 @@ def log_storage(world: World) -> LogStorage | Unknown:
 
 
 READS = (
-    r"journalctl -o json --output-fields=\S+ --no-pager -q -n \d+ --since=@\d+( \w+=\S+| \+)+",
+    r"journalctl -o json --output-fields=\S+ --no-pager -q -r -n \d+( --(since|until)=@\d+)+( \w+=\S+| \+)+",
 )
-PROBES = (Probe(Log, "log", log, in_bundle=True), Probe(LogStorage, "journal", log_storage))
+PROBES = (Probe(Log, "log", log), Probe(LogStorage, "journal", log_storage))

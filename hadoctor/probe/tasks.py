@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
+from hadoctor.probe.log_tasks import journal, log_file
 from hadoctor.probe.world import World
 
 KEY_MAX = 4096
@@ -81,9 +82,4 @@ def excerpts(world: World, paths: list[str], size: int, pattern: bytes) -> dict[
     return found
 
 
-def utc_offset(world: World) -> int:
-    """The node's time zone, in seconds east of UTC."""
-    return time.localtime(world.now()).tm_gmtoff
-
-
-TASKS = (key_summary, digests, timed_resolve, excerpts, utc_offset)
+TASKS = (key_summary, digests, timed_resolve, excerpts, journal, log_file)

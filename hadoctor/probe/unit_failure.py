@@ -8,10 +8,9 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Override, Service
+from hadoctor.logs.events import LAST_WORDS, SHOWN, quotable
 from hadoctor.probe.configuration import lines
-from hadoctor.probe.log import journal
-from hadoctor.probe.log_exit import LINES, quotable
-from hadoctor.probe.log_links import SHOWN
+from hadoctor.probe.log_tasks import Excerpt, journal
 from hadoctor.probe.systemctl import show
 from hadoctor.probe.world import World
 
@@ -79,13 +78,13 @@ def _loader_error(world: World, service: Service) -> str:
 
 def _last_lines(world: World, service: Service) -> tuple[str, ...]:
     run = _properties(world, service, "InvocationID").get("InvocationID")
-    found = journal(world, 0, [f"_SYSTEMD_INVOCATION_ID={run}"], MOST) if run else []
-    if isinstance(found, Unknown) or not found:
+    matches = [f"_SYSTEMD_INVOCATION_ID={run}"]
+    found = world.on_node(journal, 0, 0, matches, MOST, {"": 0}) if run else None
+    if not isinstance(found, Excerpt) or not found.records:
         return ()
-    end = found[-1][0] or 0.0
-    last = [line for when, line in found if (when or 0.0) >= end - LAST_MOMENT]
+    last = [one.line for one in found.records if one.time >= found.records[-1].time - LAST_MOMENT]
     # Later complaints tend to be consequences of the first.
-    telling = [line for line in last if _COMPLAINT.search(line)][:LINES] or last[-LINES:]
+    telling = [line for line in last if _COMPLAINT.search(line)][:LAST_WORDS] or last[-LAST_WORDS:]
     return tuple(map(quotable, telling))
 
 

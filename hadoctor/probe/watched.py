@@ -56,7 +56,8 @@ class Watched:
 
     def on_node(self, task: Callable[..., Any], *arguments: Any) -> Any:
         if isinstance(self._world, Direct):
-            return task(self, *arguments)
+            # Its own method may replace the task, whose questions are then watched, too.
+            return type(self._world).on_node(cast("Direct", self), task, *arguments)
         return self.note(self._world.on_node(task, *arguments))
 
 

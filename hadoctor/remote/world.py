@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Callable, Collection, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -12,7 +11,7 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.offset import ClockOffset
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.facts.unreachable import Failure
-from hadoctor.model.symptoms import KNOWN
+from hadoctor.logs.catalogue import vocabulary
 from hadoctor.probe.pacemaker import COMMAND, GLANCE
 from hadoctor.probe.texts import CONF_PATH
 from hadoctor.probe.world import LIMIT, SIZE_MAX, FileStat, ProcessInfo, Ran, Space
@@ -47,8 +46,7 @@ class Remote:
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
         self._common: dict[str, Any] = {}
-        patterns = re.sub(r"\\.", " ", " ".join(one.pattern for one in KNOWN))
-        words = {"corosync", "pacemaker", *re.findall(r"\w{4,}", f"{patterns} {patterns.lower()}")}
+        words = {"corosync", "pacemaker", *vocabulary()}
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())
         self.root, self.python = self._needed(started)
         with ThreadPoolExecutor(len(COMMON) + 1) as pool:

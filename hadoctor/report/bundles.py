@@ -19,7 +19,7 @@ from hadoctor.report.text import plural, printable
 if TYPE_CHECKING:
     from hadoctor.bundle.diagnosis import BundleDiagnosis
     from hadoctor.bundle.nodes import Capture
-    from hadoctor.bundle.timeline import Event
+    from hadoctor.logs.timeline import Entry
 
 UNEXPLAINED = (MISSING, LINK_DOWN, *INFERRED)
 SHOWN = 16
@@ -93,7 +93,7 @@ def as_json(found: BundleDiagnosis) -> dict[str, Any]:
     }
 
 
-def _timeline(events: Sequence[Event], zone: int, verbose: bool) -> Lines:
+def _timeline(events: Sequence[Entry], zone: int, verbose: bool) -> Lines:
     rows = [(one, 1) for one in events] if verbose else _essential(events)
     yield [("plain", "what happened, according to the logs:")]
     for one, count in rows:
@@ -104,7 +104,7 @@ def _timeline(events: Sequence[Event], zone: int, verbose: bool) -> Lines:
         yield [("dim", f"  -v shows {plural(hidden, 'more event')}")]
 
 
-def _essential(events: Sequence[Event]) -> list[tuple[Event, int]]:
+def _essential(events: Sequence[Entry]) -> list[tuple[Entry, int]]:
     """From the last incident with fencing, or else the last incident. Repeats are counted."""
     start, last, fencing = 0, 0.0, None
     for number, one in enumerate(events):

@@ -6,7 +6,6 @@ their syntax and positions stay valid, and different keys stay different.
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterable
 from hashlib import shake_256
@@ -56,20 +55,6 @@ class Masks:
     def messages(self, data: bytes) -> bytes:
         """A log, error messages or a command line."""
         return _by_name(_hide(self._in_messages, data), _WORD)
-
-    def journal(self, data: bytes) -> bytes:
-        """The output of `journalctl -o json`, where secrets are escaped."""
-        lines = []
-        for line in data.splitlines():
-            try:
-                entry = json.loads(line.decode("utf-8", "replace"))
-                said = entry["MESSAGE"]
-                raw = said.encode("utf-8", "replace") if isinstance(said, str) else bytes(said)
-            except (ValueError, LookupError, TypeError):
-                continue
-            entry["MESSAGE"] = self.messages(raw).decode("utf-8", "replace")
-            lines.append(json.dumps(entry).encode("ascii") + b"\n")
-        return b"".join(lines)
 
 
 def _by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:

@@ -1,6 +1,5 @@
 """Compares the packet size that arrives on a link, as knet has measured it, with the MTU of its interface."""
 
-import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -26,7 +25,6 @@ _UDP, _KNET, _CIPHER = 8, 26, 16 + 16
 with corosync 3.1.7 and libknet 1.25, with and without ciphers and hashes."""
 _IP = {4: 20, 6: 40}
 _HASH = {"md5": 16, "sha1": 20, "sha256": 32, "sha384": 48, "sha512": 64}
-_REPORT = re.compile(r"MTU: (\d+) bytes for host (\d+) link (\d+) ")
 
 
 class Narrow(NamedTuple):
@@ -112,13 +110,12 @@ def _overhead(running: RunningMap, family: int) -> int:
 def _written(log: Log | None, nodeid: int, link: int) -> tuple[Symptom | None, int]:
     """A recent log line of knet about a packet that was not acknowledged, and the size of that packet."""
     for symptom in log.symptoms if log is not None else ():
-        match = _REPORT.search(symptom.line) if symptom.kind == "mtu" else None
+        values = symptom.values if symptom.kind == "mtu" else {}
         if (
-            match
-            and (int(match[2]), int(match[3])) == (nodeid, link)
+            (values.get("id"), values.get("link")) == (str(nodeid), str(link))
             and log is not None
             and symptom.last is not None
             and log.now - symptom.last <= RECENT
         ):
-            return symptom, int(match[1])
+            return symptom, int(values["size"])
     return None, 0

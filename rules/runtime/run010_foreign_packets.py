@@ -38,8 +38,6 @@ Never, while a node is missing. If all nodes are members, another cluster sends 
 * the daemon, started with another key and with another cipher than its peers
 """
 
-import re
-
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
@@ -52,7 +50,6 @@ from .._symptoms import CUT_OFF
 
 RECENT = 60.0
 """Seconds. The other node sends several packets a second."""
-SENDER = re.compile(r"from \[?([0-9a-fA-F.:]+?)\]?:\d+ ")
 
 
 @rule(
@@ -69,9 +66,9 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
         return
     if symptom.last is None or log.now - symptom.last > RECENT:
         return
-    match = SENDER.search(symptom.line)
-    sender = running.owner(match[1]) if match else None
-    if match and (sender is None or sender.name not in {one.name for one in missing}):
+    address = symptom.values.get("sender")
+    sender = running.owner(address) if address else None
+    if address and (sender is None or sender.name not in {one.name for one in missing}):
         return  # Another host sends them. That does not keep the node away.
     name = sender.name if sender is not None else missing[0].name
     if any(

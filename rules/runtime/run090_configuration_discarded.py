@@ -61,7 +61,7 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
 LOGGED = "cib-discarded"
-"""The log line of it, in `model/symptoms.py`."""
+"""The log line of it, in `logs/messages.txt`."""
 
 
 @rule(

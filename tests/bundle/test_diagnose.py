@@ -13,9 +13,9 @@ import pytest
 
 from hadoctor.bundle import layouts
 from hadoctor.bundle.load import load
+from hadoctor.bundle.logs import events
 from hadoctor.bundle.nodes import read
 from hadoctor.bundle.snapshot import snapshot
-from hadoctor.bundle.timeline import events
 from hadoctor.bundle.tree import File, Tree
 from hadoctor.cli.observe_bundles import run_bundles
 from hadoctor.cli.parsed import Options

@@ -37,4 +37,4 @@ def test_little_memory(mib):
     if mib == 400 or done.stdout:
         assert (done.returncode, done.stderr, "FW001" in done.stdout) == (1, "", True)
     else:
-        assert (done.returncode, "memory" in done.stderr) == (3, True)
+        assert (done.returncode, "memory" in done.stderr) == (3, True), done.stderr

@@ -11,14 +11,15 @@ import pytest
 
 from hadoctor.bundle.collected import Collected
 from hadoctor.bundle.load import load
+from hadoctor.bundle.logs import events
 from hadoctor.bundle.outputs import ip
 from hadoctor.bundle.outputs.firewall import firewall
 from hadoctor.bundle.snapshot import snapshot
-from hadoctor.bundle.timeline import events
 from hadoctor.bundle.tree import Tree
 from hadoctor.facts import interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.firewall import Firewall
+from hadoctor.logs.timeline import timeline
 from hadoctor.model.firewall.ruleset import Condition
 from hadoctor.probe.pacemaker import COMMAND, read_cluster
 from hadoctor.probe.reply import reply
@@ -147,5 +148,7 @@ def test_status(change, tmp_path):
     ],
 )
 def test_events(line, expected):
-    found = events(node({})._replace(journal=f"Dec 18 18:28:22 n1 crmd[1]: notice: {line}"))
+    text = "Dec 18 18:28:21 n1 crmd[1]: A processor failed, forming new configuration\n"
+    text += f"Dec 18 18:28:22 n1 crmd[1]: notice: {line}"
+    _, *found = timeline([("n1", events(node({})._replace(journal=text)))], 0, {})
     assert [(one.time, one.text) for one in found] == [(1797614902, text) for text in expected]

@@ -1,151 +1,120 @@
-"""Known messages in the logs."""
-
-from __future__ import annotations
+"""The fact `Log`: events, and the views of them."""
 
 import json
-import re
 import time
 
-import pytest
-
-from hadoctor.facts.node.log import Log
-from hadoctor.model.symptoms import KNOWN
-from hadoctor.probe.log import log, symptoms
-from hadoctor.probe.log_links import downs, most, stuck
-from hadoctor.probe.logtimes import in_file, in_journal
-from tests.patience import ends
+from hadoctor.facts.node.log import timeline_of
+from hadoctor.facts.serialize import dump, load
+from hadoctor.probe.log import KEPT, PACEMAKER_LOG, log
+from hadoctor.probe.world import ProcessInfo, Ran
 from tests.probe.worlds import CONF, world
 
 NOW = 1_700_000_000.0
-LINES = {
-    "no-ring": "[MAIN  ] Totem is unable to form a cluster because of an operating system or network"
-    " fault (reason: totem is continuously in gather state).",
-    "key-differs": "[TOTEM ] Digest does not match",
-    "not-scheduled": "[MAIN  ] Corosync main process was not scheduled (@1700000000123) for 2212.8 ms"
-    " (threshold is 800.0000 ms). Consider token timeout increase.",
-    "token-late": "[TOTEM ] Token has not been received in 2737 ms ",
-    "node-lost": "[TOTEM ] A processor failed, forming new configuration: token timed out (3650ms)",
-    "retransmits": "[TOTEM ] Retransmit List: 8b 8c 8d",
-    "failed-to-receive": "[TOTEM ] FAILED TO RECEIVE",
-    "link-flaps": "[KNET  ] link: host: 2 link: 0 is down",
-    "mtu": "[KNET  ] pmtud: possible MTU misconfiguration detected. kernel is reporting MTU: 1500",
-    "corosync-lost": "pacemaker-controld: crit: Lost connection to cluster layer, shutting down",
-    "cib-not-stored": "pacemaker-based: error: Disabling CIB disk writes after failure",
-    "clock-stepped": "System clock was stepped by 5.012345 seconds",
-    "out-of-memory": "Out of memory: Killed process 31 (corosync) total-vm:563560kB",
-    "denied": 'audit: type=1400 apparmor="DENIED" operation="open" profile="/usr/sbin/corosync"',
-}
+REJECTED = "[TOTEM ] Digest does not match"
+DOWN = "[KNET  ] link: host: {} link: {} is down"
+START = "[MAIN  ] Corosync Cluster Engine 3.1.7 starting up"
+FAILED = "[MAIN  ] Corosync Cluster Engine exiting with status 15 at main.c:1608."
 
 
-@pytest.mark.parametrize("name", LINES)
-def test_known_lines(name: str) -> None:
-    found = list(symptoms("log", [(NOW, LINES[name])], running=True))
-    assert [s.kind for s in found] == [name]
-
-
-def test_ordinary_lines_tell_nothing() -> None:
-    for line in (
-        "[TOTEM ] Failed to receive the leave message. failed: 2",
-        "[KNET  ] host: host: 2 has 1 active links",
-        "[QUORUM] This node is within the primary component and will provide service.",
-        "[MAIN  ] Corosync Cluster Engine exiting normally",
-    ):
-        assert not list(symptoms("log", [(NOW, line)], running=False))
-
-
-def test_a_refusal_counts_only_while_corosync_does_not_run() -> None:
-    line = (NOW, "[MAIN  ] parse error in config: No valid name found for local host")
-    assert [s.kind for s in symptoms("log", [line], running=False)] == ["start-refused"]
-    assert not list(symptoms("log", [line], running=True))
-
-
-def test_a_program_that_systemd_could_not_start() -> None:
-    line = (
-        "corosync.service: Failed at step EXEC spawning /usr/bin/check: No such file or directory"
+def logged(*lines, started=None, journal=None):
+    """`lines`: of a file, each with its age, or 60 s old. `started`: the age of corosync."""
+    aged = [one if isinstance(one, tuple) else (60, one) for one in lines]
+    stamps = [time.strftime("%b %d %H:%M:%S", time.localtime(NOW - age)) for age, _ in aged]
+    text = "".join(f"{at} [31] alpha x {one[1]}\n" for at, one in zip(stamps, aged, strict=True))
+    files = {"/etc/corosync/corosync.conf": CONF, PACEMAKER_LOG: text}
+    node = world(
+        files if journal is None else {**files, "/run/systemd/system": ""},
+        processes=[ProcessInfo("corosync", 31, ("corosync",), started=NOW - started)]
+        if started
+        else [],
     )
-    assert [s.kind for s in symptoms("log", [(NOW, line)], running=False)] == ["not-executed"]
+
+    def journalctl(*command, limit):
+        earlier = any(word.startswith("--until") for word in command)
+        entries = [
+            {"__REALTIME_TIMESTAMP": int((NOW - age) * 1e6), "MESSAGE": line}
+            for age, line in reversed(journal)
+            if (age > started) == earlier
+        ]
+        return Ran(0, "\n".join(map(json.dumps, entries)), "")
+
+    node.run = journalctl
+    return log(node)
 
 
-def test_links_are_counted_apart() -> None:
-    """A node with two links has left twice, another one once."""
-    down = "[KNET  ] link: host: {} link: {} is down"
-    places = [(2, 0), (2, 1), (3, 0), (3, 1), (2, 0), (2, 1)]
-    (found,) = symptoms("log", [(NOW, down.format(*place)) for place in places], running=True)
-    assert found.times == 2
-
-
-def test_patterns_are_quick() -> None:
-    nasty = "killed process 1 (" * 5000 + "avc:  denied " * 5000
-    with ends():
-        list(symptoms("log", [(NOW, nasty)] * 200, running=False))
-    assert all(re.compile(k.pattern) for k in KNOWN)
-
-
-def test_times_in_files_have_no_year() -> None:
-    stamp = time.strftime("%b %d %H:%M:%S", time.localtime(NOW))
-    ((when, _), (none, _)) = in_file([f"{stamp}.500 [31] alpha corosync x", "no time"], NOW + 60)
-    assert when == NOW + 0.5
-    assert none is None
-    coming = time.strftime("%b %d %H:%M:%S", time.localtime(NOW + 40 * 86400))
-    ((before, _),) = in_file([coming], NOW)
-    assert before is not None
-    assert before < NOW
-
-
-def test_journal_lines() -> None:
-    text = [
-        json.dumps({"__REALTIME_TIMESTAMP": "1700000000000000", "MESSAGE": "a"}),
-        json.dumps({"__REALTIME_TIMESTAMP": "1", "MESSAGE": [104, 105], "SYSLOG_IDENTIFIER": "x"}),
-        "no json",
-        "[]",
-        "{}",
-    ]
-    assert list(in_journal(text)) == [(1.7e9, "a"), (1e-06, "x: hi")]
-
-
-def test_log_of_the_last_hour_only() -> None:
-    def line(age: float) -> str:
-        stamp = time.strftime("%b %d %H:%M:%S", time.localtime(NOW - age))
-        return f"{stamp} [31] alpha corosync warning {LINES['key-differs']}\n"
-
-    conf = CONF + "logging {\n    to_logfile: yes\n    logfile: /var/log/corosync.log\n}\n"
-    files = {
-        "/etc/corosync/corosync.conf": conf,
-        "/var/log/corosync.log": line(7200) + line(1800) + line(60),
-    }
-    found = log(world(files, now=NOW))
-    assert isinstance(found, Log)
+def test_symptoms_are_of_the_last_hour_and_events_of_three_days():
+    found = logged(*((age, REJECTED) for age in (4 * 86400, 7200, 1800, 60)))
     (one,) = found.symptoms
-    assert (one.times, one.first, one.last) == (2, NOW - 1800, NOW - 60)
-    assert one.origin == "/var/log/corosync.log"
+    assert (one.times, one.first, one.last, one.origin) == (2, NOW - 1800, NOW - 60, PACEMAKER_LOG)
+    assert [one.time for one in found.events] == [NOW - 7200, NOW - 1800, NOW - 60]
+    assert [one.times for one in found.counted(0, NOW - 100)] == [2]
+    assert load(type(found), json.loads(json.dumps(dump(found)))) == found
 
 
-def down(when: float, host: int, link: int) -> tuple[float, str]:
-    return (
-        when,
-        f"Nov 25 12:50:15.867 [26] n1 corosync info    [KNET  ] link: host: {host} link: {link} is down",
-    )
-
-
-def test_links_that_went_down_are_told_apart() -> None:
-    found = downs("log", [down(1.0, 2, 0), down(2.0, 2, 1), down(3.0, 2, 0)])
-    assert [(d.nodeid, d.link, d.times, d.last) for d in found] == [(2, 0, 2, 3.0), (2, 1, 1, 2.0)]
-    again = downs("other", [down(1.0, 2, 0)])
-    assert [(d.link, d.times, d.origin) for d in most([*found, *again])] == [
-        (0, 2, "log"),
-        (1, 1, "log"),
+def test_a_restart_ends_the_symptoms_but_keeps_the_events():
+    killed = "Out of memory: Killed process 82 (corosync)"
+    found = logged(started=30, journal=[(61, killed), (60, DOWN.format(2, 0)), (29, START)])
+    assert (found.symptoms, found.downs) == ((), ())
+    assert [one.text for one in timeline_of([("alpha.example", found)])] == [
+        "alpha ran out of memory, and the kernel killed corosync",
+        "alpha lost link 0 to beta",
+        "corosync started on alpha",
     ]
 
 
-def test_a_message_that_is_sent_again_and_again() -> None:
-    lists = ["9", "c d", "c", "c e"]
-    text = [(float(n), f"[TOTEM ] Retransmit List: {one} ") for n, one in enumerate(lists)]
-    found = stuck("log", text)
-    assert found is not None
-    assert (found.message, found.times, found.first, found.last) == ("c", 3, 1.0, 3.0)
-    assert stuck("log", [(1.0, "[TOTEM ] A new membership was formed.")]) is None
+def test_two_logs_are_not_added_up():
+    found = logged(*[DOWN.format(2, 0)] * 2, started=99, journal=[(60, DOWN.format(2, 0))])
+    assert [(one.times, one.origin) for one in (*found.symptoms, *found.downs)] == [
+        (2, PACEMAKER_LOG)
+    ] * 2
 
 
-def test_a_loss_that_all_daemons_log_counts_once() -> None:
-    text = [(NOW + after, LINES["corosync-lost"]) for after in (0, 0.1, 0.1, 1, 90, 90.2)]
-    assert [one.times for one in symptoms("log", text, running=True)] == [2]
+def test_a_flood_is_counted_but_not_kept():
+    found = logged(START, *[REJECTED] * 500)
+    assert (found.symptoms[0].times, len(found.events)) == (500, 1 + KEPT)
+
+
+def test_a_refusal_counts_only_while_corosync_does_not_run():
+    line = "[MAIN  ] parse error in config: No valid name found for local host"
+    assert [one.kind for one in logged(line).symptoms] == ["start-refused"]
+    assert logged(line, started=99).symptoms == ()
+
+
+def test_links_are_counted_apart():
+    """A node with two links has left twice, another one once."""
+    found = logged(*(DOWN.format(*at) for at in [(2, 0), (2, 1), (3, 0), (3, 1), (2, 0), (2, 1)]))
+    assert [(one.kind, one.times) for one in found.symptoms] == [("link-flaps", 2)]
+    assert [one[:3] for one in found.downs] == [(2, 0, 2), (2, 1, 2), (3, 0, 1), (3, 1, 1)]
+
+
+def test_a_message_that_is_sent_again_and_again():
+    lists = enumerate(["9", "c d", "c", "c e"])
+    stuck = logged(*((9 - n, f"[TOTEM ] Retransmit List: {one} ") for n, one in lists)).stuck
+    assert (stuck.message, stuck.times, stuck.first, stuck.last) == ("c", 3, NOW - 8, NOW - 6)
+
+
+def test_a_loss_that_all_daemons_log_counts_once():
+    lines = ((age, "crit: Lost connection to cluster layer") for age in (99, 99, 98, 9, 9))
+    assert [one.times for one in logged(*lines).symptoms] == [2]
+
+
+def test_the_last_words_before_an_error():
+    words = (
+        "[TOTEM ] Initializing transport (Kronosnet).",
+        "[KNET  ] handle: Unable to initialize socketpair: Too many open files",
+        "pacemakerd: warning: Could not connect to Corosync",
+        "[MAIN  ] Can't initialize TOTEM layer",
+    )
+    assert logged(START, *words, FAILED).failed_exit.lines == (
+        "handle: Unable to initialize socketpair: Too many open files",
+        "Can't initialize TOTEM layer",
+    )
+    assert logged(*words, START, FAILED).failed_exit.lines == ()
+    assert logged(START, *words, FAILED, START).failed_exit is None
+
+
+def test_the_last_error_of_an_agent():
+    line = "pacemaker-execd [62] (log_op_output) info: my_db_start_0[348] error output [ {} ]"
+    text = ("first", "ocf-exit-reason:no login with password=hunter2", "")
+    (found,) = logged(*map(line.format, text)).agent_errors
+    assert found == ("my_db", "start", "no login with password=*******", PACEMAKER_LOG)

@@ -93,13 +93,6 @@ def test_different_keys_stay_different():
     assert one == same != other
 
 
-def test_the_journal_stays_json():
-    said = ['-P a"b\\c', list(b'\xff password="x y"')]
-    lines = "\n".join(json.dumps({"MESSAGE": one}) for one in said).encode()
-    masked = Masks([CIB.format("a&quot;b\\c").encode()]).journal(lines).splitlines()
-    assert [json.loads(one)["MESSAGE"] for one in masked] == ["-P *****", '\ufffd password="***"']
-
-
 @pytest.mark.parametrize("word", ["token", "fence_ipmilan"])
 def test_a_password_that_is_a_word_of_the_logs(word):
     masks = Masks([CIB.format(word).encode()], [b"token"])

@@ -10,8 +10,9 @@ import time
 import pytest
 
 from hadoctor.facts.node.storage import Memory
+from hadoctor.logs.records import Record
 from hadoctor.probe import tasks
-from hadoctor.probe.logtimes import in_file
+from hadoctor.probe.log_tasks import Excerpt, log_file
 from hadoctor.probe.machine import Machine
 from hadoctor.probe.world import SIZE_MAX, Mounts, ProcessorTimes
 from hadoctor.remote import program, route
@@ -88,11 +89,13 @@ def test_the_kernel_as_psutil_sees_it(sleeper, far):
     assert times == sorted(times)
 
 
-def test_clock_and_time_zone(far):
+def test_clock_and_time_zone(far, tmp_path):
     assert abs(far.offset.seconds) <= far.offset.error
     now = int(time.time())
-    line = time.strftime("%b %d %H:%M:%S in Tokyo", time.gmtime(now + 9 * 3600))
-    assert list(in_file([line], now, far.on_node(tasks.utc_offset))) == [(now, line)]
+    line = time.strftime("%b %d %H:%M:%S in Tokyo, password=", time.gmtime(now + 9 * 3600))
+    (tmp_path / "log").write_text(f"{line}abc\nanother line\n")
+    found = far.on_node(log_file, f"{tmp_path}/log", 0, {"tokyo": 0})
+    assert found == Excerpt((Record(now, f"{line}***"),), 9 * 3600)
 
 
 def test_a_large_answer_among_small_ones(far, tmp_path):

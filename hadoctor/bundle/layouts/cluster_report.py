@@ -14,8 +14,8 @@ from hadoctor.bundle.collected import (
     field,
     sections,
 )
-from hadoctor.bundle.times import stated_zone, wall_time, zone_between
 from hadoctor.bundle.tree import File, Tree
+from hadoctor.logs.times import stated_zone, wall_time, zone_between
 
 MARKS = ("sysstats.txt", "RUNNING", "STOPPED")
 """Only in the folder of a node."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from hadoctor.bundle import cleaned
 from hadoctor.bundle.collected import COROSYNC_LOG, PACEMAKER_LOG, Collected, field, output_names
 from hadoctor.bundle.layouts import cluster_report
-from hadoctor.bundle.times import stated_zone, wall_time, zone_between
 from hadoctor.bundle.tree import Tree
+from hadoctor.logs.times import stated_zone, wall_time, zone_between
 from hadoctor.probe.declared import Recorded, declared
 
 _CONVERTED = (

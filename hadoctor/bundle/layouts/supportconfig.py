@@ -9,8 +9,8 @@ from operator import itemgetter
 
 from hadoctor.bundle.collected import Collected, command_name, field, sections
 from hadoctor.bundle.logs import condensed
-from hadoctor.bundle.times import stated_zone, wall_time
 from hadoctor.bundle.tree import File, Tree
+from hadoctor.logs.times import stated_zone, wall_time
 
 MARK = "basic-environment.txt"
 _TOPICS = (

@@ -7,9 +7,9 @@ import time
 from collections.abc import Sequence
 
 from hadoctor.bundle.collected import NOT_COLLECTED, Collected, command_name, sections
-from hadoctor.bundle.timeline import Event
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
+from hadoctor.logs.events import Event
 from hadoctor.probe.fencing import read_history
 from hadoctor.probe.reply import reply
 from hadoctor.probe.world import Ran
@@ -50,11 +50,13 @@ def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
     for one in logged:
         if one.kind == "pacemakerd":
             events.clear()
-        elif one.kind in ("fenced", "not fenced"):
+        elif one.time and one.kind in ("fenced", "not fenced"):
             when = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(one.time))
-            status, values = "success" if one.kind == "fenced" else "failed", one.values
+            status, values = "success" if one.kind == "fenced" else "failed", dict(one.values)
             events.append(
-                FenceEvent(values["target"], values["action"], status, values["by"], "", when)
+                FenceEvent(
+                    values["target"], values["action"], status, values.get("by", ""), "", when
+                )
             )
     # The log does not show whether earlier events have been cleaned up.
     latest = {one.target: one for one in events}

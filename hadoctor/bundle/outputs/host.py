@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator, Sequence
 
 from hadoctor.bundle.collected import Collected, field
-from hadoctor.bundle.times import wall_time
 from hadoctor.facts.node.running import number
 from hadoctor.facts.node.storage import Memory
+from hadoctor.logs.times import wall_time
 from hadoctor.probe.world import NAME_MAX, ProcessInfo, Space
 
 _SIZE = re.compile(r"(\d{1,18}(?:\.\d+)?)([KMGTP]?)")

@@ -1,12 +1,23 @@
-"""Known messages that the cluster's daemons have logged recently: which ones, how often, and when."""
+"""The events in the logs of a node, and views of them: how often, when, and in which order."""
 
 from __future__ import annotations
 
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import groupby, pairwise
 from typing import NamedTuple
+
+from hadoctor.logs.catalogue import kinds, known
+from hadoctor.logs.events import STARTS_AND_EXITS, Event
+from hadoctor.logs.timeline import Entry, timeline
+
+ECHO = 5.0
+"""Seconds within which all daemons have noticed the same thing."""
 
 
 class Symptom(NamedTuple):
-    """`kind`: a name from hadoctor.model.symptoms."""
+    """`kind`: a name from hadoctor/logs/messages.txt."""
 
     kind: str
     times: int
@@ -18,6 +29,12 @@ class Symptom(NamedTuple):
     first: float | None = None
     last: float | None = None
     """Seconds since the epoch; None if the log has no times."""
+
+    @property
+    def values(self) -> Mapping[str, str]:
+        """The named parts of the line."""
+        kind = known(self.kind)
+        return (kind.values(self.line) if kind else None) or {}
 
 
 class LinkDowns(NamedTuple):
@@ -64,11 +81,14 @@ class AgentError(NamedTuple):
 
 
 class Log(NamedTuple):
+    """`events` cover three days. The symptoms and the other summaries cover the current period, and
+    are all that the saved facts of hadoctor 0.1 have."""
+
     symptoms: tuple[Symptom, ...] = ()
     read: tuple[str, ...] = ()
     """The commands and files that were read."""
     since: float = 0.0
-    """The start of the period: an hour ago, or the start of corosync if that was later."""
+    """The start of the current period: an hour ago, or the start of corosync if that was later."""
     now: float = 0.0
     cut: bool = False
     """Whether some of the log was not read because of its size."""
@@ -80,6 +100,39 @@ class Log(NamedTuple):
     agent_errors: tuple[AgentError, ...] = ()
     conf_written: float = 0.0
     """When corosync.conf was last changed, if corosync is not running."""
+    events: tuple[Event, ...] = ()
+    """Also from before a restart or reboot. In the order of each log."""
+    names: Mapping[str, str] = {}
+    """The names of the nodes, by ID."""
+    running: bool = True
+    """Whether corosync runs."""
+
+    def between(self, since: float, until: float = float("inf")) -> list[Event]:
+        """Events without a time count as the latest."""
+        return [one for one in self.events if since <= (one.time or self.now) < until]
+
+    def counted(self, since: float, until: float = float("inf")) -> tuple[Symptom, ...]:
+        """The symptoms of any period."""
+        return tuple(_symptoms(self.between(since, until), running=self.running))
+
+    def summarized(self) -> Log:
+        """With the summaries of its events."""
+        recent = self.between(self.since)
+        errors = {
+            (one.origin, one.values.get("resource", ""), one.values.get("action", "")): one
+            for one in recent
+            if one.kind == "agent-error"
+        }
+        return self._replace(
+            symptoms=self.counted(self.since),
+            downs=tuple(sorted(_downs(recent))),
+            stuck=max(_stuck(recent), key=lambda one: one.times, default=None),
+            failed_exit=None if self.running else next(_failed_exits(recent), None),
+            agent_errors=tuple(
+                AgentError(resource, action, one.values.get("text", ""), origin)
+                for (origin, resource, action), one in errors.items()
+            ),
+        )
 
     def conf_changed_after(self, symptom: Symptom) -> bool:
         # The time of a log line is cut off after the seconds.
@@ -106,3 +159,60 @@ class LogStorage(NamedTuple):
     def lost(self) -> bool:
         """Whether a reboot deletes the journal."""
         return self.storage in ("volatile", "none") or (self.storage == "auto" and not self.folder)
+
+
+def timeline_of(logs: Sequence[tuple[str, Log]]) -> list[Entry]:
+    """What happened on these nodes, each given with its name."""
+    names = {nodeid: name for _, log in logs for nodeid, name in log.names.items()}
+    end = max((log.now for _, log in logs), default=0)
+    return timeline(((node, log.events) for node, log in logs), end, names)
+
+
+def _by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:
+    """The events of these kinds in each log. The journal and a file often have the same ones, so
+    they must not be added up."""
+    found: dict[str, list[Event]] = {}
+    for one in events:
+        if one.kind in wanted:
+            found.setdefault(one.origin, []).append(one)
+    return list(found.values())
+
+
+def _symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Symptom]:
+    for kind in filter(None, map(kinds().get, dict.fromkeys(one.kind for one in events))):
+        if not kind.meaning or (kind.stopped and running):
+            continue
+        found = []
+        for some in _by_log(events, kind.event):
+            times = sorted(one.time for one in some if one.time)
+            alike = Counter(tuple(map(one.values.get, kind.apart.split())) for one in some)
+            count = max(alike.values())
+            if kind.echoed and times:
+                count = 1 + sum(later - earlier > ECHO for earlier, later in pairwise(times))
+            best = next((one for one in reversed(some) if re.search(kind.best, one.line)), some[-1])
+            span = min(times, default=None), max(times, default=None)
+            found.append(Symptom(kind.name, count, best.line, best.origin, *span))
+        yield max(found, key=lambda one: one.times)
+
+
+def _downs(events: Sequence[Event]) -> Iterator[LinkDowns]:
+    links: dict[tuple[int, int], list[Event]] = {}
+    for one in events:
+        if one.kind == "link":
+            links.setdefault((int(one.values["id"]), int(one.values["link"])), []).append(one)
+    for link, every in links.items():
+        some = max(_by_log(every, "link"), key=len)
+        yield LinkDowns(*link, len(some), some[-1].line, some[-1].origin, some[-1].time or None)
+
+
+def _stuck(events: Sequence[Event]) -> Iterator[Stuck]:
+    for some in _by_log((one for one in events if "oldest" in one.values), "retransmits"):
+        last, *_ = same = list(next(groupby(reversed(some), lambda one: one.values))[1])
+        span = same[-1].time or None, last.time or None
+        yield Stuck(last.values["oldest"], len(same), last.line, last.origin, *span)
+
+
+def _failed_exits(events: Sequence[Event]) -> Iterator[FailedExit]:
+    for *_, last in _by_log(events, *STARTS_AND_EXITS):
+        if last.kind == "exited":
+            yield FailedExit(last.before, last.origin, last.time or None)

@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import Any
 
 from hadoctor.facts import Missing, Unknown
+from hadoctor.probe.log_tasks import Excerpt
 from hadoctor.probe.process_list import ProcessList
 from hadoctor.probe.procfs import children, details, measure
 from hadoctor.probe.system import System
@@ -65,10 +66,7 @@ class Node:
             self._commands.discard(threading.get_ident())
         if isinstance(ran, Unknown):
             return ran
-        out = ran.out.encode()
-        journal = command[0] == "journalctl" and "json" in command
-        out = self._masks.journal(out) if journal else self._masks.text(out)
-        return ran.code, out, self._masks.messages(ran.err.encode())
+        return ran.code, self._masks.text(ran.out.encode()), self._masks.messages(ran.err.encode())
 
     def processes(self, names: list[str]) -> list[ProcessInfo] | Unknown:
         found = self._processes.named(names)
@@ -91,6 +89,11 @@ class Node:
         found = tasks[name](self.system, *arguments)
         if tasks[name] is excerpts:
             return {path: self._masks.text(data) for path, data in found.items()}
+        if isinstance(found, Excerpt):
+            lines = (one.line.encode("utf-8", "replace") for one in found.records)
+            masked = (self._masks.messages(line).decode("utf-8", "replace") for line in lines)
+            records = tuple(one._replace(line=next(masked)) for one in found.records)
+            return found._replace(records=records)
         return found
 
     def finish(self) -> None:

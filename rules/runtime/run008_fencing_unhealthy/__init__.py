@@ -16,16 +16,16 @@ from hadoctor.finding import Note
 from hadoctor.source import Span
 
 LOGGED = "fence-agent"
-"""What fence agents print, in `model/symptoms.py`. The fencer passes it on to nobody but the log."""
+"""What fence agents print, in `logs/messages.txt`. The fencer passes it on to nobody but the log."""
 
 
 def reason(log: Log | Unknown, agents: Iterable[str]) -> tuple[Note, ...]:
     """Why one of these agents, such as stonith:fence_ipmilan, failed: its own words in the log."""
-    names = tuple(f"{agent.rpartition(':')[2]}[" for agent in agents)
+    names = {agent.rpartition(":")[2] for agent in agents}
     return tuple(
         Note(evidence(one.origin, one.line), "the message of the fence agent")
         for one in (() if isinstance(log, Unknown) else log.symptoms)
-        if one.kind == LOGGED and any(name in one.line for name in names)
+        if one.kind == LOGGED and one.values.get("agent") in names
     )
 
 

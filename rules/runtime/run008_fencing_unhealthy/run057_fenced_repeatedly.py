@@ -52,7 +52,7 @@ from . import by_target, shown
 
 TIMES = 3
 REASONS = ("fenced-because", "failed-stop")
-"""Log lines in `model/symptoms.py`."""
+"""Log lines in `logs/messages.txt`."""
 WITHIN = 3600
 """Seconds."""
 
@@ -104,5 +104,5 @@ def fenced_repeatedly(
 def _logged(log: Log | Unknown, target: str) -> Iterator[Note]:
     """Why Pacemaker decided to fence the node; only the log of the node that decided it has that."""
     for one in () if isinstance(log, Unknown) else log.symptoms:
-        if one.kind in REASONS and target in one.line.split():
+        if one.kind in REASONS and one.values.get("target") == target:
             yield Note(evidence(one.origin, one.line), "the reason")

@@ -23,7 +23,7 @@ RECENT = 600.0
 
 
 def logged(log: Log, *kinds: str, layer: str = "") -> Iterator[Finding]:
-    """The lines of these kinds (`model/symptoms.py`), where there are more than a healthy cluster writes."""
+    """The lines of these kinds (`logs/messages.txt`), where there are more than a healthy cluster writes."""
     for symptom in log.symptoms:
         kind = known(symptom.kind)
         if symptom.kind not in kinds or kind is None or symptom.times < kind.least:

@@ -1,0 +1,97 @@
+"""The known log messages. `messages.txt` has them, and describes its own format."""
+
+from __future__ import annotations
+
+import os
+import re
+from functools import cache
+from typing import Any, NamedTuple
+
+from hadoctor.util.package_data import read_text
+
+
+class Wording(NamedTuple):
+    pattern: str
+    clue: str
+    """Text that every matching line contains, in lower case."""
+    samples: list[tuple[str, str]]
+    """Lines, each with the values that it gives."""
+
+
+class Kind(NamedTuple):
+    event: str
+    name: str
+    """As a symptom."""
+    wordings: list[Wording]
+    text: str = ""
+    normal: bool = False
+    quotes: bool = False
+    context: int = 0
+    meaning: str = ""
+    look: str = ""
+    least: int = 1
+    apart: str = ""
+    best: str = ""
+    stopped: bool = False
+    echoed: bool = False
+
+    @property
+    def pattern(self) -> str:
+        return "|".join(re.sub(r"\?P<\w+>", "?:", one.pattern) for one in self.wordings)
+
+    def values(self, line: str) -> dict[str, str] | None:
+        """None if the line is not of this kind."""
+        lowered = line.lower()
+        for one in self.wordings:
+            if one.clue in lowered and (found := re.search(one.pattern, line, re.I)):
+                return {key: value.strip() for key, value in found.groupdict().items() if value}
+        return None
+
+
+@cache
+def kinds() -> dict[str, Kind]:
+    """By the kind of their events."""
+    text = read_text(os.path.join(os.path.dirname(__file__), "messages.txt"))
+    return {one.event: one for one in map(_kind, text.split("\nkind: ")[1:])}
+
+
+@cache
+def known(name: str) -> Kind | None:
+    """The kind that is counted as this symptom."""
+    return next((one for one in kinds().values() if one.meaning and one.name == name), None)
+
+
+def clues() -> dict[str, int]:
+    """For `records.having`."""
+    return {one.clue: kind.context for kind in kinds().values() for one in kind.wordings}
+
+
+def vocabulary() -> set[str]:
+    """The words that messages are recognised by."""
+    patterns = re.sub(r"\\.", " ", " ".join(kind.pattern for kind in kinds().values()))
+    lines = " ".join(line for k in kinds().values() for w in k.wordings for line, _ in w.samples)
+    words = set(re.findall(r"\w{4,}", patterns.lower()))
+    return words | {word for word in re.findall(r"\w+", lines) if word.lower() in words}
+
+
+def _kind(block: str) -> Kind:
+    event = block.partition("\n")[0]
+    fields: dict[str, Any] = {"name": event}
+    wordings: list[Wording] = []
+    for key, value in re.findall(r"(?m)^(\w+): (.*)", block):
+        if key == "match":
+            wordings.append(Wording(value, _clue(value), []))
+        elif key == "line":
+            line, _, values = value.partition("  => ")
+            wordings[-1].samples.append((line, values))
+        else:
+            fields[key] = type(Kind._field_defaults.get(key, ""))(value)
+    return Kind(event, wordings=wordings, **fields)
+
+
+def _clue(pattern: str) -> str:
+    """The longest plain text outside of groups."""
+    plain, groups = re.sub(r"\[\^?\]?[^]]*\]", ".", re.sub(r"\\.", ".", pattern)), 1
+    while groups:
+        plain, groups = re.subn(r"\([^()]*\)", ".", plain)
+    return max(re.split(r".[?*]|.\{[\d,]*\}|[.+^$]", plain), key=len).lower()

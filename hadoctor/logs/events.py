@@ -1,0 +1,75 @@
+"""Turns records into events."""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
+from typing import NamedTuple
+
+from hadoctor.logs.catalogue import kinds
+from hadoctor.logs.records import Record
+from hadoctor.logs.times import wall_time
+from hadoctor.util.secret import masked
+
+PERIOD = 72 * 3600
+"""Seconds that hadoctor looks back."""
+ECHO = 3.0
+"""Seconds within which several daemons, logs or nodes report the same event."""
+SHOWN = 300
+"""Maximum length of a line that is kept."""
+LAST_WORDS = 2
+"""The last line is often only a consequence: "Can't initialize TOTEM layer"."""
+STARTS_AND_EXITS = ("corosync", "stopped", "exited")
+_OF_COROSYNC = re.compile(r"\[[A-Z]+ *\] (.*)")
+
+
+class Event(NamedTuple):
+    kind: str
+    """From `messages.txt`."""
+    time: float
+    """Seconds since the epoch; 0 if the log has no times."""
+    line: str
+    origin: str
+    """The command or file that it comes from. Another log may have the same event."""
+    values: Mapping[str, str] = {}
+    """The named parts of the message."""
+    before: tuple[str, ...] = ()
+    """What corosync logged last, if the kind has a `context`."""
+
+
+def events(origin: str, records: Iterable[Record], zone: int) -> Iterator[Event]:
+    """`zone`: that of the node, in seconds east of UTC."""
+    clues = [(one.clue, kind) for kind in kinds().values() for one in kind.wordings]
+    said: deque[str] = deque(maxlen=LAST_WORDS)
+    for when, line, *_ in records:
+        line, lowered = _masked(line), line.lower()
+        if own := _OF_COROSYNC.search(line):
+            before = tuple(said)
+            said.append(own[1].strip()[:SHOWN])
+        for kind in {kind.event: kind for clue, kind in clues if clue in lowered}.values():
+            if (values := kind.values(line)) is None:
+                continue
+            # The scheduler repeats old failures whenever it runs.
+            wall = wall_time(values.pop("at")) if "at" in values else None
+            yield Event(
+                kind.event,
+                wall - zone if wall and when - (wall - zone) > ECHO else when,
+                line.strip()[:SHOWN],
+                origin,
+                {key: value[:SHOWN] for key, value in values.items()},
+                before if own and kind.context else (),
+            )
+            if kind.event in STARTS_AND_EXITS:
+                said.clear()
+            if kind.quotes:
+                break
+
+
+def quotable(line: str) -> str:
+    """Text of an unknown program, short and without passwords."""
+    return _masked(line)[:SHOWN]
+
+
+def _masked(line: str) -> str:
+    return masked(line.encode("utf-8", "replace")).decode("utf-8", "replace")

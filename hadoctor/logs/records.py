@@ -1,0 +1,63 @@
+"""Turns the lines of a log into records. Also runs under Python 3.6."""
+
+from __future__ import annotations
+
+import json
+import re
+from bisect import bisect
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import accumulate
+from typing import NamedTuple
+
+from hadoctor.logs.times import line_time
+
+LINE_MAX = 2000
+_SYSLOG = re.compile(r"(?:\d\S+|\w+ +\d+ \S+) \S+ ([^\s\[:]+)(?:\[(\d+)\])?: ")
+
+
+class Record(NamedTuple):
+    time: float
+    """Seconds since the epoch; 0 if the line has no time."""
+    line: str
+    """`program: message` in the journal and in syslog; the whole line in a daemon's own log."""
+    program: str = ""
+    pid: str = ""
+
+
+def in_text(text: str, clues: Mapping[str, int], now: float, zone: int | None) -> Iterator[Record]:
+    """Of syslog, the text of journalctl, pacemaker.log or corosync.log. See `line_time`."""
+    lines = text.split("\n")
+    for line in (lines[number][:LINE_MAX].rstrip("\r") for number in having(clues, lines)):
+        when, head = line_time(line, now, zone), _SYSLOG.match(line)
+        if head:
+            yield Record(when, f"{head[1]}: {line[head.end() :]}", head[1], head[2] or "")
+        else:
+            yield Record(when, line)
+
+
+def in_json(text: str) -> Iterator[Record]:
+    """Of `journalctl -o json`. A message that is not text is a list of bytes."""
+    for line in text.split("\n"):
+        try:
+            entry = json.loads(line)
+            when, said = int(entry["__REALTIME_TIMESTAMP"]) / 1e6, entry["MESSAGE"]
+            said = said if isinstance(said, str) else bytes(list(said)).decode("utf-8", "replace")
+        except (ValueError, LookupError, TypeError, RecursionError):
+            continue
+        program = str(entry.get("SYSLOG_IDENTIFIER") or "")
+        yield Record(when, (f"{program}: {said}" if program else said)[:LINE_MAX], program)
+
+
+def having(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]:
+    """The numbers of the lines with one of these texts in lower case, and of as many lines before
+    them as `clues` says. Searching the whole log is much faster than searching each line."""
+    lowered = [line.lower() + "\n" for line in lines]
+    text, ends = "".join(lowered), list(accumulate(map(len, lowered)))
+    found: set[int] = set()
+    for clue, before in clues.items():
+        at = text.find(clue)
+        while 0 <= at < len(text):
+            number = bisect(ends, at)
+            found.update(range(max(0, number - before), number + 1))
+            at = text.find(clue, ends[number])
+    return sorted(found)
