@@ -24,6 +24,7 @@ UPPER = ["report", "lsp", "cli"]
 # all.
 MODEL = "firewall cib pacemaker crm".split()
 FOR_RULES = {
+    "condition",
     "command",
     "defect",
     "edit",

@@ -1,0 +1,68 @@
+"""The states of a cluster that rules and log events cause or show. `|` joins several.
+
+`diagnosis/graph.py` says which condition leads to which, and how far it reaches.
+"""
+
+from enum import Flag, auto
+
+
+class Condition(Flag):
+    NONE = 0
+
+    # The network
+    CUT_OFF = auto()
+    """Packets between the nodes do not arrive. No node can see that, only what it leads to."""
+    LINK_DOWN = auto()
+    """A link to another node is down, flaps or is slow."""
+    PACKETS_LOST = auto()
+    """Corosync has to resend messages, or its token is late."""
+    LARGE_PACKETS_LOST = auto()
+    PACKETS_REJECTED = auto()
+    """They arrive, but with another key or protocol."""
+
+    # The daemons
+    COROSYNC_DOWN = auto()
+    COROSYNC_HANGS = auto()
+    """It runs, but does no work."""
+    COROSYNC_SILENT = auto()
+    """It does not answer its tools."""
+    COROSYNC_LOST = auto()
+    """Other daemons have lost their connection to it."""
+    STALE_SETTINGS = auto()
+    """It runs with other settings than those in its file."""
+    PACEMAKER_DOWN = auto()
+    PACEMAKER_FAILING = auto()
+    """It runs, but a part of it does not work."""
+    SBD_DOWN = auto()
+    DAEMON_KILLED = auto()
+
+    # Membership and quorum
+    NO_RING = auto()
+    RING_UNSTABLE = auto()
+    NODE_ABSENT = auto()
+    """A node is not in corosync's membership."""
+    QDEVICE_LOST = auto()
+    NO_QUORUM = auto()
+    NO_DC = auto()
+    NOT_JOINED = auto()
+    """A node is in corosync's membership, but not in Pacemaker's."""
+    NODE_UNCLEAN = auto()
+    """Pacemaker does not know what runs on a node."""
+    DIVERGING = auto()
+    """Nodes that share data work without each other."""
+
+    # Fencing
+    NO_FENCE_DEVICE = auto()
+    FENCE_DEVICE_FAILED = auto()
+    FENCING_PENDING = auto()
+    FENCING_FAILED = auto()
+    FENCED = auto()
+
+    # Resources
+    STANDBY = auto()
+    """A node is online, but may not run resources."""
+    MAINTENANCE = auto()
+    RESOURCE_FAULTY = auto()
+    """A resource has failed, or does not work as it should."""
+    RESOURCE_STOPPED = auto()
+    """A resource should run, but is not started."""
