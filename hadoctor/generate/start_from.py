@@ -16,6 +16,7 @@ from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.source import shown
 
 _KEPT = frozenset(
     "totem.version totem.cluster_name totem.config_version totem.transport totem.secauth"
@@ -39,22 +40,23 @@ def start_from(subjects: Iterable[Subject | Input]) -> Start | str:
     corosync: Corosync | None = None
     pacemaker: Pacemaker | None = None
     facts = Facts({})
-    lost: list[str] = []
+    unused: list[str] = []
     for subject in subjects:
         if isinstance(subject, Input):
-            lost.append(f"{subject.path}: {subject.error}")
+            unused.append(f"{subject.path}: {subject.error}")
             continue
         found = subject.facts.get(Corosync)
         if isinstance(found, Corosync) and found.nodes and subject.language != "node":
             if corosync is None:
                 corosync, facts = found, subject.facts
             elif found.source.name != corosync.source.name:
-                lost.append(f"{found.source.name}: another cluster")
+                unused.append(f"{found.source.name}: another cluster")
         cib = subject.facts.get(Pacemaker)
         if pacemaker is None and isinstance(cib, Pacemaker):
             pacemaker = cib
     if corosync is None:
         return "no corosync.conf with a nodelist found"
+    lost: list[str] = []
     data: dict[str, Any] = {"cluster": {"name": _name(corosync, lost)}}
     before = corosync.number("totem.config_version") or 0
     if 0 < before < MOST_VERSION:
@@ -63,9 +65,19 @@ def start_from(subjects: Iterable[Subject | Input]) -> Start | str:
     if corosync.text("quorum.device.model") == "net":
         data["quorum"] = {"device": corosync.text("quorum.device.net.host") or ""}
     _settings(corosync, lost)
+    data, lost = _decoded(data), _decoded(lost)
     if pacemaker is not None:
         data.update(resources(pacemaker, lost))
-    return Start(data, tuple(lost))
+    return Start(data, (*unused, *lost))
+
+
+def _decoded(value: Any) -> Any:
+    """The model of a corosync.conf has a character for each byte."""
+    if isinstance(value, dict):
+        return {key: _decoded(one) for key, one in value.items()}
+    if isinstance(value, list):
+        return [_decoded(one) for one in value]
+    return shown(value.encode("latin-1", "replace")) if isinstance(value, str) else value
 
 
 def _name(corosync: Corosync, lost: list[str]) -> str:
