@@ -8,13 +8,16 @@ import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from hadoctor.util.formats import FOLDER
+
 NAME = "SHA256SUMS"
-_LINE = re.compile(r"([0-9a-f]{64})  ([A-Za-z0-9][A-Za-z0-9_.-]{0,127})")
+_LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9_.-]{0,127})")
 
 
 def manifest(files: Mapping[str, bytes]) -> bytes:
     """In the format of sha256sum, which can verify it."""
-    return "".join(f"{_sum(files[name])}  {name}\n" for name in sorted(files)).encode()
+    lines = (f"{_sum(files[name])}  {name}\n" for name in sorted(files))
+    return (FOLDER.comment + "".join(lines)).encode()
 
 
 def written(data: bytes) -> dict[str, str]:

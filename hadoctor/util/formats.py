@@ -1,0 +1,54 @@
+"""The formats of stored files, and their versions.
+
+A release may add fields without a new version, because readers ignore what they don't know. It raises
+the version if an older reader would misunderstand the file. A file without a mark has version 1.
+
+JSON files have their mark in `format`. Text files have it in a comment, and the journal in a file of its
+own, because the first two releases reject unknown fields.
+"""
+
+from __future__ import annotations
+
+import re
+
+from hadoctor.util.record import NamedTuple
+
+
+class Format(NamedTuple):
+    name: str
+    version: int = 1
+
+    @property
+    def mark(self) -> str:
+        return f"hadoctor-{self.name}-{self.version}"
+
+    @property
+    def comment(self) -> str:
+        return f"# format: {self.mark}\n"
+
+    def refusal(self, mark: object) -> str:
+        """Why a file with this mark cannot be read, if it is of a newer version; otherwise empty."""
+        found = re.fullmatch(rf"hadoctor-{self.name}-([0-9]{{1,9}})", str(mark))
+        if not found or int(found[1]) <= self.version:
+            return ""
+        return f"written by a newer hadoctor ({mark}; this one reads {self.mark}): upgrade hadoctor"
+
+    def refusal_of_text(self, text: str) -> str:
+        """The same for a text with its mark in a comment."""
+        marks = re.findall(r"(?m)^# format: (\S+)", text)
+        return next(filter(None, map(self.refusal, marks)), "")
+
+
+FACTS = Format("facts")
+BASELINE = Format("baseline")
+JOURNAL = Format("journal")
+SETTINGS = Format("settings")
+DESCRIPTION = Format("description")
+FOLDER = Format("folder")
+"""The folder that `generate` writes; the mark is in SHA256SUMS."""
+ANSWERS = Format("answers")
+"""The answers to the questions of `generate`."""
+RULE = Format("rule")
+"""A site rule."""
+TRUSTED = Format("trusted")
+"""The list of settings files whose site rules may run."""
