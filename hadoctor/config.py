@@ -70,6 +70,8 @@ class Config(NamedTuple):
     origin: str = NAMED
     passed_over: tuple[tuple[str, str], ...] = ()
     """Settings files above the inputs that are not used, with the reason."""
+    unknown: tuple[str, ...] = ()
+    """Settings in the file that this release ignores."""
 
     def settings(self, *, fixes: bool = False) -> Settings:
         """`fixes`: also limit the fixes. Repairs are planned from fixes, and have their own limits."""
@@ -129,23 +131,28 @@ def find(folder: str) -> str | None:
 
 
 def load(path: str) -> Config:
-    """Raises ConfigError for an unreadable file and for unknown settings."""
-    from hadoctor.util.compat import tomllib
+    """Raises ConfigError for an unreadable file and for invalid settings."""
+    from hadoctor.util.formats import SETTINGS
+    from hadoctor.util.toml_text import TomlError, decoded, parsed
 
+    raw = _read(path)
+    if len(raw) > SIZE_MAX:
+        raise ConfigError(f"{path}: larger than 1 MiB")
     try:
-        raw = _read(path)
-        if len(raw) > SIZE_MAX:
-            raise ConfigError(f"{path}: larger than 1 MiB")
-        # Editors on Windows save files like this.
-        utf16 = raw.startswith((b"\xff\xfe", b"\xfe\xff"))
-        data = tomllib.loads(raw.decode("utf-16" if utf16 else "utf-8-sig"))
-    except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
+        text = decoded(raw)
+        if why := SETTINGS.refusal_of_text(text):
+            raise ConfigError(f"{path}: {why}")
+        data = parsed(text)
+    except UnicodeDecodeError as error:
+        raise ConfigError(f"{path}: not UTF-8 (byte {error.start})") from error
+    except TomlError as error:
         raise ConfigError(f"{path}: {error}") from error
-    except RecursionError:
-        raise ConfigError(f"{path}: nested too deeply") from None
     if os.path.basename(path) == NAMES[1]:
         data = _table(path, "hadoctor", _table(path, "tool", data))
-    return config_of(path, data)
+    # A newer release may have more settings, but not one that looks like a misspelling.
+    unknown = tuple(key for key in data if key not in KEYS and not suggest(key, KEYS))
+    known = {key: value for key, value in data.items() if key not in unknown}
+    return config_of(path, known)._replace(unknown=unknown)
 
 
 def _has_table(path: str) -> bool:

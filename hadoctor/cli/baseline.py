@@ -7,7 +7,14 @@ import sys
 from collections.abc import Iterable
 
 from hadoctor.cli.exit import Exit, fail
-from hadoctor.engine.baseline import BaselineError, dump, entries_of, load, without_known
+from hadoctor.engine.baseline import (
+    BaselineError,
+    DamagedError,
+    dump,
+    entries_of,
+    load,
+    without_known,
+)
 from hadoctor.engine.outcome import Report
 from hadoctor.report.text import plural, printable
 
@@ -22,7 +29,9 @@ class BaselineFile:
         try:
             self.known = [] if rewrite and empty else load(path)
         except BaselineError as error:
-            fail(f"{error}; it was not overwritten" if rewrite else str(error), Exit.USAGE)
+            if not (rewrite and isinstance(error, DamagedError)):
+                fail(f"{error}; it was not overwritten" if rewrite else str(error), Exit.USAGE)
+            self.known = []
 
     def applied(self, report: Report, given: Iterable[str]) -> Report:
         if self.rewrite and (report.unreadable or report.broken):

@@ -12,6 +12,7 @@ from hadoctor.cli.exit import Exit
 from hadoctor.generate.conf_version import raised
 from hadoctor.generate.manifest import NAME, change, manifest
 from hadoctor.repair.disk import Draft, Making
+from hadoctor.util.formats import FOLDER
 
 CONF = "corosync.conf"
 KEY = "authkey"
@@ -40,6 +41,8 @@ def write_folder(
             before = there.pop(NAME, b"") or b""
             if there and not before:
                 raise FolderError(f"{folder}: already has other files", Exit.USAGE)
+            if why := FOLDER.refusal_of_text(before.decode("latin-1")):
+                raise FolderError(f"{folder}: {why}", Exit.USAGE)
             if earlier := there.get(CONF):
                 kept[CONF] = raised(kept[CONF], earlier)
             todo = change(there, kept, before)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.progress import working
+from hadoctor.util.toml_text import decoded
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -65,7 +66,7 @@ def _read(path: str) -> str:
     if len(data) > LARGEST:
         fail(f"{path}: larger than {LARGEST >> 20} MiB", Exit.INPUT)
     try:
-        return data.decode()
+        return decoded(data)
     except UnicodeDecodeError as error:
         fail(f"{path}: not UTF-8 (byte {error.start})", Exit.USAGE)
 

@@ -18,6 +18,8 @@ from hadoctor.generate.values import DescriptionError
 from hadoctor.generate.write_toml import toml
 from hadoctor.probe.machine import Machine
 from hadoctor.report.text import printable
+from hadoctor.util.formats import ANSWERS
+from hadoctor.util.toml_text import parsed
 
 LARGEST = 1 << 16
 
@@ -34,7 +36,7 @@ class Kept(UserDict[str, str]):
 
     def __setitem__(self, key: str, answer: str) -> None:
         self.data[key] = answer
-        before, self._lost = self._lost, _write(self._path, toml(self.data).encode())
+        before, self._lost = self._lost, _write(self._path, toml(self.data, ANSWERS).encode())
         if self._lost and not before:
             _say(f"note: the answers cannot be kept in {self._path}: {self._lost}")
 
@@ -57,7 +59,7 @@ class Kept(UserDict[str, str]):
         if self._lost:
             shown = {key: text for key, text in self.data.items() if not key.startswith(DEVICE)}
             _say("Your answers, without the parameters of fence devices:")
-            print(toml(shown), end="", file=sys.stderr)
+            print(toml(shown, ANSWERS), end="", file=sys.stderr)
             return
         _say(f"Your answers are kept in {self._path}.")
         _say("Run 'hadoctor generate' again to continue: Enter takes each of them.")
@@ -120,11 +122,12 @@ def _say(text: str) -> None:
 
 def _read(path: str) -> dict[str, str]:
     """Nothing where the file is damaged: it is only a help."""
-    from hadoctor.util.compat import tomllib
-
     try:
         with open(path, "rb") as stream:
-            found = tomllib.loads(stream.read(LARGEST).decode())
+            text = stream.read(LARGEST).decode()
+        if why := ANSWERS.refusal_of_text(text):
+            fail(f"{path}: {why}, or delete these answers", Exit.USAGE)
+        found = parsed(text)
     except (OSError, ValueError):
         return {}
     return {key: answer for key, answer in found.items() if isinstance(answer, str)}

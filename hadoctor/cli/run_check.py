@@ -219,6 +219,9 @@ def _config(options: Options) -> Config:
         config = load(options.config) if options.config else discover(options.names)
     for path, why in config.passed_over:
         print(printable(f"hadoctor: {path} is not used: {why}"), file=sys.stderr)
+    for key in config.unknown:
+        note = f"{config.path}: unknown setting {key!r} is ignored; it may be for a newer hadoctor"
+        print(printable(f"hadoctor: {note}"), file=sys.stderr)
     if config.path and config.origin == ABOVE_INPUT and options.paths != DEFAULT_PATHS:
         # Settings that came with the input must not hide findings unnoticed.
         print(printable(f"hadoctor: using the settings in {config.path}"), file=sys.stderr)

@@ -14,7 +14,7 @@ from hadoctor.cli.output import outlast_reader
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.repair.journal import Entry, Journal
+    from hadoctor.repair.journal import Entry, Journal, Unreadable
 
 
 def undo(
@@ -42,8 +42,8 @@ def undo(
     try:
         if list_:
             outlast_reader()
-            for entry in journal.entries():
-                _say(_line(entry))
+            for one in journal.listing():
+                _say(_line(one))
             return
         with journal.lock():
             with working("rolling back an interrupted repair"):
@@ -79,11 +79,13 @@ def _say(text: str) -> None:
     print(printable(text), flush=True)
 
 
-def _line(entry: Entry) -> str:
+def _line(entry: Entry | Unreadable) -> str:
     """An older release marked repairs as undone that cannot be undone."""
-    from hadoctor.repair.journal import State
+    from hadoctor.repair.journal import State, Unreadable
     from hadoctor.repair.way_back import of_records
 
+    if isinstance(entry, Unreadable):
+        return f"{entry.identity}  {'unknown':<8}  cannot be read: {entry.why}"
     closed = not entry.state.open and not of_records(entry.records).open
     state = State.KEPT if closed and entry.state is State.UNDONE else entry.state
     notes = "; ".join(text for text in ("cannot be undone" if closed else "", entry.why) if text)
@@ -92,28 +94,29 @@ def _line(entry: Entry) -> str:
 
 def _chosen(journal: Journal, identity: str | None) -> tuple[Entry, bool]:
     """The repair to undo, and whether newer ones were skipped because they cannot be undone."""
-    from itertools import takewhile
-
-    from hadoctor.repair.journal import State
+    from hadoctor.repair.journal import State, Unreadable
     from hadoctor.repair.way_back import of_records
 
+    listed = journal.listing()[::-1]
     if identity is None:
-        known = reversed(journal.entries())
-        entries = [entry for entry in known if entry.state in (State.KEPT, State.STUCK)]
+        done = (State.KEPT, State.STUCK)
+        entries = [one for one in listed if isinstance(one, Unreadable) or one.state in done]
+        if not entries:
+            fail("there is no repair to undo", Exit.USAGE)
     else:
-        named = journal.get(identity)
-        if named is None:
+        entries = [one for one in listed if one.identity == identity]
+        if not entries:
             fail(
                 f"unknown repair {identity!r}; to list all repairs: hadoctor undo --list",
                 Exit.USAGE,
             )
-        entries = [named]
-    closed = [*takewhile(lambda entry: not of_records(entry.records).open, entries)]
-    for entry in closed:
-        stays = "; ".join(of_records(entry.records).lasting)
+    for number, entry in enumerate(entries):
+        if isinstance(entry, Unreadable):
+            # The user means this repair: undoing an older one instead would be a surprise.
+            fail(f"nothing was undone: {entry.identity} cannot be read: {entry.why}", Exit.UNDONE)
+        way = of_records(entry.records)
+        if way.open:
+            return entry, number > 0
+        stays = "; ".join(way.lasting)
         print(printable(f"cannot be undone: {entry.title} ({stays})"), file=sys.stderr, flush=True)
-    if len(closed) == len(entries):
-        if closed:
-            sys.exit(Exit.UNDONE)
-        fail("there is no repair to undo", Exit.USAGE)
-    return entries[len(closed)], bool(closed)
+    sys.exit(Exit.UNDONE)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
@@ -12,12 +13,15 @@ from typing import Any, NamedTuple
 from hadoctor.engine.fingerprint import fingerprint, subjects, surroundings
 from hadoctor.engine.outcome import Baselined, Report
 from hadoctor.inputs.reading import read_bytes
-
-FORMAT = "hadoctor-baseline-1"
+from hadoctor.util.formats import BASELINE
 
 
 class BaselineError(ValueError):
     """The file cannot be used as a baseline."""
+
+
+class DamagedError(BaselineError):
+    """It was a baseline, so it may be written again."""
 
 
 class Entry(NamedTuple):
@@ -36,7 +40,7 @@ class Entry(NamedTuple):
 def dump(entries: Iterable[Entry]) -> bytes:
     """Sorted, with a line for each finding, so that a change is easy to review."""
     lines = ",\n".join(json.dumps(entry._asdict()) for entry in sorted(entries))
-    return f'{{"format": "{FORMAT}", "findings": [\n{lines}\n]}}\n'.encode()
+    return f'{{"format": "{BASELINE.mark}", "findings": [\n{lines}\n]}}\n'.encode()
 
 
 def load(path: str) -> list[Entry]:
@@ -45,13 +49,33 @@ def load(path: str) -> list[Entry]:
     data = read_bytes(path)
     if not isinstance(data, bytes):
         raise BaselineError(f"{path}: {data.error}")
+    text = data.decode(json.detect_encoding(data), "replace")
+    mark = re.search(r'(?m)^[ \t{]*"format"\s*:\s*"(hadoctor-[\w-]+)"', text)
+    if why := BASELINE.refusal(mark and mark[1]):
+        raise BaselineError(f"{path}: {why}")
+    place, problem = path, "a finding lacks a field, or has one of the wrong type"
     try:
-        document = json.loads(data)
-        if document["format"] == FORMAT:
+        document = json.loads(text)
+        if document["format"] == BASELINE.mark:
             return [_entry(one) for one in document["findings"]]
+    except json.JSONDecodeError as error:
+        conflict = re.search(r"(?m)^(<<<<<<<|=======|>>>>>>>)", text)
+        line = text.count("\n", 0, conflict.start()) + 1 if conflict else error.lineno
+        place = f"{path}:{line}"
+        problem = "unresolved merge conflict" if conflict else _json_problem(error)
     except (ValueError, KeyError, TypeError, RecursionError):
         pass
-    raise BaselineError(f"{path}: not a baseline in the format {FORMAT}")
+    if mark and mark[1] == BASELINE.mark:
+        raise DamagedError(f"{place}: {problem}; correct it, or use --write-baseline")
+    raise BaselineError(f"{path}: not a baseline in the format {BASELINE.mark}")
+
+
+def _json_problem(error: json.JSONDecodeError) -> str:
+    before, after = error.doc[: error.pos].rstrip(), error.doc[error.pos :].lstrip(", \r\n")
+    stray = before.endswith(",") or error.doc.startswith(",", error.pos)
+    if stray and after.startswith(("]", "}")):
+        return f"stray comma before '{after[0]}'"
+    return f"not valid JSON: {error.msg.lower()}"
 
 
 def _entry(fields: Mapping[str, Any]) -> Entry:

@@ -3,20 +3,21 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.run import Report, run
 from hadoctor.examples.blocks import Example
 from hadoctor.facts import Facts
 from hadoctor.facts.node.all import KINDS
-from hadoctor.facts.serialize import load
+from hadoctor.facts.serialize import dump, load
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.inputs.files import from_bytes
 from hadoctor.inputs.files import given as read_given
-from hadoctor.inputs.language import SAVED
-from hadoctor.inputs.saved import FORMAT
 from hadoctor.target import DEFAULTS
+from hadoctor.util.formats import FACTS
 
 CONFIGURATIONS = ("corosync.conf", ".crm", "cib.xml")
 
@@ -45,7 +46,7 @@ def run_example(example: Example, rules: RuleSet, folder: Path | None) -> Report
 def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | Input]:
     """The subjects with the node's facts, and the node itself."""
     kinds = {kind.__name__: kind for kind in KINDS}
-    known = {kinds[name]: load(kinds[name], one) for name, one in json.loads(text).items()}
+    known = {kinds[name]: _fact(kinds[name], one) for name, one in json.loads(text).items()}
     node = Facts(known)
     found: list[Subject | Input] = []
     for subject in subjects:
@@ -56,16 +57,35 @@ def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | In
     return [*found, Subject(Input("node", "node"), node, language=NODE)]
 
 
+def _fact(kind: type, data: Any) -> Any:
+    """In an example, an unknown field is a mistake."""
+    fact = load(kind, data)
+    for field in _ignored(data, dump(fact)):
+        raise ValueError(f"{kind.__name__} has an unknown field: {field!r}")
+    return fact
+
+
+def _ignored(given: Any, kept: Any) -> Iterator[str]:
+    if isinstance(given, dict):
+        for name, one in given.items():
+            yield from _ignored(one, kept[name]) if name in kept else (name,)
+    elif isinstance(given, list):
+        for pair in zip(given, kept, strict=True):
+            yield from _ignored(*pair)
+
+
 def saved(corosync: str, peers: str) -> list[Subject | Input]:
     """The subjects of nodes with saved facts, each in a file named after it."""
-    kinds = {kind.__name__ for kind in KINDS}
+    kinds = {kind.__name__: kind for kind in KINDS}
     found: list[Subject | Input] = []
     for name, said in json.loads(peers).items():
         facts = {"Identity": {}, **{k: v for k, v in said.items() if k in kinds}}
         facts["Identity"] = {"hostname": name, **facts["Identity"]}
+        for kind, one in facts.items():
+            _fact(kinds[kind], one)
         texts = {"corosync.conf": corosync, **{k: v for k, v in said.items() if k not in kinds}}
         node = {
-            "format": f"{SAVED}-{FORMAT}",
+            "format": FACTS.mark,
             "node": facts["Identity"]["hostname"],
             "texts": {
                 k: {"origin": k, "text": v if isinstance(v, str) else json.dumps(v)}

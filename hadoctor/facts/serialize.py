@@ -1,7 +1,8 @@
 """Converts facts to JSON and back: a NamedTuple becomes an object with its fields, a tuple a list.
 
 The JSON may come from strangers, so values are built strictly by the types of the fields. Anything
-else is rejected with its path in the JSON. Missing fields get their defaults.
+else is rejected with its path in the JSON. Missing fields get their defaults, and unknown ones
+are ignored: they come from a newer release.
 """
 
 from __future__ import annotations
@@ -32,7 +33,11 @@ class LoadError(ValueError):
 
     def within(self, part: str) -> LoadError:
         """The same error, with the path as seen from the enclosing value."""
-        return LoadError(self.why, part + self.at)
+        return type(self)(self.why, part + self.at)
+
+
+class UnknownValueError(LoadError):
+    """A word that a newer release may have added to an enumeration."""
 
 
 def dump(value: Any) -> Any:
@@ -71,7 +76,7 @@ def _reader(kind: Any) -> Reader:
     value."""
     origin = typing.get_origin(kind)
     if origin in (typing.Union, types.UnionType):
-        return _union(tuple(map(_reader, typing.get_args(kind))))
+        return _union(typing.get_args(kind))
     if origin is tuple:
         return _tuple(*typing.get_args(kind))
     if origin in (dict, Mapping):
@@ -108,16 +113,24 @@ def _enum(kind: type[Enum]) -> Reader:
         try:
             return kind(data)
         except ValueError:
-            raise LoadError(f"has an unknown value: {data!r:.60}") from None
+            error = UnknownValueError if isinstance(data, str) else LoadError
+            raise error(f"has an unknown value: {data!r:.60}") from None
 
     return read
 
 
-def _union(readers: tuple[Reader, ...]) -> Reader:
+def _union(kinds: tuple[Any, ...]) -> Reader:
+    choices = [(frozenset(getattr(kind, "_fields", ())), _reader(kind)) for kind in kinds]
+
     def read(data: Any) -> Any:
-        for reader in readers:
+        ordered = choices
+        if isinstance(data, dict):  # the type that has most of its fields is meant
+            ordered = sorted(choices, key=lambda choice: len(data.keys() - choice[0]))
+        for _, reader in ordered:
             try:
                 return reader(data)
+            except UnknownValueError:
+                raise
             except LoadError:
                 continue
         raise LoadError("fits none of its types")
@@ -164,19 +177,20 @@ def _named(kind: Any) -> Reader:
     readers: dict[str, Reader] = {}
 
     def read(data: Any) -> Any:
-        if kind is Unknown and (unknown := load_unknown(data)) is not None:
+        if (unknown := load_unknown(data)) is not None:
+            if kind is not Unknown:
+                raise LoadError("cannot be unknown")
             return unknown
         if not isinstance(data, dict):
             raise LoadError("is not an object")
         if not readers:  # only now: a type can contain itself
             hints = typing.get_type_hints(kind)
             readers.update((name, _reader(hints[name])) for name in kind._fields)
-        if not data.keys() <= readers.keys():
-            raise LoadError(f"has an unknown field: {min(data.keys() - readers.keys())!r}")
         given = {}
         try:
             for name, one in data.items():
-                given[name] = readers[name](one)
+                if name in readers:
+                    given[name] = readers[name](one)
         except LoadError as error:
             raise error.within(f".{name}") from None
         if len(given) < len(readers):

@@ -27,6 +27,8 @@ from hadoctor.generate.toml_places import Places
 from hadoctor.generate.values import DescriptionError, Form, Problem, Values
 from hadoctor.model.platforms import PLATFORMS
 from hadoctor.target import DEFAULTS, PROGRAMS, Targets
+from hadoctor.util.formats import DESCRIPTION
+from hadoctor.util.toml_text import TomlError, parsed
 
 OPEN = Form(
     re.compile(
@@ -45,21 +47,12 @@ CLUSTER = Form(
 
 def read(text: str) -> Description:
     """Raises DescriptionError."""
-    from hadoctor.util.compat import tomllib
-
+    if why := DESCRIPTION.refusal_of_text(text):
+        raise DescriptionError([Problem(1, 1, why)])
     try:
-        data = tomllib.loads(text)
-    except tomllib.TOMLDecodeError as error:
-        found = re.search(r"\(at line (\d+), column (\d+)\)", str(error))
-        place = (int(found[1]), int(found[2])) if found else (text.count("\n") + 1, 1)
-        message = str(error).partition(" (at ")[0]
-        raise DescriptionError([Problem(*place, message[:1].lower() + message[1:])]) from error
-    except RecursionError as error:
-        raise DescriptionError([Problem(1, 1, "nested too deeply")]) from error
-    except ValueError as error:  # a number with thousands of digits, February 30
-        raise DescriptionError(
-            [Problem(1, 1, f"not valid TOML: {str(error)[:100].lower()}")]
-        ) from error
+        data = parsed(text)
+    except TomlError as error:
+        raise DescriptionError([Problem(error.line, error.column, error.problem)]) from error
     values = Values(Places(text))
     description = _description(values, data)
     if values.problems:

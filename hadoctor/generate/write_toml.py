@@ -7,13 +7,14 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from hadoctor.generate.values import is_secret
+from hadoctor.util.formats import DESCRIPTION, Format
 
 Lines = Iterator[str]
 
 
-def toml(data: Mapping[str, Any]) -> str:
+def toml(data: Mapping[str, Any], kind: Format = DESCRIPTION) -> str:
     """Plain values first, then nested tables and lists of tables below their heads."""
-    return "\n".join(_table(data, ())).strip("\n") + "\n"
+    return kind.comment + "\n".join(_table(data, ())).strip("\n") + "\n"
 
 
 def without_secrets(text: str) -> str:

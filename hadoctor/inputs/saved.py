@@ -12,14 +12,12 @@ from functools import lru_cache
 from typing import Any
 
 from hadoctor.facts import Unknown, serialize
-from hadoctor.facts.serialize import LoadError
+from hadoctor.facts.serialize import LoadError, UnknownValueError
 from hadoctor.facts.unknown import dump_unknown, load_unknown
-from hadoctor.inputs.language import SAVED as MARK
 from hadoctor.inputs.snapshot import CIB, NodeSnapshot, Text
 from hadoctor.source import shown
+from hadoctor.util.formats import FACTS
 from hadoctor.util.masking import Masks
-
-FORMAT = 1
 
 
 def dump(node: NodeSnapshot) -> str:
@@ -34,7 +32,7 @@ def dump(node: NodeSnapshot) -> str:
             texts[name] = {"origin": text.origin, "text": shown(masks.text(text.data))}
     return json.dumps(
         {
-            "format": f"{MARK}-{FORMAT}",
+            "format": FACTS.mark,
             "node": node.name,
             "taken": node.taken,
             "texts": texts,
@@ -69,8 +67,11 @@ def load(data: bytes) -> NodeSnapshot:
         found = json.loads(data)
     except (ValueError, RecursionError) as error:
         raise LoadError(f"is not JSON: {error}", "the file") from error
-    if not isinstance(found, dict) or found.get("format") != f"{MARK}-{FORMAT}":
-        raise LoadError(f"is not '{MARK}-{FORMAT}'", "'format'")
+    mark = found.get("format") if isinstance(found, dict) else None
+    if why := FACTS.refusal(mark):
+        raise LoadError(f"was {why}", "the file")
+    if mark != FACTS.mark:
+        raise LoadError(f"is not '{FACTS.mark}'", "'format'")
     texts = {
         name: _text(name, one) for name, one in _object(found.get("texts", {}), "texts").items()
     }
@@ -88,6 +89,8 @@ def _fact(kind: type, data: Any) -> Any:
     """The path of an invalid value begins with the name of the fact."""
     try:
         return _shared(kind, marshal.dumps(data, 2))
+    except UnknownValueError as error:
+        return Unknown(f"probably saved by a newer hadoctor: {error}")
     except LoadError as error:
         raise error.within("facts.") from None
     except ValueError as error:  # marshal has its own limit

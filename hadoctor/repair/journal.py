@@ -1,7 +1,7 @@
 """The journal of repairs. It survives a crash or a power failure at any moment: an entry is on disk
 before its repair changes anything.
 
-Each repair has a folder with `entry.json` and copies of the files that it changes. Only root can
+Each repair has a folder with `entry.json`, `format` and copies of the files that it changes. Only root can
 read it.
 """
 
@@ -17,13 +17,15 @@ from collections.abc import Iterator
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.facts.serialize import LoadError, dump, load
+from hadoctor.facts.serialize import dump, load
 from hadoctor.repair.disk import Making, RefusedError, put, told
 from hadoctor.repair.record import Record
 from hadoctor.repair.step import Repair, Symptom
+from hadoctor.util.formats import JOURNAL
 
 BASE = "/var/lib/hadoctor"
 _ENTRY = "entry.json"
+_FORMAT = "format"
 _NAME = re.compile(r"\d{8}T\d{6}Z-\d+")
 
 
@@ -58,6 +60,13 @@ class Entry(NamedTuple):
     """Whether it did not help, or one of its steps failed."""
 
 
+class Unreadable(NamedTuple):
+    """An entry that is damaged, or from a newer release."""
+
+    identity: str
+    why: str
+
+
 class Journal:
     """The entries in a folder. All methods raise RefusedError if the folder cannot be used."""
 
@@ -75,6 +84,7 @@ class Journal:
                     os.mkdir(os.path.join(self.folder, identity), 0o700)
                     break
         entry = Entry(identity, repair.title, repair.cures, State.APPLYING)
+        self.keep(identity, _FORMAT, f"{JOURNAL.mark}\n".encode())
         self.save(entry)
         return entry
 
@@ -100,6 +110,10 @@ class Journal:
 
     def entries(self) -> list[Entry]:
         """All readable entries, oldest first."""
+        return [one for one in self.listing() if isinstance(one, Entry)]
+
+    def listing(self) -> list[Entry | Unreadable]:
+        """All entries, oldest first."""
         try:
             names = sorted(filter(_NAME.fullmatch, os.listdir(self.folder)), key=_order)
         except FileNotFoundError:
@@ -111,15 +125,19 @@ class Journal:
         return [entry for name in names if (entry := self._read(name)) is not None]
 
     def get(self, identity: str) -> Entry | None:
-        if not _NAME.fullmatch(identity):
-            return None
-        return self._read(identity)
+        found = self._read(identity) if _NAME.fullmatch(identity) else None
+        return found if isinstance(found, Entry) else None
 
-    def _read(self, identity: str) -> Entry | None:
-        try:
-            entry: Entry = load(Entry, json.loads(self.fetch(identity, _ENTRY)))
-        except (RefusedError, LoadError, ValueError):
+    def _read(self, identity: str) -> Entry | Unreadable | None:
+        with contextlib.suppress(RefusedError):
+            if why := JOURNAL.refusal(self.fetch(identity, _FORMAT).decode("latin-1").strip()):
+                return Unreadable(identity, why)
+        if not os.path.lexists(os.path.join(self.folder, identity, _ENTRY)):
             return None  # nothing was changed: the entry is always written first
+        try:
+            entry: Entry = load(Entry, json.loads(self.fetch(identity, _ENTRY)), "entry")
+        except (RefusedError, ValueError, RecursionError) as error:
+            return Unreadable(identity, f"damaged, or written by a newer hadoctor: {error}")
         return entry
 
     @contextlib.contextmanager

@@ -21,6 +21,7 @@ from hadoctor.finding import Finding, Fix, Severity, Unchecked
 from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
 from hadoctor.site.trust import refusal, unsafe
 from hadoctor.source import Span
+from hadoctor.util.formats import RULE
 
 _LAYERS = {COROSYNC: "corosync", FLEET: "corosync", PACEMAKER: "pacemaker", PAIR: "pacemaker"}
 """The layer of a rule that does not name one, by its scope."""
@@ -87,6 +88,8 @@ def _load(path: Path, name: str) -> SiteRule:
         # Settings, root causes and repairs all select rules by prefix.
         if code.startswith(family):
             raise _InvalidError(f"codes that start with {family} are reserved for built-in rules")
+    if why := RULE.refusal_of_text(path.read_text("utf-8", "replace")):
+        raise _InvalidError(why)
     with _contained():
         module = import_module(name)
     rules = [one for one in vars(module).values() if isinstance(one, Rule) and one.module == name]

@@ -10,6 +10,7 @@ import os
 
 from hadoctor.command import sh
 from hadoctor.config import NAMED, Config
+from hadoctor.util.formats import TRUSTED
 from hadoctor.util.ownership import exposure
 
 
@@ -24,12 +25,15 @@ def trust(settings: str) -> None:
     entry, path = _entry(settings), trust_list()
     if b"\n" in entry:
         raise ValueError("its path contains a line break")
+    if why := _too_new():
+        raise ValueError(why)
     if entry in _trusted():
         return
     os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
     if why := exposure(path if os.path.lexists(path) else os.path.dirname(path)):
         raise ValueError(why)
     with open(os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600), "ab") as stream:
+        stream.write(b"" if stream.tell() else TRUSTED.comment.encode())
         stream.write(entry + b"\n")
 
 
@@ -37,8 +41,10 @@ def refusal(config: Config) -> str:
     """Why the rules of a settings file must not run; empty if they may."""
     if why := unsafe(config.path):
         return why
-    if config.origin == NAMED or _entry(config.path) in _trusted():
+    if config.origin == NAMED:
         return ""
+    if (why := _too_new()) or _entry(config.path) in _trusted():
+        return why
     return sh("they are code; if they are yours, run: hadoctor rule trust -- {}", config.path)
 
 
@@ -52,6 +58,11 @@ def _entry(settings: str) -> bytes:
     """A link to a trusted file is not trusted: the rules are looked up next to the link."""
     folder, name = os.path.split(settings)
     return os.fsencode(os.path.join(os.path.realpath(folder), name))
+
+
+def _too_new() -> str:
+    why = TRUSTED.refusal_of_text(b"\n".join(_trusted()).decode("latin-1"))
+    return why and f"{trust_list()} was {why}"
 
 
 def _trusted() -> list[bytes]:

@@ -88,7 +88,7 @@ def test_an_incomplete_run_keeps_the_baseline(cli, repository):
 
 @pytest.mark.parametrize(
     "text",
-    ["totem {", "[]", "[" * 2000, '{"format": "hadoctor-baseline-1", "findings": [1]}'],
+    ["totem {", "[]", "[" * 2000, '{"format": "hadoctor-facts-1", "findings": []}'],
     ids=len,
 )
 def test_other_files_are_rejected_and_kept(cli, text):

@@ -145,3 +145,11 @@ def test_unused_suppressions_are_removed(cli, name, text, form, unused, needed):
     assert Path(name).read_text() == head + gone + kept + text
     cli(f"check {name} --select {unused},{needed} --fix --unsafe-fixes")
     assert Path(name).read_text() == head + kept + text
+
+
+def test_the_manual_lists_the_shortcuts_of_a_lab():
+    from hadoctor.engine.profiles import USUAL_IN_A_LAB
+
+    manual = (Path(__file__).parents[2] / "docs" / "settings.md").read_text()
+    row = next(line for line in manual.splitlines() if line.startswith("| `lab` |"))
+    assert re.findall(r"[A-Z]{3}\d{3}", row) == list(USUAL_IN_A_LAB)

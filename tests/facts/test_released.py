@@ -1,4 +1,4 @@
-"""Facts that an earlier release saved on two nodes of the lab still load completely."""
+"""Facts that earlier releases saved on two nodes of the lab still load completely."""
 
 from __future__ import annotations
 
@@ -12,8 +12,9 @@ import pytest
 
 from hadoctor.inputs.saved import dump, load
 
-RELEASED = Path(__file__).parents[2] / "fixtures" / "released" / "facts"
-FILES = sorted(RELEASED.glob("*.json"))
+RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
+FOLDERS = {"9e0c8af": RELEASED / "facts", "5dcbf26": RELEASED / "5dcbf26" / "facts"}
+FILES = sorted(RELEASED.glob("**/facts/*.json"))
 
 
 def lost(old: Any, new: Any, at: str = "") -> list[str]:
@@ -30,18 +31,20 @@ def lost(old: Any, new: Any, at: str = "") -> list[str]:
     return [] if old == new else [at]
 
 
-@pytest.mark.parametrize("path", FILES, ids=lambda p: p.stem)
+@pytest.mark.parametrize("path", FILES, ids=lambda p: str(p.relative_to(RELEASED)))
 def test_nothing_is_lost(path: Path) -> None:
     data = path.read_bytes()
     assert lost(json.loads(data), json.loads(dump(load(data)))) == []
 
 
-def test_they_are_checked_as_one_cluster() -> None:
-    command = [sys.executable, "-m", "hadoctor", "check", "--format", "json", *map(str, FILES)]
+@pytest.mark.parametrize("release", FOLDERS)
+def test_they_are_checked_as_one_cluster(release) -> None:
+    files = sorted(FOLDERS[release].iterdir())
+    command = [sys.executable, "-m", "hadoctor", "check", "--format", "json", *map(str, files)]
     done = subprocess.run(command, capture_output=True, text=True)
     report = json.loads(done.stdout)
     assert done.returncode == 0, done
-    assert len(FILES) == 2
+    assert len(files) == 2
     assert not [one for one in report["inputs"] if one.get("error")]
     kinds = [one["kind"] for one in report["inputs"]]
     assert sorted(kinds) == sorted(2 * ["corosync.conf", "cib", "node"])

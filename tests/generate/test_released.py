@@ -10,12 +10,12 @@ from pathlib import Path
 
 import pytest
 
-RELEASED = Path(__file__).parents[2] / "fixtures" / "released" / "generate"
+RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
 
 
-@pytest.mark.parametrize("name", ["web", "lab"])
+@pytest.mark.parametrize("name", ["generate/web", "generate/lab", "5dcbf26/generate/web"])
 def test_a_folder_is_generated_again(name: str, tmp_path: Path) -> None:
-    folder = tmp_path / name
+    folder = tmp_path / "folder"
     shutil.copytree(RELEASED / name, folder)
     command = (sys.executable, "-m", "hadoctor", "generate", folder / "cluster.toml", "-o", folder)
     done = subprocess.run(command, capture_output=True, text=True)

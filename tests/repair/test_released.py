@@ -142,3 +142,33 @@ def test_a_folder_in_use_stays(tmp_path: Path) -> None:
     )
     assert part.stdout.split() == ["5", "blackbox", "cib"]
     assert part.stderr.startswith("hadoctor: partly undone: ")
+
+
+SECOND = RELEASED.parent / "5dcbf26" / "journal"
+MODE, START = sorted(path.name for path in SECOND.iterdir())
+REPAIRED = f"{CASES[0].repaired}; grep -v START {JOURNAL}/{START}/0 > {DEFAULTS}"
+LOOK = f"{CASES[0].look}; {CASES[1].look}"
+
+
+def test_the_second_release_with_fields_of_a_later_one(tmp_path: Path) -> None:
+    later = f"""sed -i 's/"\\(title\\|path\\|code\\)":/"new": [1], &/' {JOURNAL}/*/entry.json"""
+    done = run(f"{REPAIRED}; {later}; {HADOCTOR} undo && {HADOCTOR} undo; {LOOK}", SECOND, tmp_path)
+    assert done.stdout.splitlines()[-2:] == ["644", "START=yes"], done
+
+
+@pytest.mark.parametrize(
+    ("change", "why"),
+    [
+        ("echo hadoctor-journal-2 > format", "written by a newer hadoctor (hadoctor-journal-2"),
+        ("truncate -s 99 entry.json", "damaged"),
+    ],
+)
+def test_an_unreadable_entry_is_named(change: str, why: str, tmp_path: Path) -> None:
+    """The older repair is not undone in its place."""
+    undo = f"{HADOCTOR} undo --list; {HADOCTOR} undo; echo $?; {CASES[0].look}"
+    done = run(f"{REPAIRED}; (cd {JOURNAL}/{START}; {change}); {undo}", SECOND, tmp_path)
+    first, second, *rest = done.stdout.splitlines()
+    assert first.startswith(f"{MODE}  kept")
+    assert second.startswith(f"{START}  unknown   cannot be read: {why}")
+    assert rest == ["5", "400"]
+    assert f"{START} cannot be read: {why}" in done.stderr
