@@ -74,9 +74,12 @@ def _is_plugin(arguments: list[str]) -> bool:
 def _guarded(arguments: list[str]) -> None:
     """Turns every error into a message and an exit code."""
     try:
+        # Without free memory, Python cannot even report that it has none.
+        reserve = bytes(1024 * 1024)
         try:
             _run(arguments)
         finally:
+            del reserve
             sys.stdout.flush()
     except BrokenPipeError:
         sys.exit(Exit.CLEAN)  # the reader has seen enough
