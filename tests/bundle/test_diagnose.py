@@ -89,6 +89,28 @@ def test_board_and_timeline(diagnose):
     assert "node2: not checked" in diagnose(bundle("partial-crmsh4"), format_="human")[1]
 
 
+@pytest.mark.parametrize(
+    ("line", "code", "told"),
+    [
+        ("kernel: Out of memory: Killed process 82 (corosync)", "RUN040", "kernel killed corosync"),
+        (
+            "systemd[1]: corosync.service: Main process exited, code=dumped, status=11/SEGV",
+            "RUN250",
+            "corosync on node2 was ended by signal SEGV",
+        ),
+    ],
+)
+def test_corosync_was_killed_and_restarted(line, code, told, diagnose, tmp_path):
+    journal = unpacked("fenced-sos2", tmp_path) / "sos_commands/logs/journalctl_--no-pager"
+    first = "Dec 18 17:26:34"
+    text = journal.read_text().replace(first, f"Dec 18 17:26:33 node2 {line}\n{first}", 1)
+    journal.write_text(text)
+    report = diagnose(tmp_path)[1]
+    assert [one["severity"] for one in report["findings"] if one["code"] == code] == ["info"]
+    assert told in report["timeline"][0]["message"]
+    assert report["timeline"][1]["message"] == "node2 lost link 0 to node1"
+
+
 def test_folders_and_archives_in_archives(diagnose, tmp_path):
     (case := tmp_path / "case/two").mkdir(parents=True)
     key = unpacked("fenced-sos2", case) / "etc/corosync/authkey"

@@ -4,7 +4,8 @@ The logs of the last hour report trouble.
 
 Some faults between nodes are visible nowhere else: packets that cannot be authenticated, messages that have
 to be sent again, a daemon that got no CPU time. Only lines since corosync was started count, and only those
-of the last hour; what ended more than ten minutes ago is an info finding.
+of the last hour; what ended more than ten minutes ago is an info finding. A daemon that was killed is
+also reported from before the restart, as an info finding, for three days.
 """
 
 from collections.abc import Iterator
@@ -22,13 +23,17 @@ RECENT = 600.0
 """Seconds. What ended before is over, or was fixed."""
 
 
-def logged(log: Log, *kinds: str, layer: str = "") -> Iterator[Finding]:
-    """The lines of these kinds (`logs/messages.txt`), where there are more than a healthy cluster writes."""
-    for symptom in log.symptoms:
+def logged(log: Log, *kinds: str, layer: str = "", earlier: bool = False) -> Iterator[Finding]:
+    """The lines of these kinds (`logs/messages.txt`), where there are more than a healthy cluster writes.
+    `earlier`: if the current period has none, those from before it."""
+    current = {one.kind for one in log.symptoms}
+    over = [one for one in log.counted(0, log.since) if one.kind not in current] if earlier else []
+    for symptom in (*log.symptoms, *over):
         kind = known(symptom.kind)
         if symptom.kind not in kinds or kind is None or symptom.times < kind.least:
             continue
         recent = symptom.last is not None and log.now - symptom.last <= RECENT
+        recent &= symptom.kind in current
         yield Finding(
             f"{kind.meaning}: {_when(symptom, log)}",
             at=evidence(symptom.origin, symptom.line),

@@ -6,6 +6,8 @@ The kernel killed a daemon of the cluster because the host ran out of memory.
 
 The node is then usually fenced, and its resources are recovered elsewhere, where they may need the same memory.
 
+The logs of three days count. If corosync has been restarted since, this is an info finding.
+
 ## When to ignore it
 
 When the cause is known and gone.
@@ -45,4 +47,4 @@ from . import logged
     advice="find out what used the memory: journalctl -k | grep -i -A 40 oom-killer",
 )
 def daemon_killed_logged(log: Log) -> Findings:
-    yield from logged(log, "out-of-memory", layer="host")
+    yield from logged(log, "out-of-memory", layer="host", earlier=True)

@@ -1,0 +1,73 @@
+"""# RUN250 daemon-crashed-logged
+
+A daemon of the cluster crashed or was killed in the last three days. It runs again.
+
+## Why
+
+When corosync ends like that, the other nodes usually fence this one. After the restart everything looks
+healthy, but the cause may still be there: a bug, a watchdog of systemd, or a script that kills processes.
+
+## When to ignore it
+
+If somebody killed it to test the cluster.
+
+## Bad
+
+```facts
+{"Stack": {"processes": [{"name": "corosync", "pid": 31}]},
+ "Log": {"since": 9900.0, "now": 10000.0, "events": [
+  {"kind": "killed", "time": 9800.0, "origin": "journalctl",
+   "line": "systemd: corosync.service: Main process exited, code=killed, status=9/KILL",
+   "values": {"daemon": "corosync", "signal": "KILL"}}
+]}}
+```
+
+## Good
+
+```facts
+{"Stack": {"processes": [{"name": "corosync", "pid": 31}]}, "Log": {"now": 10000.0}}
+```
+
+## Sources
+
+* the messages of systemd 252, after `systemctl kill -s KILL corosync`
+"""
+
+from hadoctor.facts.node.log import ECHO, Log
+from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.wording import ago
+from hadoctor.finding import Finding, Severity
+from hadoctor.rule import Findings, When, rule
+from hadoctor.thing import log as line
+
+PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
+"""By unit."""
+
+
+@rule(
+    "RUN250",
+    severity=Severity.INFO,
+    layer="corosync",
+    when=When.PAST,
+    since="0.2",
+    advice="read the journal of that time; after a crash, also see coredumpctl list",
+)
+def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
+    # RUN040 reports these.
+    starved = [one.time for one in log.events if one.kind == "out-of-memory"]
+    last = {
+        one.values.get("daemon"): one
+        for one in log.events
+        if one.kind == "killed" and one.time and all(abs(one.time - at) > ECHO for at in starved)
+    }
+    for unit, process in PROCESSES.items():
+        if (one := last.get(unit)) and stack.process(process):
+            yield Finding(
+                f"{unit} was ended by signal {one.values.get('signal')} {ago(log.now - one.time)},"
+                " and has been restarted since",
+                at=evidence(one.origin, one.line),
+                why="it crashed or was killed, which may happen again",
+                layer="pacemaker" if unit == "pacemaker" else "",
+                about=(line(one.kind),),
+            )
