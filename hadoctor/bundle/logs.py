@@ -42,13 +42,11 @@ def condensed(content: Iterable[bytes]) -> bytes:
 
 
 def events(node: Collected) -> list[reader.Event]:
-    """Of all logs, in order of time."""
-    found = (
+    return [
         event
         for origin, text in node.logs.items()
         for event in reader.events(origin, records(node, text, clues()), node.zone)
-    )
-    return sorted(found, key=lambda one: one.time)
+    ]
 
 
 def records(node: Collected, log: str, wanted: Mapping[str, int]) -> Iterator[Record]:

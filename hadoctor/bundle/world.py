@@ -40,7 +40,7 @@ class BundleWorld(Direct):
     def __init__(self, node: Collected, events: Sequence[Event]) -> None:
         self._node = node
         self.units = Units(node)
-        starts = {one.kind: one.time for one in events}
+        starts = {one.kind: one.time for one in sorted(events, key=lambda event: event.time)}
         self._processes = sorted(
             (
                 one._replace(started=one.started or starts.get(one.name))

@@ -47,7 +47,7 @@ def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
         events.append(FenceEvent(found[2], _ACTIONS.get(found[1], found[1]), found[3], *who, when))
     if events or text.startswith("0 events found"):
         return FenceHistory(tuple(events))
-    for one in logged:
+    for one in sorted(logged, key=lambda event: event.time):
         if one.kind == "pacemakerd":
             events.clear()
         elif one.time and one.kind in ("fenced", "not fenced"):
