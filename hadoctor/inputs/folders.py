@@ -43,7 +43,7 @@ _COPY = re.compile(
     r"|[.-]\d{6}[\w.:-]*)$",
     re.IGNORECASE,
 )
-_CONFIGURES = re.compile(r"\bcrm (?:-\S+ )*configure \w|\btotem \{")
+_CONFIGURES = re.compile(r"\bcrm (?:-\S+ ){0,5}configure \w|\btotem \{")
 _HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
 _OF_BUNDLES = {
     "ha.txt": "basic-environment.txt",
