@@ -1,14 +1,16 @@
+# A change to one file can break another, so this hook always checks the whole repository.
 - id: hadoctor
   name: hadoctor
-  description: Check corosync.conf, crm and CIB files
-  entry: hadoctor check
+  description: Check all corosync.conf, crm and CIB files of the repository
+  entry: hadoctor check --pre-commit
   language: python
-  types: [text]
-  files: (^|/)(corosync\.conf([.][^/]*)?|uidgid\.d/[^/]+|[^/]+\.crm|cib[^/]*\.xml)$
+  pass_filenames: false
+  always_run: true
 - id: hadoctor-fix
   name: hadoctor (safe fixes)
-  description: Apply the safe fixes to corosync.conf, crm and CIB files
-  entry: hadoctor check --fix
+  description: Apply the safe fixes to the corosync.conf, crm and CIB files of a commit
+  entry: hadoctor check --pre-commit --fix
   language: python
+  require_serial: true
   types: [text]
   files: (^|/)(corosync\.conf([.][^/]*)?|[^/]+\.crm|cib[^/]*\.xml)$

@@ -101,6 +101,12 @@ OPTIONS = (
     CONFIG,
     NO_CONFIG,
     Option("show_files", ("--show-files",), "List the files that would be checked, and exit."),
+    Option(
+        "pre_commit",
+        ("--pre-commit",),
+        "Run as a hook: check the files that Git tracks (default: in this folder), skip templates,"
+        " and pass if there is nothing to check.",
+    ),
     COLOR,
     Option("full", ("--full",), "Show all findings separately, with their source lines."),
     Option("verbose", ("-v", "--verbose"), "Also show info findings and skipped checks."),

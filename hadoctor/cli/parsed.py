@@ -40,6 +40,7 @@ class Options(NamedTuple):
     fixable: tuple[str, ...] = ()
     unfixable: tuple[str, ...] = ()
     show_files: bool = False
+    pre_commit: bool = False
 
     @property
     def names(self) -> list[str]:

@@ -44,6 +44,8 @@ def run_check(options: Options) -> NoReturn:
     from hadoctor.engine.run import run
     from hadoctor.facts.subject import noted
 
+    if options.pre_commit and options.paths is DEFAULT_PATHS:
+        options = options._replace(paths=(".",))
     try:
         also = outputs(options)
         _refuse_clashes(options, also)
@@ -244,7 +246,7 @@ def _subjects(
         if is_companion(path, options.paths):
             continue
         if path != "-":
-            found = once_each(subjects([path], targets, unread), seen)
+            found = once_each(subjects([path], targets, unread, hook=options.pre_commit), seen)
             yield from fixer.files(found) if fixer else found
         elif path not in options.paths[:number]:
             yield from _standard_input(options.stdin_name, targets, fixer)
