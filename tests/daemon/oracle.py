@@ -163,7 +163,7 @@ class Oracle:
         if answer["cmap"] is None:
             return Started(False, answer["rc"], told, {})
         cmap = output.cmap(base64.b64decode(answer["cmap"]), effective=effective)
-        said = output.evidence(base64.b64decode(answer["stderr"])) if effective else {}
+        said = output.said(base64.b64decode(answer["stderr"])) if effective else {}
         return Started(True, None, told, cmap | said)
 
     def _explained(
