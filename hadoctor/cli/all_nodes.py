@@ -7,7 +7,7 @@ import sys
 from collections.abc import Sequence
 from functools import cache
 
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.progress import Progress, paused, working
 from hadoctor.facts.unreachable import Unreachable
 from hadoctor.remote.route import is_destination
@@ -38,7 +38,7 @@ def ask_all(on: Sequence[str]) -> Survey:
 
 def say_unreachable(nodes: Sequence[Unreachable]) -> None:
     for one in nodes:
-        print(printable(f"hadoctor: {one.name}: {one.why}"), file=sys.stderr)
+        say(f"{one.name}: {one.why}")
         if one.hint:
             print(printable(f"  {one.hint}"), file=sys.stderr)
 

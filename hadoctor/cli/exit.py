@@ -21,10 +21,15 @@ class Failed(SystemExit):
     """The command could not do its work."""
 
 
-def fail(message: str, code: int) -> NoReturn:
-    """Says why and ends."""
+def say(message: str | list[str]) -> None:
+    """Prints an error or a notice. A path in it can hold anything, so only a list gives several lines."""
     from hadoctor.report.text import printable
 
-    lines = map(printable, message.split("\n"))  # names of files can hold anything
-    print("hadoctor:", "\n".join(lines), file=sys.stderr)
-    raise Failed(code)
+    lines = [message] if isinstance(message, str) else message
+    print("hadoctor:", "\n".join(map(printable, lines)), file=sys.stderr)
+
+
+def fail(message: str | list[str], code: int) -> NoReturn:
+    """Says why and ends."""
+    say(message)
+    sys.exit(code)

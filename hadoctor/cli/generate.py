@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Annotated, NamedTuple, NoReturn
 import typer
 
 from hadoctor.cli.completion import codes, one_of
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.ineffective import name_ineffective
 from hadoctor.generate.description import FIREWALLS, TRANSPORTS
 
@@ -212,7 +212,7 @@ def _put(
     except FolderError as error:
         if kept is None:
             fail(str(error), error.code)
-        print(f"hadoctor: {error}", file=sys.stderr)
+        say(str(error))
     if kept is not None:
         from hadoctor.cli.generate_questions import into_folder
 
@@ -259,7 +259,7 @@ def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated
     with working("generating and checking the files"):
         made = make(cluster, allowed)
     for broken in made.broken:
-        print(f"hadoctor: {printable(broken)}", file=sys.stderr)
+        say(broken)
     if made.broken:
         sys.exit(Exit.INTERNAL)
     for one in made.refused:

@@ -81,7 +81,7 @@ def _started(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
         found = start_from(_noting_unreadable(found_there, unreadable))
     if isinstance(found, str):
         # A file that could not be read may be the one that is missing.
-        fail("\n".join(dict.fromkeys(unreadable)) or f"{start}: {found}", Exit.INPUT)
+        fail(list(dict.fromkeys(unreadable)) or f"{start}: {found}", Exit.INPUT)
     versions = {
         program: getattr(targets, program).name
         for program in PROGRAMS

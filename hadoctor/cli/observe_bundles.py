@@ -10,7 +10,7 @@ from typing import NoReturn
 from hadoctor.bundle.collected import NOT_COLLECTED
 from hadoctor.bundle.diagnosis import UnrelatedError, diagnose_bundles
 from hadoctor.bundle.nodes import Capture, read
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.output import colored, say_unseen, write, write_outputs
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
@@ -21,7 +21,6 @@ from hadoctor.facts.subject import Input
 from hadoctor.report import bundles, terminal
 from hadoctor.report.board import COLUMNS
 from hadoctor.report.cluster_board import document
-from hadoctor.report.text import printable
 
 OPTIONAL = (Part.MEMBERSHIP, Part.QUORUM, Part.FENCING)
 """Some tools never collect these, so their absence does not change the exit code."""
@@ -35,7 +34,7 @@ def run_bundles(options: Options, paths: Sequence[str]) -> NoReturn:
     captures = [one for one in inputs if isinstance(one, Capture)]
     unreadable = [one for one in inputs if isinstance(one, Input)]
     if not captures:
-        fail("\n".join(printable(f"{one.path}: {one.error}") for one in unreadable), Exit.INPUT)
+        fail([f"{one.path}: {one.error}" for one in unreadable], Exit.INPUT)
     try:
         with working("diagnosing"):
             found = diagnose_bundles(
@@ -60,7 +59,7 @@ def run_bundles(options: Options, paths: Sequence[str]) -> NoReturn:
     else:
         write(report, options, sys.stdout)
         for line in report.caveats:
-            print(printable(f"hadoctor: {line}"), file=sys.stderr)
+            say(line)
     say_unseen(report, options)
     write_outputs(report, options, also)
     unseen = (u for u in report.unseen if u.part not in OPTIONAL or NOT_COLLECTED not in u)

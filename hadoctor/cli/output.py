@@ -8,7 +8,7 @@ import stat
 import sys
 from typing import TYPE_CHECKING, Any, TextIO
 
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
@@ -119,7 +119,7 @@ def say_unseen(report: Report, options: Options) -> None:
         from hadoctor.report.unseen import by_node
 
         for line in by_node(report.unseen):
-            print(f"hadoctor: {line}", file=sys.stderr)
+            say(line)
 
 
 def streaming(options: Options) -> Writer | None:

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import sys
 import tempfile
 import webbrowser
 from pathlib import Path
 from typing import TextIO
 
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.engine.outcome import Report
 from hadoctor.report.html import render
 from hadoctor.report.html.clusters import clusters
@@ -32,6 +31,6 @@ def open_page(report: Report, *, selected: bool) -> None:
             write_page(report, stream, selected=selected)
     except OSError as error:
         fail(f"cannot write the page: {error.strerror}; set TMPDIR to another folder", Exit.USAGE)
-    print(f"hadoctor: wrote {path}", file=sys.stderr)
+    say(f"wrote {path}")
     if not webbrowser.open(Path(path).as_uri()):
-        print("hadoctor: cannot open a browser; copy the file to your computer", file=sys.stderr)
+        say("cannot open a browser; copy the file to your computer")

@@ -9,7 +9,7 @@ from typing import Annotated
 import typer
 
 from hadoctor.cli.completion import one_of
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import AllNodes, ConfigFile, Ignore, NoConfig, On, Profile, Select, Target
 from hadoctor.cli.parsed import DEFAULTS, Options
 from hadoctor.cli.run_check import rule_set
@@ -123,7 +123,7 @@ def _save_all(on: list[str], folder: str) -> None:
     say_unreachable(found.unreachable)
     for one in found.unreachable:
         if os.path.exists(old := os.path.join(folder, f"{one.name}.json")):
-            print(f"hadoctor: {old} is from an earlier run", file=sys.stderr)
+            say(f"{old} is from an earlier run")
     sys.exit(Exit.INPUT if found.unreachable else Exit.CLEAN)
 
 

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NoReturn
 
-from hadoctor.cli.exit import Exit
+from hadoctor.cli.exit import Exit, say
 from hadoctor.config import Config
 from hadoctor.engine.registry import RuleSet
 from hadoctor.facts.subject import SCOPES, Input, Subject
@@ -75,6 +75,6 @@ def show_files(
         print(printable(path), flush=True)
     failed = [(one.path, one.error) for one in given if isinstance(one, Input)]
     for path, why in (*failed, *((one.path, one.why) for one in unread)):
-        print(printable(f"hadoctor: {path}: not read: {why}"), file=sys.stderr)
-    print(printable(f"hadoctor: {_source(config)}"), file=sys.stderr)
+        say(f"{path}: not read: {why}")
+    say(_source(config))
     sys.exit(Exit.INPUT if failed else Exit.CLEAN)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import NoReturn
 
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.parsed import DEFAULT_PATHS
 from hadoctor.config import Config, ConfigError, discover, load
 from hadoctor.facts.subject import Input
@@ -20,12 +20,12 @@ def site_rules(settings: str | None) -> list[Rule]:
     try:
         config = _config(settings)
     except ConfigError as error:
-        print(printable(f"hadoctor: {error}"), file=sys.stderr)
+        say(str(error))
         return []
     found = []
     for one in of_config(config) if config.rules else ():
         if isinstance(one, Input):
-            print(printable(f"hadoctor: {one.path}: {one.error}"), file=sys.stderr)
+            say(f"{one.path}: {one.error}")
         else:
             found.append(one.rule)
     return found

@@ -63,3 +63,17 @@ def test_reports(paths, name):
 )
 def test_other_outputs(paths, command):
     harmless_output(*command.split(), *paths)
+
+
+@pytest.mark.parametrize(
+    "command", ["convert --to json", "check --config", "check --baseline", "generate", "diagnose"]
+)
+def test_errors_about_a_path(tmp_path, command):
+    more = [str(tmp_path)] if command.startswith("check") else []
+    harmless_output(*command.split(), "missing\x1b[2J\n::stop", *more)
+
+
+def test_the_head_of_a_diff(paths):
+    with open(paths[0], "w") as file:
+        file.write("totem {\n    version = 2\n}\n")
+    assert "\\x0a::stop" in harmless_output("check", "--diff", paths[0]).partition("\n")[0]
