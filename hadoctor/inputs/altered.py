@@ -3,19 +3,17 @@ the rules check what was meant."""
 
 from __future__ import annotations
 
-import re
-
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import AlteredConf
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject, never
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
 from hadoctor.inputs.language import CIB, CONF, CRM
-from hadoctor.inputs.restore import Alteration, replaced
+from hadoctor.inputs.restore import Alteration, restore
+from hadoctor.inputs.typography import SOFT_HYPHEN, Typeset
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.names import bad_names
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.stray_text import look_alikes
 from hadoctor.phrase import REJECTED
 from hadoctor.source import Source, Span
 from hadoctor.syntax.corosync import parse
@@ -25,7 +23,7 @@ from hadoctor.target import Target, Targets
 _WHY = {CONF: REJECTED, CRM: "the crm shell rejects the whole file", CIB: "it is not valid XML"}
 _AROUND = {Alteration.PROMPT, Alteration.FENCE}
 _BY_HAND = {
-    *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED),
+    *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED, Alteration.HOST, Alteration.HOSTS),
     *(Alteration.HTML, Alteration.FENCE, Alteration.SURROUNDED),
 }
 """Lines may be missing from such a text, or a fix would delete what somebody wrote around it."""
@@ -58,6 +56,8 @@ def with_cause(
         return subject._replace(allows=never)
     if _BY_HAND.intersection(harmful) or subject.allows is not None:
         fix = Fix("use the original file, or restore its plain text", (), Applicability.GUIDED)
+    elif doubt := _doubt(file, text, harmful, characters):
+        fix = Fix(doubt, (), Applicability.GUIDED)
     else:
         title = _TITLES.get(harmful[0]) if len(harmful) == 1 else None
         edit = Edit(file.whole, text.data.decode("latin-1").lstrip("\r\n"))
@@ -71,9 +71,10 @@ def with_cause(
         severity=Severity.ERROR,
         fix=fix,
     )
+    around = _AROUND.issuperset(harmful) and not characters
     fact = subject.facts.get(PacemakerFile)
     known: dict[type, object] = (
-        {AlteredConf: AlteredConf("lines" if _AROUND.issuperset(harmful) else "bytes", finding)}
+        {AlteredConf: AlteredConf("lines" if around else "bytes", finding)}
         if isinstance(fact, Unknown)
         else {PacemakerFile: fact._replace(altered=finding)}
     )
@@ -84,6 +85,23 @@ def with_cause(
     )
 
 
+def _doubt(file: Source, text: Source, harmful: list[Alteration], characters: str) -> str:
+    """What to do by hand if the restored text is only a guess; empty if it is certain."""
+    if Alteration.VISIBLE_ENDS in harmful and b"M-" in file.data:
+        return "use the original file: cat -A has rewritten characters that are not ASCII"
+    if not characters:
+        return ""
+    original = restore(file.data).text if harmful else file.text
+    if original.count(SOFT_HYPHEN) > text.text.count(SOFT_HYPHEN):
+        return "type these words again: a soft hyphen may stand for '-' or for nothing"
+    lines = original.split("\n")
+    for start, end in text.secrets_within(0, len(text.data)):
+        secret = text.text[start:end].partition("\n")[0].strip("\"'")
+        if secret not in lines[min(text.line_number(start), len(lines)) - 1]:
+            return "replace them by hand: one is in a secret, and may belong to it"
+    return ""
+
+
 def _first_difference(file: Source, text: Source, *, shown: bool) -> Span:
     """`shown`: point into the file itself, where secrets can be masked only if its lines are plain."""
     pairs = enumerate(zip(file.data, text.data, strict=False))
@@ -91,28 +109,33 @@ def _first_difference(file: Source, text: Source, *, shown: bool) -> Span:
     return (file if shown else text).span(at, at)
 
 
-def plain_crm(data: bytes, targets: Targets) -> tuple[bytes, str]:
-    """crm text without look-alikes of ASCII characters outside quotes and comments, and their names.
-    Unchanged if the crm shell does not mind them."""
-    known = {
-        character.encode().decode("latin-1"): meant
-        for character, meant in look_alikes().items()
-        if not character.isascii() and not "\ud800" <= character <= "\udfff"
-    }
-    names: dict[str, None] = {}
-
-    def plain(match: re.Match[str]) -> str:
-        if match[0] not in known:
-            return match[0]
-        meant, name = known[match[0]]
-        names[name] = None
-        return meant
-
-    parts = r"""(?m)^[ \t]*#.*|"[^"\n]*"|'[^'\n]*'|\xc2[\x80-\xbf]|[\xe2\xe3\xef][\x80-\xbf]{2}"""
-    text = replaced(parts, plain, data.decode("latin-1")).encode("latin-1")
-    if not names or _errors(text, targets) >= _errors(data, targets):
+def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes, str]:
+    """The text with plain characters in its syntax, and the names of those that were replaced.
+    Unchanged if the real program does not mind them."""
+    text, typeset = data.decode("latin-1"), Typeset()
+    if kind == CONF:
+        return typeset.corosync(text).encode("latin-1"), typeset.cause
+    if kind == CIB:
+        plain = data if _is_well_formed(data) else typeset.xml(text).encode("latin-1")
+        return plain, typeset.cause
+    # A soft hyphen is either a hyphen or nothing: take what makes more sense to the shell.
+    readings = [typeset.crm(text).encode("latin-1")]
+    if not typeset.cause:
         return data, ""
-    return text, f"{' and '.join(names)} in the text"
+    if SOFT_HYPHEN in text:
+        readings.append(Typeset("").crm(text).encode("latin-1"))
+    best = min((data, *readings), key=lambda one: _errors(one, targets))
+    return best, "" if best is data else typeset.cause
+
+
+def _is_well_formed(data: bytes) -> bool:
+    """With a DOCTYPE, which may define anything, the text is left to our own parser."""
+    from pyexpat import ExpatError, ParserCreate
+
+    try:
+        return b"<!DOCTYPE" in data or bool(ParserCreate().Parse(data, True))
+    except (ExpatError, ValueError, LookupError):
+        return False
 
 
 def _errors(data: bytes, targets: Targets) -> int:

@@ -21,6 +21,7 @@ from hadoctor.inputs.language import (
     FACTS,
     TEMPLATES,
     Recognised,
+    may_be_typeset,
     recognise,
     template_tag,
     too_large,
@@ -119,7 +120,7 @@ def _configuration(
         from hadoctor.inputs.altered import template
 
         return template(Source(name, found.restored).span(tag[0], tag[0] + 2), found.kind, targets)
-    if found.alterations or (found.kind == CRM and not found.data.isascii()):
+    if found.alterations or may_be_typeset(found):
         subject = _restored(name, found, targets, beside)
     else:
         subject = _subject(Source(name, found.data), found.kind, targets, beside)
@@ -141,8 +142,8 @@ def _restored(
             return Input(name, CONF, why)
         if not altered.rejected(file, targets.corosync):
             return _subject(file, CONF, targets, beside)
-    if found.kind == CRM and not data.isascii():
-        data, characters = altered.plain_crm(data, targets)
+    if not data.isascii():
+        data, characters = altered.without_look_alikes(data, found.kind, targets)
     subject = _subject(Source(name, data), found.kind, targets, beside)
     if isinstance(subject, Input) or data == found.data:
         return subject

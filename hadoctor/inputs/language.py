@@ -131,9 +131,19 @@ def _may_be_altered(data: bytes) -> bool:
     return (
         any(trace in ends for trace in _TRACES)
         or b"\n" not in bare
+        or re.match(rb"[\w.-]+: ", bare) is not None
+        or (SAVED.encode() in ends and bare[:1] + bare[-1:] != b"{}")
         or (b"<configuration" in ends and bare[:1] + bare[-1:] != b"<>")
         or re.search(_ALTERED, b"\n" + ends) is not None
     )
+
+
+def may_be_typeset(found: Recognised) -> bool:
+    """Whether look-alikes of ASCII characters may be in the syntax. In a corosync.conf, only those at
+    the beginning of a line are restored."""
+    if found.data.isascii():
+        return False
+    return found.kind != CONF or bool(re.search(rb"(?m)^[ \t]*\w*[\xc2\xe2\xe3\xef]", found.data))
 
 
 def template_tag(name: str, data: bytes, kind: str) -> tuple[int, bool] | None:

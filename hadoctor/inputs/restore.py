@@ -25,6 +25,10 @@ class Alteration(Enum):
     NUMBERS = "each line begins with its line number (cat -n)"
     GREP = "each line begins with its line number or file name (grep)"
     QUOTED = "each line begins with '>', as quoted in a mail"
+    HOST = "each line begins with a host name (pdsh, clush)"
+    HOSTS = (
+        "the lines begin with the names of several hosts (pdsh, clush); only the first is checked"
+    )
     DIFF = "the lines begin with the '+' or '-' of a diff"
     HTML = "the text is HTML from a web page"
     FENCE = "a code fence of Markdown around the text"
@@ -86,6 +90,18 @@ def restore(data: bytes) -> Restored:
         found = found.then(Alteration.CR, replaced(r"\r(?!\n)", "\n", found.text))
     if "\n" not in found.text.rstrip("\n") and _has_separators(found.text):
         found = found.then(Alteration.SEPARATORS, replaced(_SEPARATOR, "\n", found.text))
+    found = _without_hosts(found)
+    if saved := re.search(r'(?m)^\{\s*"format": ?"hadoctor-facts', found.text[:_HEAD]):
+        # ssh and sudo add their warnings, and a login its banner.
+        end = found.text.rfind("}") + 1
+        if found.text[: saved.start()].strip() or found.text[end:].strip():
+            return found.then(Alteration.SURROUNDED, _only(found.text, saved.start(), end))
+        return found
+    # In a whole CIB, what looks like a prompt or a code fence is part of a comment or a value.
+    if re.match(r"\s*<(?:\?xml|cib\b)", found.text) and found.text[-99:].rstrip().endswith(
+        "</cib>"
+    ):
+        return _xml(found)
     found = found.then(Alteration.HTML, _from_html(found.text))
     # The reader of crm text needs the commands of a session, in whichever block they are.
     if not re.search(
@@ -141,10 +157,30 @@ def _only(text: str, start: int, end: int) -> str:
 
 
 def _without_reply(text: str) -> str:
-    """Only the quotation of a mail that begins with "… wrote:"."""
-    if not re.search(r"wrote:\s+>", text[:4096]):
+    """Only the quotation of a mail: it follows a line like "… wrote:", or is most of the text."""
+    head = text[:_HEAD]
+    quoted, others = (len(re.findall(one, head)) for one in (r"(?m)^>(?!>{6})", r"(?m)^[^>\r\n]"))
+    # The shell also shows '>' while it reads a command of several lines.
+    typed = re.search(r"(?m)^[^>\n].{0,200}(?:\bcrm[ (]|\\\r?$)", head)
+    introduced = re.search(r":\s*\n>.*\n>", head[:4096])
+    if not re.search(r"wrote:\s+>", head[:4096]) and (
+        typed or not (introduced or quoted > others + 1)
+    ):
         return text
     return replaced(r"(?m)^[^>\r\n][^\r\n]*", "", text)
+
+
+def _without_hosts(found: Restored) -> Restored:
+    """What the first host has printed, from the output of a parallel shell."""
+    prefix = r"([\w.-]{1,255}):(?: |(?=\r?$))"
+    if not _on_every_line(prefix, found.text):
+        return found
+    hosts = re.findall(f"(?m)^{prefix}", found.text[:_HEAD])
+    # Lines of the form 'key: value' begin with different words.
+    if len(hosts) < 3 * len(set(hosts)) or not hosts or hosts[0].isdigit():
+        return found
+    text = replaced(f"(?m)^{prefix}([^\r\n]*)", lambda m: m[2] * (m[1] == hosts[0]), found.text)
+    return found.then(Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text)
 
 
 def _unfenced(text: str) -> str:

@@ -83,6 +83,8 @@ def look_alikes() -> dict[str, tuple[str, str]]:
         ("", "a control character", map(chr, (*range(9), 11, 12, *range(14, 32), 127))),
     ):
         found.update(dict.fromkeys(odd, (plain, name)))
+    for code, letters in enumerate(("ff", "fi", "fl", "ffi", "ffl", "st", "st"), 0xFB00):
+        found[chr(code)] = (letters, "a ligature")
     for code in range(0xFF01, 0xFF5F):
         found[chr(code)] = (chr(code - 0xFEE0), "a full-width character")
     return found

@@ -111,6 +111,9 @@ def _invalid(data: bytes, at: int, inside: str) -> str:
     if byte < b" " and byte not in b"\t\r\n":
         return f"character U+{byte[0]:04X}, which XML does not allow"
     if byte >= b"\x80":
+        character = data[at : at + 4].decode("utf-8", "replace")[0]
+        if character != "\ufffd":
+            return f"unexpected character U+{ord(character):04X}"
         return f"byte 0x{byte[0]:02X} is not valid in the encoding of the text"
     before = data[max(at - LOOK_BACK, 0) : at]
     if byte == b"<":

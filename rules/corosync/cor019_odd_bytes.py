@@ -144,7 +144,8 @@ def _look_alike(part: Part, at: Span, name: str, meant: str) -> LineFault:
         name,
         f"{name} in {part.where}",
         at,
-        Edit(at, meant),
+        # In a value, a soft hyphen may be all that is left of a real one.
+        None if part.value and at.text == "\u00ad" else Edit(at, meant),
         "use plain ASCII characters" if meant else "remove them",
         Applicability.SAFE if part.blocks else Applicability.UNSAFE,
         part.blocks,

@@ -6,6 +6,7 @@ import html
 import io
 import lzma
 import random
+import re
 import subprocess
 import sys
 import tarfile
@@ -16,6 +17,8 @@ import hadoctor
 from hadoctor.engine.fix import checker, fix
 from hadoctor.engine.registry import chosen
 from hadoctor.finding import Applicability
+from hadoctor.inputs.saved import dump
+from hadoctor.inputs.snapshot import NodeSnapshot, Text
 from hadoctor.target import DEFAULTS
 from tests.test_wild import framed
 
@@ -64,6 +67,20 @@ FORMS = {
     "diff": (each("+{line}\n"), "diff", 0, False),
     "mail": (each("> > {line}\n"), "mail", 0, False),
     "reply": (lambda t: b"You wrote:\n" + each("> {line}\n")(t) + b"Why?\n", "mail", 1, False),
+    "foreign reply": (
+        lambda t: b"Am Montag schrieben Sie:\n" + each("> {line}\n")(t) + b"Danke\n",
+        "mail",
+        1,
+        False,
+    ),
+    "answer below": (lambda t: each("> {line}\n")(t) + b"\nWhy?\n", "mail", 0, False),
+    "pdsh": (each("web-1: {line}\n"), "host name", 0, False),
+    "pdsh, two hosts": (
+        lambda t: each("n1: {line}\n")(t) + each("n2: {line}\n")(t),
+        "hosts",
+        0,
+        False,
+    ),
     "fence": (around("Ours:\n```text\n", "```\nAny idea?\n"), "fence", 2, False),
     "html": (lambda t: f"<pre>{html.escape(t)}</pre>".encode(), "HTML", 0, False),
 }
@@ -111,6 +128,63 @@ def test_look_alikes_in_crm_text(old, new, word):
     data = plain.replace(old, new).encode()
     assert [word in message for *_, message in said(data) - said(plain)] == [True]
     assert fixed(data) == fixed(plain.encode())
+
+
+@pytest.mark.parametrize(
+    ("kind", "old", "new", "word"),
+    [
+        ("conf", "    ", "\u00a0" * 4, "no-break"),
+        ("conf", " ", "\u00a0", "no-break"),
+        ("conf", "    ", "\u2003" * 4, "space"),
+        ("conf", "st", "\ufb06", "ligature"),
+        ("crm", "st", "\ufb06", "ligature"),
+        ("cib", '="(.*?)"', "=\u201c\\1\u201d", "quote"),
+        ("cib", '="(.*?)"', '="\\1\u2033', "quote"),
+        ("cib", "-", "\u2013", "dash"),
+    ],
+)
+def test_typeset_text(kind, old, new, word):
+    plain = TEXTS[kind]
+    data = re.sub(old, new, plain).encode()
+    assert [word in message for *_, message in said(data) ^ said(plain)] == [True]
+    assert fixed(data) == fixed(plain.encode())
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "node a\nprimitive db Dummy\nlocation never db \u00adinf: a\nproperty stonith\u00adenabled=false\n",
+        "node a\nprimi\u00adtive db Dummy\n",
+        "node\u00a0a\nprimitive db Dummy params password=a\u2013b\n",
+        "totem {$\n    version: 2$\n    # mM-CM-<nchen$\n}$\n",
+    ],
+)
+def test_what_is_only_a_guess_is_not_written(text):
+    assert fixed(text.encode()) == text.encode()
+    assert len({one for one in said(text) if one[0] in ("PCM001", "COR019")}) == 1
+
+
+def test_values_and_comments_keep_their_characters():
+    value = "a \u2013 it\u2019s"
+    crm = f"# {value}\nnode a\nprimitive db Dummy description=\u201c{value}\u201d\n"
+    cib = TEXTS["cib"].replace(
+        "<primitive", f"<!-- {value} --><primitive description=\u201c{value}\u201d"
+    )
+    for text in (crm, cib):
+        assert f'"{value}"' in fixed(text.encode()).decode()
+        assert fixed(text.encode()).decode().count(value) == 2
+
+
+def test_a_command_in_a_comment_of_a_cib_stays():
+    data = TEXTS["cib"].replace("<nodes/>", "<nodes/><!--\n$ cibadmin -Q\n-->").encode()
+    assert b"$ cibadmin -Q" in fixed(data)
+    assert {one[0] for one in said(data)} == {one[0] for one in said(TEXTS["cib"])}
+
+
+def test_saved_facts_between_messages_of_ssh():
+    saved = dump(NodeSnapshot("n1", 0, {"corosync.conf": Text("c", TEXTS["conf"].encode())}, {}))
+    around = f"Warning: Permanently added 'n1' to the list.\n{saved}\nConnection to n1 closed.\n"
+    assert said(around) == said(saved) != set()
 
 
 def test_what_corosync_accepts_is_not_blamed():
