@@ -10,7 +10,8 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import NamedTuple, NoReturn
 
-from hadoctor.engine.fix import checker, fix, without_unused_suppressions
+from hadoctor.cli.exit import say
+from hadoctor.engine.fix import checker, fix, usable, without_unused_suppressions
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.run import Settings
 from hadoctor.facts.subject import Input, Subject, never
@@ -85,7 +86,7 @@ class Fixer:
         for line in self.lines:
             print(line, file=sys.stdout if self.wanted.diff else sys.stderr)
         for line in self.failed:
-            print(f"hadoctor: {line}", file=sys.stderr)
+            say(line)
         if self.changed and not self.wanted.diff:
             copy = "; copy the new corosync.conf to every node" if CONF in self.changed else ""
             print(self.done() + copy, file=sys.stderr)
@@ -110,7 +111,7 @@ class Fixer:
         except _StoppedError as stopped:
             self.print_text()
             if not self.wanted.diff:
-                print(f"hadoctor: stopped; {self.done()}, the rest is as it was", file=sys.stderr)
+                say(f"stopped; {self.done()}, the rest is as it was")
             sys.exit(128 + stopped.number)
         except Exception:
             self.print_text()
@@ -141,8 +142,16 @@ class Fixer:
             fixed = without_unused_suppressions(fixed, check)
         for one in fixed.dropped:
             self.lines.append(
-                f"{printable(path)}: {one.code}: not fixed: '{one.finding.fix and one.finding.fix.title}'"
-                " would not help, or cause a new error"
+                printable(
+                    f"{path}: {one.code}: not fixed: '{one.finding.fix and one.finding.fix.title}'"
+                    " would not help, or cause a new error"
+                )
+            )
+        left = {one.code for one in usable(fixed.report, frozenset(classes))}
+        if not self.wanted.ask and (left := left.difference(one.code for one in fixed.dropped)):
+            self.lines.append(
+                f"{printable(path)}: {', '.join(sorted(left))}: not fixed: no lines are removed"
+                " until corosync can read all others"
             )
         if fixed.data == data:
             return subject
@@ -186,7 +195,9 @@ class Fixer:
         place = f"{printable(one.finding.at.source.name)}:{one.finding.at.line}"
         print(f"{place}: {one.code} {printable(one.finding.message)}", file=sys.stderr)
         kind = one.finding.fix.applicability.value
-        question = f"  {one.finding.fix.title} ({kind} fix; d shows the change)? [y/n/d] "
+        question = (
+            f"  {printable(one.finding.fix.title)} ({kind} fix; d shows the change)? [y/n/d] "
+        )
         while True:
             print(question, end="", file=sys.stderr, flush=True)
             answer = sys.stdin.readline().strip().lower()

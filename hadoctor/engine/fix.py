@@ -25,6 +25,8 @@ PASSES = 50
 """More passes than any file has needed; stops pairs of fixes that undo each other."""
 PASSES_ASKED = 5000
 """The same if the user confirms each fix, which then has a pass of its own."""
+DAMAGE = ("COR001", "COR002", "COR003", "COR004", "COR019", "COR020", "COR038")
+"""The rules about lines that corosync cannot read."""
 
 Check = Callable[[bytes], Report]
 Choice = Callable[[Reported, bytes, bytes], bool]
@@ -72,6 +74,10 @@ def fix(
     dropped: list[Reported] = []
     for _ in range(PASSES if choose is None else PASSES_ASKED):
         waiting = [r for r in usable(report, classes) if r.identity not in refused]
+        if _is_misread(report):
+            # A line may only seem useless because another one cannot be read.
+            keeping = [r for r in waiting if not _removes_lines(r)]
+            waiting = keeping or (waiting if Applicability.UNSAFE in classes else [])
         batch = _apart(waiting)
         if not batch:
             break
@@ -93,6 +99,16 @@ def fix(
         left = (r for r in usable(report, classes) if r.identity not in refused)
         dropped += left
     return Fixed(data, tuple(applied), tuple(dropped), report)
+
+
+def _is_misread(report: Report) -> bool:
+    """Whether corosync rejects the form of a line, so that it is not known what the text means."""
+    return any(r.finding.blocks and r.code in DAMAGE for r in report.findings)
+
+
+def _removes_lines(reported: Reported) -> bool:
+    removed = (e for e in _edits([reported]) if e.span.text.count("\n") > e.text.count("\n"))
+    return reported.code not in DAMAGE and any(removed)
 
 
 def without_unused_suppressions(fixed: Fixed, check: Check) -> Fixed:
@@ -125,8 +141,8 @@ def difference(before: bytes, after: bytes, old: str, new: str, context: int = 3
     from hadoctor.syntax.diff import unified
 
     hunks = list(unified(*_lines_to_show(before, after), context))
-    found = [f"--- {old}", f"+++ {new}", *hunks] if hunks else []
-    return [line for one in found for line in one.split("\n")]
+    lines = [line for one in hunks for line in one.split("\n")]
+    return [f"--- {old}", f"+++ {new}", *lines] if lines else []
 
 
 def _lines_to_show(before: bytes, after: bytes) -> tuple[list[str], list[str]]:

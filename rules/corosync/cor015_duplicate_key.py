@@ -37,10 +37,10 @@ totem {
 """
 
 from hadoctor.edit import delete
-from hadoctor.finding import Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import Place, is_section, outline
-from hadoctor.model.stray_text import secret
+from hadoctor.model.stray_text import illegal, secret
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Junk, Pair, Section
 
@@ -62,13 +62,20 @@ def duplicate_key(corosync: Corosync) -> Findings:
             odd[id(place.around)] = _is_no_section(place, split)
         if odd[id(place.around)]:
             continue
-        if place.node.key.strip(":") and f"{place.path}.{place.node.key}" not in _REPEAT:
-            found.setdefault((id(place.around), place.node.key), []).append(place.node)
+        key = place.node.key
+        # Pasted log lines have colons too; other rules report them.
+        if illegal(key) or not (place.path or corosync.schema.option("", key)):
+            continue
+        if key.strip(":") and f"{place.path}.{key}" not in _REPEAT:
+            found.setdefault((id(place.around), key), []).append(place.node)
             paths[id(place.around)] = place.path
     for (section, key), same in found.items():
         if len(same) > 1:
             first = paths[section] in _FIRST_COUNTS and key not in ("subsys", "name")
-            yield _finding(same, first)
+            # Different values there are rather two nodes or links, with the braces between them lost.
+            merged = paths[section] in ("nodelist.node", "totem.interface")
+            known = corosync.schema.option(paths[section], key) is not None
+            yield _finding(same, first, worthless=known and not merged)
 
 
 def _is_no_section(place: Place, split: bool) -> bool:
@@ -80,7 +87,8 @@ def _is_no_section(place: Place, split: bool) -> bool:
     return split and place.path == "nodelist.node" and any(isinstance(c, Section) for c in inside)
 
 
-def _finding(same: list[Pair], first_counts: bool) -> Finding:
+def _finding(same: list[Pair], first_counts: bool, *, worthless: bool) -> Finding:
+    """`worthless`: nothing is lost with an ignored line, even if its value differs."""
     counts = same[0] if first_counts else same[-1]
     dead = [pair for pair in same if pair is not counts]
     key = counts.key_span.text
@@ -97,5 +105,9 @@ def _finding(same: list[Pair], first_counts: bool) -> Finding:
         ),
         why="in this section the first one wins" if first_counts else "the last one wins",
         severity=Severity.INFO if equal else None,
-        fix=Fix("remove the ignored lines", tuple(delete(pair) for pair in dead)),
+        fix=Fix(
+            "remove the ignored lines",
+            tuple(delete(pair) for pair in dead),
+            Applicability.SAFE if equal or worthless else Applicability.UNSAFE,
+        ),
     )

@@ -78,7 +78,7 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
             if cause:
                 yield cause._replace(
                     blocks=Blocks.LOAD if refused else None,
-                    applicability=Applicability.SAFE if refused else Applicability.UNSAFE,
+                    applicability=cause.applicability if refused else Applicability.UNSAFE,
                     why=REJECTED if refused else f"corosync {version} silently ignores it",
                 )
     empty = {p.at.start for p in corosync.document.problems if p.kind is Kind.EMPTY_KEY}
@@ -98,7 +98,7 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
 def _cause(corosync: CorosyncFile, bad: BadName, pair: Pair) -> LineFault | None:
     edit: Edit | None
     text, at, source = bad.text, bad.at, bad.at.source
-    signs = " and ".join(f"'{shown(c.encode('latin-1'))}'" for c in illegal(text)[:3])
+    signs = " and ".join(f"'{c}'" for c in illegal(shown(text.encode("latin-1")))[:3])
     signs = signs.replace("' '", "a space")
     invalid = f"invalid character{'s' if ' and ' in signs else ''} {signs}"
     if bad.part == "section":
@@ -124,4 +124,7 @@ def _cause(corosync: CorosyncFile, bad: BadName, pair: Pair) -> LineFault | None
         return LineFault("prompt", "shell command or prompt in the file", at)
     meant = "".join(c for c in plain(text) if not illegal(c))
     edit = rename(pair, meant) if corosync.schema.option(bad.path, meant) else None
-    return LineFault(f"key{signs}", f"{invalid} in key '{at.text}'", at, edit, f"change to {meant}")
+    # Other languages begin a comment with such a sign: the line may be meant to have no effect.
+    safe = Applicability.UNSAFE if text[0] in "!%*/<>" else Applicability.SAFE
+    message = f"{invalid} in key '{at.text}'"
+    return LineFault(f"key{signs}", message, at, edit, f"change to {meant}", safe)
