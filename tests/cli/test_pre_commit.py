@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -10,23 +11,45 @@ from pathlib import Path
 import pytest
 
 from tests.daemon.fixtures import CORPUS
+from tests.rules.test_fleet import conf
 
 pytestmark = pytest.mark.real
 
 ROOT = Path(__file__).parents[2]
+PRE_COMMIT = (sys.executable, "-m", "pre_commit")
+INSTALLED, FROM_REPOSITORY = re.findall(
+    r"(?s)```yaml\n(repos:.*?)```", (ROOT / "docs" / "check.md").read_text()
+)
+CLUSTERS = ("db", "mail", "web")
+CRM = """\
+node 1: {0}1
+node 2: {0}2
+node 3: {0}3
+primitive fence stonith:fence_xvm params pcmk_host_list="{0}1 {0}2 {0}3" op monitor interval=60s
+property stonith-enabled=true
+"""
+OTHER_FILES = {
+    "roles/ha/templates/corosync.conf.j2": "totem {\n    cluster_name: {{ name }}\n}\n",
+    "salt/corosync.conf": "totem {\n    cluster_name: {{ pillar.name }}\n}\n",
+    "salt/resources.crm": "primitive vip IPaddr2 params ip={{ pillar.vip }}\n",
+    "tests/corosync.conf": 'check "unit is up" systemctl is-active corosync\n',
+    "tests/corosync.conf.sh": "#!/bin/sh\ngrep -q totem /etc/corosync/corosync.conf\n",
+    "README.md": "Our clusters\n",
+}
 
 
 def run(*command: str, cwd: Path, code: int = 0) -> str:
     env = {k: v for k, v in os.environ.items() if not k.startswith("GIT_")}
-    env |= {"PRE_COMMIT_HOME": str(cwd / ".cache"), "HOME": str(cwd)}
+    env |= {"PRE_COMMIT_HOME": str(cwd / ".git" / "cache"), "HOME": str(cwd)}
+    env["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{env['PATH']}"
     done = subprocess.run(command, cwd=cwd, env=env, capture_output=True, text=True, timeout=600)
     assert done.returncode == code, done.stdout + done.stderr
-    return done.stdout
+    return done.stdout + done.stderr
 
 
-def git(*command: str, cwd: Path) -> str:
+def git(*command: str, cwd: Path, code: int = 0) -> str:
     identity = ("-c", "user.name=x", "-c", "user.email=x@example.org")
-    return run("git", *identity, *command, cwd=cwd)
+    return run("git", *identity, *command, cwd=cwd, code=code)
 
 
 @pytest.fixture(scope="module")
@@ -54,35 +77,71 @@ def hooks(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return copy
 
 
-def test_hooks(hooks: Path, tmp_path: Path) -> None:
+def repository(folder: Path, configuration: str) -> None:
+    """Three correct clusters and files that only look like configurations, committed with the hook."""
+    files = {".pre-commit-config.yaml": configuration, **OTHER_FILES}
+    for net, name in enumerate(CLUSTERS):
+        addresses = (f"10.0.{net}.{host}" for host in (1, 2, 3))
+        encrypted = "crypto_cipher: aes256\n    crypto_hash: sha256"
+        files[f"{name}/corosync.conf"] = conf(name, *addresses, totem=encrypted)
+        files[f"{name}/cluster.crm"] = CRM.format(name)
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    git("init", "--quiet", cwd=folder)
+    run(*PRE_COMMIT, "install", cwd=folder)
+    git("add", "--all", cwd=folder)
+    assert "Passed" in git("commit", "--message", "x", cwd=folder)
+
+
+def change(file: Path, old: str, new: str) -> None:
+    file.write_text(file.read_text().replace(old, new))
+
+
+def findings(output: str) -> set[tuple[str, ...]]:
+    return set(re.findall(r"(?m)^(?:\./)?(\S+:\d+):\d+: (?:blocking )?\w+ ([A-Z]+\d+)", output))
+
+
+def test_every_commit_checks_all_clusters(tmp_path: Path) -> None:
+    repository(tmp_path, INSTALLED)
+    for name in CLUSTERS:
+        # Only the unchanged cluster.crm shows that this is a mistake.
+        change(tmp_path / name / "corosync.conf", f"name: {name}3", f"name: {name}4")
+    expected = findings(run("hadoctor", "check", "--full", ".", cwd=tmp_path, code=1))
+    assert {place.partition("/")[0] for place, _ in expected} == set(CLUSTERS)
+    git("commit", "--all", "--no-verify", "--message", "x", cwd=tmp_path)
+    change(tmp_path / ".pre-commit-config.yaml", "--pre-commit", "--pre-commit --full")
+    git("commit", "--all", "--no-verify", "--message", "x", cwd=tmp_path)
+    (tmp_path / "untracked.crm").write_text("primitive\n")
+    for name in ("db/cluster.crm", "web/corosync.conf", "README.md"):
+        (tmp_path / name).write_text((tmp_path / name).read_text() + "# reviewed\n")
+        assert findings(git("commit", "--message", "x", name, cwd=tmp_path, code=1)) == expected
+
+
+def test_nothing_to_check_passes(tmp_path: Path) -> None:
+    (tmp_path / "corosync.conf").write_text(OTHER_FILES["salt/corosync.conf"])
+    run("hadoctor", "check", "--pre-commit", cwd=tmp_path, code=3)  # not a repository
     git("init", "--quiet", cwd=tmp_path)
-    sound = (CORPUS / "real-knet-pcs-like-3nodes.conf").read_bytes()
+    git("add", "--all", cwd=tmp_path)
+    assert "a template" in run("hadoctor", "check", "--pre-commit", cwd=tmp_path)
+
+
+def test_hooks_from_the_repository(hooks: Path, tmp_path: Path) -> None:
+    repository(tmp_path, FROM_REPOSITORY.replace("/path/to/hadoctor", str(hooks)))
+    for name in ("db/cluster.crm", "web/corosync.conf"):
+        change(tmp_path / name, "\n", "\n\n")
+    git("commit", "--all", "--message", "halves of two clusters", cwd=tmp_path)
+
     broken = (CORPUS / "bad-quoted-number.conf").read_bytes()
-    (tmp_path / "a").mkdir()
-    (tmp_path / "a" / "corosync.conf").write_bytes(broken)
-    (tmp_path / "other.conf").write_text("{ not ours\n")
-    revision = git("rev-parse", "HEAD", cwd=hooks).strip()
-    (tmp_path / ".pre-commit-config.yaml").write_text(
-        f"""\
-repos:
-  - repo: {hooks}
-    rev: {revision}
-    hooks:
-      - id: hadoctor
-        args: [--fail-on, error]
-      - id: hadoctor-fix
-        args: [--fail-on, error]
-"""
-    )
-    git("add", "--all", cwd=tmp_path)
-    pre_commit = (sys.executable, "-m", "pre_commit", "run", "--all-files")
-    output = run(*pre_commit, "hadoctor", cwd=tmp_path, code=1)
-    assert "a/corosync.conf:2:14: blocking error COR006" in output
-    assert "other.conf" not in output
-    run(
-        *pre_commit, "hadoctor-fix", cwd=tmp_path, code=1
-    )  # pre-commit reports that it changed a file
-    assert b"version: 2\n" in (tmp_path / "a" / "corosync.conf").read_bytes()
-    (tmp_path / "a" / "corosync.conf").write_bytes(sound)
-    git("add", "--all", cwd=tmp_path)
-    run(*pre_commit, cwd=tmp_path)
+    old, new = tmp_path / "db" / "corosync.conf", tmp_path / "web" / "corosync.conf"
+    old.write_bytes(broken)
+    git("commit", "--all", "--no-verify", "--message", "x", cwd=tmp_path)
+    new.write_bytes(broken)
+    output = git("commit", "--all", "--message", "x", cwd=tmp_path, code=1)
+    assert "db/corosync.conf:2:14: blocking error COR006" in output
+    assert b"version: 2\n" in new.read_bytes()
+    assert old.read_bytes() == broken
+
+    run(*PRE_COMMIT, "autoupdate", cwd=tmp_path)
+    pinned = git("rev-parse", "HEAD", cwd=hooks).strip()
+    assert f"rev: {pinned}" in (tmp_path / ".pre-commit-config.yaml").read_text()
