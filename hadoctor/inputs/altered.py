@@ -152,11 +152,12 @@ def _errors(data: bytes, targets: Targets) -> int:
 def template(at: Span, kind: str, targets: Targets) -> Subject:
     """A template with its first tag. Nothing else can be known about it."""
     source = at.source
+    in_use = kind == CONF and source.name.endswith(".conf")  # corosync reads no other file
     finding = Finding(
         "this is a template: render it first, and check the result",
         at,
         why="its values, and which lines it will have, are not known yet",
-        blocks=Blocks.LOAD if kind == CONF and rejected(source, targets.corosync) else None,
+        blocks=Blocks.LOAD if in_use and rejected(source, targets.corosync) else None,
     )
     unknown = Unknown("a template that is not rendered")
     subject = Subject(Input(source.name, kind), Facts({}), source=source, allows=never)

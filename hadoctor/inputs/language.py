@@ -183,7 +183,7 @@ def _identify(name: str, text: str) -> Recognised:
         kind = CONF
     elif named == CONF and "{" not in text and _is_crm(text[:_ENDS]):
         kind = CRM
-    elif not named and kind == CONF and foreign.around(base, text, CONF) and _runs_crm(text):
+    elif kind == CONF and foreign.around(base, text, CONF) and _runs_crm(text):
         kind = CRM  # a script that also writes a corosync.conf
     other = "" if named else foreign.around(base, text, kind)
     if kind and not other:
