@@ -97,3 +97,10 @@ def test_commands_run_as_written(words: list[str]) -> None:
 @pytest.mark.parametrize("target", ["demo", "test", "bench"])
 def test_make_knows_the_target(target: str) -> None:
     assert re.search(rf"^{target}:", (ROOT / "Makefile").read_text(), re.MULTILINE)
+
+
+def test_the_number_of_agents():
+    from hadoctor.model.pacemaker import agents
+
+    text = (ROOT / "docs" / "check.md").read_text()
+    assert f"knows {len(list(agents.names()))} resource and fence agents" in text
