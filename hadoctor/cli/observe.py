@@ -56,10 +56,10 @@ class Looker:
 
         if progress:
             with Progress(len(tuple(probes()))) as shown:
-                asked = ask(Machine(one_look=True), shown.ended)
+                asked = ask(Machine(one_look=True), shown.ended, meanwhile=self.rules.load)
         else:
             with working("checking the node"):
-                asked = ask(Machine(one_look=True))
+                asked = ask(Machine(one_look=True), meanwhile=self.rules.load)
         targets = parse(self.options.target, installed(asked.node))
         inputs = list(subjects(asked.node, targets))
         last = inputs[-1]

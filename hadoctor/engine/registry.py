@@ -164,6 +164,11 @@ class RuleSet:
         files = (load(file) for file in self._files if file.scope == scope)
         return (*files, *(rule for of, rule in self._loaded if of == scope))
 
+    def load(self) -> None:
+        """Loads the rules for a node ahead of time."""
+        for scope in ("corosync", "pacemaker", "node"):
+            self.of(scope)
+
     def without_site(self) -> RuleSet:
         return RuleSet(self._files)
 

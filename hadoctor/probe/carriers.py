@@ -102,4 +102,8 @@ def read_bond(text: list[str]) -> tuple[Port, ...]:
 
 
 READS = (r"/proc/(?:\w+/)?net/bonding/.*",)
-PROBES = (Probe(Carriers, "interfaces", carriers, in_bundle=lambda world: world.names(BONDING)),)
+PROBES = (
+    Probe(
+        Carriers, "interfaces", carriers, waits=True, in_bundle=lambda world: world.names(BONDING)
+    ),
+)

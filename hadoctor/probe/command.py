@@ -6,6 +6,7 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import os
+import select
 import signal
 import subprocess
 import tempfile
@@ -58,11 +59,26 @@ def run(command: tuple[str, ...], limit: float) -> Ran | Unknown:
         except OSError as error:
             return Unknown(f"cannot run {name}: {(error.strerror or str(error)).lower()}")
         try:
-            code = process.wait(limit)
+            code = _wait(process, limit)
         except subprocess.TimeoutExpired:
             _end(process)
             return Unknown(f"{name} did not answer in {limit:g} s", Missing.NO_ANSWER)
         return Ran(code, _text(out), _text(err))
+
+
+def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
+    """`wait` with a limit polls, and notices the end up to 50 ms late."""
+    try:
+        handle = os.pidfd_open(process.pid)
+    except (OSError, AttributeError):  # before Linux 5.3 or Python 3.9
+        return process.wait(limit)
+    try:
+        poll = select.poll()
+        poll.register(handle, select.POLLIN)
+        poll.poll(limit * 1000)
+    finally:
+        os.close(handle)
+    return process.wait(0)
 
 
 def _end(process: subprocess.Popen[bytes]) -> None:

@@ -2,22 +2,34 @@
 
 from __future__ import annotations
 
+import threading
+from functools import lru_cache
+
 from hadoctor.facts import Unknown
 from hadoctor.model.corosync import Corosync
 from hadoctor.probe.texts import CONF_PATH
 from hadoctor.probe.world import World
 
+_READING = threading.Lock()
+
 
 def corosync(world: World) -> Corosync | Unknown:
-    """Read for the default release: what probes need is the same in all releases."""
+    data = world.read(CONF_PATH)
+    if isinstance(data, Unknown):
+        return data
+    # A dozen probes on each node ask at the same moment.
+    with _READING:
+        return _read(data)
+
+
+@lru_cache(maxsize=4)
+def _read(data: bytes) -> Corosync | Unknown:
+    """For the default release: what probes need is the same in all releases."""
     from hadoctor.facts.subject import Subject
     from hadoctor.inputs import corosync as facts
     from hadoctor.source import Source
     from hadoctor.target import DEFAULT
 
-    data = world.read(CONF_PATH)
-    if isinstance(data, Unknown):
-        return data
     found = facts.subject(Source(CONF_PATH, data), DEFAULT)
     if not isinstance(found, Subject):
         return Unknown(f"{CONF_PATH}: {found.error}")

@@ -259,8 +259,8 @@ READS = (
 PROBES = (
     Probe(RunningMap, "corosync's map", running, in_bundle=True),
     Probe(QuorumState, "quorum", quorum, in_bundle=True),
-    Probe(KnetLinks, "links", links, in_bundle=True),
-    Probe(Ring, "ring", ring, in_bundle=True),
+    Probe(KnetLinks, "links", links, waits=True, in_bundle=True),
+    Probe(Ring, "ring", ring, waits=True, in_bundle=True),
     Probe(RingAddresses, "addresses of the links", addresses, in_bundle=True),
     Probe(QdeviceState, "quorum device", qdevice, in_bundle=True),
 )

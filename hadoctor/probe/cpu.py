@@ -120,4 +120,4 @@ def read_stat(world: World, group: str) -> dict[str, int]:
     }
 
 
-PROBES = (Probe(CpuTime, "processor time", cpu_time),)
+PROBES = (Probe(CpuTime, "processor time", cpu_time, waits=True),)

@@ -29,6 +29,8 @@ class Probe(NamedTuple):
     in_bundle: bool | Callable[[World], object] = False
     """Whether it runs on a support bundle, where it may take what was not collected for something
     that does not exist. A function is a question that the bundle must be able to answer."""
+    waits: bool = False
+    """Whether it lets time pass between two questions. Such probes start first."""
     together: bool = False
     """Whether it only runs when all nodes are asked, as it sends packets."""
 
@@ -54,6 +56,7 @@ def gather(
     probes: Iterable[Probe],
     progress: Callable[[str], None] = lambda _: None,
     whole: float = WHOLE,
+    meanwhile: Callable[[], object] = lambda: None,
 ) -> Gathered:
     """`progress` is called with the name of each finished probe."""
     probes = tuple(probes)
@@ -80,6 +83,7 @@ def gather(
         else:
             threading.Thread(target=work, args=(probe,), daemon=True).start()
     deadline = time.monotonic() + whole
+    meanwhile()
     told: set[str] = set()
     with ended:
         while len(seconds) < len(probes) and ended.wait(max(0.0, deadline - time.monotonic())):

@@ -57,4 +57,4 @@ def _counters(world: World) -> dict[str, int]:
 
 
 READS = ("ip -o xfrm policy",)
-PROBES = (Probe(Ipsec, "IPsec", ipsec),)
+PROBES = (Probe(Ipsec, "IPsec", ipsec, waits=True),)

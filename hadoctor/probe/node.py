@@ -13,6 +13,7 @@ from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.probe.declared import declared
 from hadoctor.probe.gather import Probe, attempt, gather
 from hadoctor.probe.pacemaker import confirmed, glance
+from hadoctor.probe.shared import SharedAnswers
 from hadoctor.probe.texts import Texts
 from hadoctor.probe.watched import Watched
 from hadoctor.probe.world import World
@@ -29,13 +30,20 @@ def probes(*, together: bool = False) -> Iterator[Probe]:
 
 
 def ask(
-    world: World, progress: Callable[[str], None] = lambda _: None, *, together: bool = False
+    world: World,
+    progress: Callable[[str], None] = lambda _: None,
+    *,
+    together: bool = False,
+    meanwhile: Callable[[], object] = lambda: None,
 ) -> Asked:
-    """The current state of the node. `progress` is called with the name of each finished probe."""
+    """The current state of the node. `progress` is called with the name of each finished probe,
+    `meanwhile` once, to use the time that they wait."""
     before = attempt(lambda: glance(world))
-    watched = {probe: Watched(world) for probe in probes(together=together)}
+    shared = SharedAnswers()
+    in_order = sorted(probes(together=together), key=lambda one: not one.waits)
+    watched = {probe: Watched(world, shared) for probe in in_order}
     guarded = (probe._replace(ask=partial(one.fact, probe.ask)) for probe, one in watched.items())
-    gathered = gather(world, guarded, progress)
+    gathered = gather(world, guarded, progress, meanwhile=meanwhile)
     facts = {**gathered.facts, Gaps: _gaps(watched, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = attempt(lambda: confirmed(world, state, before))

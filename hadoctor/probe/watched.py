@@ -9,10 +9,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from copy import copy
+from functools import partial
 from typing import Any, cast
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.declared import allowed
+from hadoctor.probe.shared import SharedAnswers
 from hadoctor.probe.world import LIMIT, Direct, World
 
 _DOUBTS = frozenset(
@@ -24,8 +26,10 @@ _DOUBTS = frozenset(
 class Watched:
     """Stands between one probe and its world, and notes the questions that get no answer."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: World, shared: SharedAnswers | None = None) -> None:
         self._world = world
+        self._shared = shared or SharedAnswers()
+        self._asked: set[str] = set()
         self.needed: list[Unknown] = []
         self.gaps: list[Unknown] = []
         self.doubts = _DOUBTS
@@ -40,16 +44,23 @@ class Watched:
             self.needed.append(answer)
         return answer
 
+    def _ask(self, name: str, *arguments: Any, **options: Any) -> Any:
+        """Probes share the answer to a question. One that repeats it wants a new one."""
+        ask = partial(getattr(self._world, name), *arguments, **options)
+        key = repr((name, arguments, options))
+        again = key in self._asked
+        self._asked.add(key)
+        return self.note(ask() if again else self._shared.get(key, ask))
+
     def __getattr__(self, name: str) -> Any:
         if name in ("read", "tail", "stat", "names", "space", "processes", "measure"):
-            question = getattr(self._world, name)
-            return lambda *arguments, **options: self.note(question(*arguments, **options))
+            return partial(self._ask, name)
         return getattr(object.__getattribute__(self, "_world"), name)
 
     def run(self, *command: str, limit: float = LIMIT) -> Any:
         if not allowed(line := " ".join(command)):
             raise ValueError(f"no READS declares '{line}'")
-        return self.note(self._world.run(*command, limit=limit))
+        return self._ask("run", *command, limit=limit)
 
     def reads(self, paths: list[str], size: int) -> tuple[Any, ...]:
         return tuple(map(self.note, self._world.reads(paths, size)))
