@@ -31,25 +31,37 @@ def main() -> int:
     options = argparse.ArgumentParser(prog="python -m bench")
     options.add_argument("--rounds", type=int, default=11)
     options.add_argument("--check", action="store_true", help="exit with 1 when an aim is missed")
+    options.add_argument(
+        "--diagnose",
+        action="store_true",
+        help="only diagnose against pcs, and three nodes against one",
+    )
     chosen = options.parse_args()
-    with tempfile.TemporaryDirectory() as folder:
-        aims = [
-            *cold_start(Path(folder), chosen.rounds),
-            *many(Path(folder)),
-            *large(Path(folder)),
-            *pacemaker(Path(folder)),
-            *(Aim(*aim) for aim in editor.delays(Path(folder))),
-            *diagnose(),
-            *all_nodes(),
-            *support_bundle(Path(folder)),
-            *first_release(Path(folder), chosen.rounds),
-        ]
+    if chosen.diagnose:
+        aims = [*diagnose(chosen.rounds, slow=False), *all_nodes(chosen.rounds, slow=False)]
+    else:
+        aims = everything(chosen.rounds)
     print("\naims")
     for aim in aims:
         sign = ">=" if aim.at_least else "<="
         mark = "reached" if aim.reached else "MISSED"
         print(f"  {aim.name:<52} {aim.value:7.3f} {sign} {aim.limit:<5} {mark}")
     return int(chosen.check and not all(aim.reached for aim in aims))
+
+
+def everything(rounds: int) -> list[Aim]:
+    with tempfile.TemporaryDirectory() as folder:
+        return [
+            *cold_start(Path(folder), rounds),
+            *many(Path(folder)),
+            *large(Path(folder)),
+            *pacemaker(Path(folder)),
+            *(Aim(*aim) for aim in editor.delays(Path(folder))),
+            *diagnose(rounds, slow=True),
+            *all_nodes(rounds, slow=True),
+            *support_bundle(Path(folder)),
+            *first_release(Path(folder), rounds),
+        ]
 
 
 def cold_start(folder: Path, rounds: int) -> list[Aim]:
@@ -142,9 +154,8 @@ def pacemaker(folder: Path) -> list[Aim]:
     return aims
 
 
-def diagnose() -> list[Aim]:
-    """On a node, each tool once in turn after a warm-up round, as some take half a minute."""
-    found = node.beside_others(1)
+def diagnose(rounds: int, *, slow: bool) -> list[Aim]:
+    found = node.beside_others(rounds, slow=slow)
     if isinstance(found, str):
         print(f"\non a node of a cluster: not measured ({found})")
         return []
@@ -152,11 +163,13 @@ def diagnose() -> list[Aim]:
     table("on a node of a cluster", seconds, node.OWN, "s     ")
     own = seconds[node.OWN]
     print(f"  {'(of that the slowest probe)':<32} {slowest:8.3f} s")
-    return [
+    aims = [
         Aim("diagnose, seconds beyond its slowest probe", own - slowest, 1.0),
-        Aim("diagnose / pcs status --full", own / seconds["pcs status --full"], 1.0),
-        Aim("diagnose / crm cluster health", own / seconds["crm cluster health"], 0.1),
+        Aim("diagnose / pcs status --full", own / seconds[node.PCS], 1.0),
     ]
+    if slow:
+        aims.append(Aim("diagnose / crm cluster health", own / seconds["crm cluster health"], 0.1))
+    return aims
 
 
 def support_bundle(folder: Path) -> list[Aim]:
@@ -168,8 +181,8 @@ def support_bundle(folder: Path) -> list[Aim]:
     ]
 
 
-def all_nodes() -> list[Aim]:
-    found = cluster.one_and_all(3)
+def all_nodes(rounds: int, *, slow: bool) -> list[Aim]:
+    found = cluster.one_and_all(rounds, slow=slow)
     if isinstance(found, str):
         print(f"\nall nodes of a cluster: not measured ({found})")
         return []
@@ -179,6 +192,7 @@ def all_nodes() -> list[Aim]:
         *(
             Aim(f"{name}: seconds added by 100 ms", found[name + cluster.SLOW] - found[name], 5)
             for name in (cluster.ALL, cluster.ON)
+            if slow
         ),
     ]
 

@@ -12,17 +12,17 @@ from bench.measure import in_turn
 
 OWN = "hadoctor diagnose"
 _HOUR_AGO = 'date -d "-1 hour" "+%Y-%m-%d %H:%M"'
-OTHERS = {
-    "pcs status --full": "pcs status --full",
+PCS = "pcs status --full"
+SLOW = {
     "crm report, this node": f'rm -f /run/report*; crm report -S -f "$({_HOUR_AGO})" /run/report',
     "crm cluster health": "crm cluster health",
 }
 _ASKED = re.compile(r"checked in (\d+\.\d+) s")
 
 
-def beside_others(rounds: int) -> tuple[dict[str, float], float] | str:
+def beside_others(rounds: int, *, slow: bool) -> tuple[dict[str, float], float] | str:
     """The seconds for each tool, and for the slowest probe; or the reason why no cluster can be
-    created here."""
+    created here. `slow`: also run the tools that take half a minute, once."""
     from tests.lab import available
     from tests.lab.cluster import CHECKOUT, Cluster
     from tests.lab.plan import Plan
@@ -45,6 +45,7 @@ def beside_others(rounds: int) -> tuple[dict[str, float], float] | str:
         def run(script: str) -> Callable[[], float]:
             return lambda: wall(script)
 
-        scripts = {OWN: f"{sys.executable} -m hadoctor diagnose", **OTHERS}
-        found = in_turn({name: run(script) for name, script in scripts.items()}, rounds)
+        found = in_turn({OWN: run(f"{sys.executable} -m hadoctor diagnose"), PCS: run(PCS)}, rounds)
+        if slow:
+            found |= in_turn({name: run(script) for name, script in SLOW.items()}, 1)
     return found, sorted(slowest[1:])[len(slowest[1:]) // 2]
