@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import cache
 
 from hadoctor.cli.exit import Exit, fail, say
@@ -15,7 +15,7 @@ from hadoctor.remote.survey import Survey, survey
 from hadoctor.report.text import printable
 
 
-def ask_all(on: Sequence[str]) -> Survey:
+def ask_all(on: Sequence[str], meanwhile: Callable[[], object] = lambda: None) -> Survey:
     """`on`: the values of --on. Ends the program if no node answers."""
     destinations = [word.strip() for words in on for word in words.split(",")]
     for one in destinations:
@@ -29,7 +29,7 @@ def ask_all(on: Sequence[str]) -> Survey:
             progress.total = total
             progress.ended(name)
 
-        found = survey(destinations, _password, ended)
+        found = survey(destinations, _password, ended, meanwhile)
     if not found.visits:
         say_unreachable(found.unreachable)
         sys.exit(Exit.INPUT)

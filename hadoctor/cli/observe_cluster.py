@@ -41,7 +41,7 @@ class ClusterLooker:
         self.settings = config.settings()
 
     def look(self) -> LookedAtAll:
-        found = ask_all(self.on)
+        found = ask_all(self.on, self.rules.load)
         members = [
             member(one.name, one.node, parse(self.options.target, installed(one.node)))
             for one in found.visits

@@ -54,7 +54,7 @@ def _broken(world: World, agent: str, path: str) -> BrokenAgent | None:
     # Agents run as root, for whom any of the three bits is enough.
     if not found.mode & 0o111:
         return BrokenAgent(agent, path, found.mode)
-    script = world.read(path)
+    script = world.read(path, 512)
     first = None if isinstance(script, Unknown) else _INTERPRETER.match(script)
     program = first[1].decode("utf-8", "replace") if first else ""
     if program and absent(world, world.real(program)):

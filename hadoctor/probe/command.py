@@ -9,7 +9,6 @@ import os
 import select
 import signal
 import subprocess
-import tempfile
 import threading
 from typing import IO
 
@@ -97,6 +96,8 @@ def _room() -> IO[bytes]:
     try:
         handle = _memory_file()
     except (OSError, ImportError, AttributeError):
+        import tempfile
+
         return tempfile.TemporaryFile()
     os.ftruncate(handle, SIZE_MAX)
     fcntl.fcntl(handle, _ADD_SEALS, _FIXED_SIZE)

@@ -32,7 +32,7 @@ def identity(world: World) -> Identity | Unknown:
     if isinstance(hostname, Unknown):
         return hostname
     system = read_os_release(lines(_os_release(world)))
-    packages = package_versions(optional(world), PACKAGES)
+    packages = package_versions(optional(world), (*PACKAGES, *OTHERS))
     kind = virtualization(world)
     paths = ("/proc/sys/kernel/osrelease", "/etc/hostname", "/etc/nvme/hostnqn")
     kernel, stored, nqn = map(lines, optional(world).reads(paths, 1024))
@@ -54,7 +54,7 @@ def identity(world: World) -> Identity | Unknown:
         corosync=corosync or packages.get("corosync"),
         pacemaker=pacemaker or packages.get("pacemaker"),
         crmsh=packages.get("crmsh"),
-        packages=package_versions(optional(world), OTHERS),
+        packages={name: release for name, release in packages.items() if name in OTHERS},
         initiator=_initiator(optional(world)),
         host_nqn=_first(nqn),
         taken=world.now(),

@@ -14,7 +14,7 @@ from typing import Any, NamedTuple, TypeVar
 from hadoctor.facts.node.offset import ClockOffset
 from hadoctor.facts.unreachable import Failure, Unreachable
 from hadoctor.inputs.snapshot import NodeSnapshot
-from hadoctor.probe.node import ask, probes
+from hadoctor.probe.node import ask
 from hadoctor.remote.failure import LostError, last_line
 from hadoctor.remote.nodelist import NODES_MAX, Entry, Host, entries, host
 from hadoctor.remote.reach import Connections
@@ -48,13 +48,17 @@ def survey(
     on: Sequence[str] = (),
     password: Callable[[], str | None] = lambda: None,
     progress: Callable[[str, int], None] = lambda name, total: None,
+    meanwhile: Callable[[], object] = lambda: None,
 ) -> Survey:
     """Starts with the destinations `on`, or with this machine; their nodelists name the others.
 
     `password` is called at most once, if sudo needs one; `progress` for each finished node, with the
-    number of nodes. Both run in the caller's thread.
+    number of nodes. Both run in the caller's thread. So does `meanwhile`, once, while ssh connects to the
+    other nodes.
     """
-    return _Surveyor([Route(one) for one in dict.fromkeys(on or [""])], password, progress).run()
+    return _Surveyor([Route(one) for one in dict.fromkeys(on or [""])], password, progress).run(
+        meanwhile
+    )
 
 
 class _Surveyor:
@@ -78,13 +82,14 @@ class _Surveyor:
         self._failed: dict[str, LostError] = {}
         self._started = self._ended = 0
 
-    def run(self) -> Survey:
+    def run(self, meanwhile: Callable[[], object]) -> Survey:
         start = time.monotonic()
         try:
             for route in self._given:
                 self._start(route.host or os.uname().nodename, partial(self._first, route))
-            # Imports the probes while ssh connects.
-            tuple(probes(together=True))
+            while self._ended < self._started and not self._entries:
+                self._calls.get()()
+            meanwhile()
             while self._ended < self._started:
                 self._calls.get()()
         finally:

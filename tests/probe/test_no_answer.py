@@ -93,3 +93,15 @@ def test_a_slow_firewall_cmd_gets_no_tick():
     board.render(judged(snapshot), board.Node("n1"), out)
     assert f"– firewall   not certain: {LATE.why}" in out.getvalue()
     assert f"not checked: parts of the host ({LATE.why})" in out.getvalue()
+
+
+def test_a_command_runs_once_unless_a_probe_repeats_it():
+    class Counting(Frozen):
+        def run(self, *command, limit=0):
+            ran.append(" ".join(command))
+            return super().run(*command)
+
+    ran = []
+    node.ask(Counting(answers()))
+    assert ran.count("ip -j addr") == 1
+    assert ran.count("corosync-cmapctl -m stats stats.srp.") == 2
