@@ -50,7 +50,7 @@ def _needed(transfers: list[Transfer], host: Host, source: Host) -> tuple[str, s
     units = ["pacemaker"] * site.pacemaker + ["corosync"]
     return (
         f"corosync must be restarted there to use the new file. {risk}:",
-        sh("systemctl stop {} && {}", units, site.start),
+        sh("systemctl stop -- {} && {}", units, site.start),
     )
 
 

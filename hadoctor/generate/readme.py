@@ -6,6 +6,7 @@ import re
 import textwrap
 from collections.abc import Iterator, Sequence
 
+from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Reported
 from hadoctor.generate.choices import Choice
@@ -136,8 +137,8 @@ def _install(cluster: Description) -> Lines:
         host = cluster.device.host
         yield f"For the quorum device, run corosync-qnetd on {host} and open tcp/5403 there. Then,"
         yield "on one node, create the certificates (this connects to all hosts as root, by ssh):"
-        names = " ".join(node.name for node in cluster.nodes)
-        yield f"`corosync-qdevice-net-certutil -Q -n {cluster.name} {host} {names}`."
+        nodes = [node.name for node in cluster.nodes]
+        yield sh("`corosync-qdevice-net-certutil -Q -n {} {} {}`.", cluster.name, str(host), nodes)
         yield "Finally run the scripts again on every node: they start corosync-qdevice."
         yield "Check: `corosync-qdevice-tool -s` prints `State: Connected`."
 
@@ -145,8 +146,8 @@ def _install(cluster: Description) -> Lines:
 def _resources(cluster: Description) -> Lines:
     units = [service.unit for service in cluster.services if service.unit]
     if units:
-        names = " ".join(dict.fromkeys(units))
-        yield f"Stop the services on all nodes, as the cluster will start them: `systemctl stop {names}`."
+        stop = sh("systemctl stop -- {}", [*dict.fromkeys(units)])
+        yield f"Stop the services on all nodes, as the cluster will start them: `{stop}`."
     yield "When all nodes are online, load the resources once, on one node:"
     yield "`crm configure load update cluster.crm`, or with pcs `sh cluster.pcs.sh`."
     yield f"If the cluster is in maintenance mode, end it: `{EVERYWHERE.set_property(MAINTENANCE, 'false')}`."
@@ -155,7 +156,8 @@ def _resources(cluster: Description) -> Lines:
         f"Check: `crm_mon --one-shot --inactive` shows {healthy}, and no failed actions."
     )
     for one in cluster.all_addresses:
-        yield f"`ip address show to {one.address}` prints a line on the node that has {one.name}."
+        show = sh("ip address show to {}", str(one.address))
+        yield f"`{show}` prints a line on the node that has {one.name}."
 
 
 def _prove(cluster: Description, known: Sequence[str]) -> Lines:

@@ -36,14 +36,14 @@ def _lines(step: Step) -> Iterator[str]:
     elif isinstance(step, SetAccess):
         path, access = step.path, step.after
         yield sh(
-            "$ chown {0}:{1} {2}; chmod {3} {2}",
+            "$ chown -- {0}:{1} -- {2}; chmod {3} {2}",
             access.owner,
             access.group,
             path,
             f"{access.mode:04o}",
         )
     elif isinstance(step, MakeFolder):
-        yield sh("$ mkdir {}    # {}", step.path, str(step.access))
+        yield sh("$ mkdir -- {}    # {}", step.path, str(step.access))
     elif isinstance(step, Run) and (changes := cib_elements.difference(step)):
         yield "Change the CIB:"
         yield from (f"  {line}" for line in changes)

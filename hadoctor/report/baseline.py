@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.engine.outcome import Baselined
 from hadoctor.report.text import plural, printable
 
@@ -14,7 +15,9 @@ def baseline_lines(baseline: Baselined, *, verbose: bool) -> Iterator[str]:
     path, gone = printable(baseline.path), baseline.gone
     yield f"{plural(baseline.hidden, 'known finding')} hidden by {path}"
     if gone:
-        yield f"{plural(len(gone), 'known finding')} gone; update with --write-baseline {path}"
+        yield f"{plural(len(gone), 'known finding')} gone; " + sh(
+            "update with --write-baseline {}", path
+        )
     for file, code, message in gone if verbose else gone[:LISTED]:
         yield printable(f"  {file}: {code} {message}")
     if len(gone) > LISTED and not verbose:

@@ -140,8 +140,8 @@ def step_lines(step: Step) -> list[str]:
     if isinstance(step, MakeFolder):
         return [f"create the folder {printable(step.path)} ({step.access})"]
     if isinstance(step, NftRule):
-        return [f"$ {_command(step.command)}"]
-    return [f"$ {_command(step.do)}"]
+        return ["$ " + _command(step.command)]
+    return ["$ " + _command(step.do)]
 
 
 def _command(words: Argv) -> str:

@@ -58,7 +58,7 @@ def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
             names = (one.name, other.name)
             yield Finding(
                 f"{listed(names)} both load firewall rules at boot",
-                evidence(sh("systemctl is-enabled {}", names), "enabled"),
+                evidence(sh("systemctl is-enabled -- {}", names), "enabled"),
                 why=why,
             )
 

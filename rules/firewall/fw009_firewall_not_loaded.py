@@ -43,11 +43,11 @@ def firewall_not_loaded(firewall: FirewallUnits) -> Findings:
         if unit.failed and unit.boots:
             yield Finding(
                 f"{unit.name} has failed: its firewall rules are not loaded",
-                evidence(sh("systemctl is-active {}", unit.name), "failed"),
+                evidence(sh("systemctl is-active -- {}", unit.name), "failed"),
                 why="this host accepts packets that the rules should block",
                 fix=Fix(
                     sh(
-                        "see journalctl -u {0}, correct the rules, then: systemctl restart {0}",
+                        "see journalctl -u {0}, correct the rules, then: systemctl restart -- {0}",
                         unit.name,
                     ),
                     (),

@@ -106,7 +106,7 @@ def _defect(
     if ":" not in route.own and sysctls.effective(name, "arp_ignore") == "8":
         settings = [f"net/ipv4/conf/{one}/arp_ignore=0" for one in ("all", name)]
         return f"{name} answers no ARP request: arp_ignore is 8", sh(
-            "reset it: sysctl {}", settings
+            "reset it: sysctl -- {}", settings
         )
     vrf = master is not None and "NOARP" in master.flags
     if own.master and not vrf and route.neighbour != "REACHABLE":

@@ -45,8 +45,8 @@ from hadoctor.rule import Findings, rule
 @rule("SEC003", severity=Severity.ERROR)
 def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings:
     state = key.file
-    at = evidence(sh("ls -l {}", state.path), state.listed)
-    fix = Fix(sh("chown root:root {0}; chmod 0400 {0}", state.path), (), Applicability.GUIDED)
+    at = evidence(sh("ls -l -- {}", state.path), state.listed)
+    fix = Fix(sh("chown root:root -- {0}; chmod 0400 -- {0}", state.path), (), Applicability.GUIDED)
     who = _who(state)
     if who:
         yield Finding(
@@ -69,10 +69,10 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
         yield Finding(
             f"other users can replace the key: {folder.path} is {folder.permissions}"
             f" {folder.owner}:{folder.group}",
-            at=evidence(sh("ls -ld {}", folder.path), folder.listed),
+            at=evidence(sh("ls -ld -- {}", folder.path), folder.listed),
             why="with a key of their own they can impersonate a node",
             fix=Fix(
-                sh("chown root:root {0}; chmod 0755 {0}", folder.path),
+                sh("chown root:root -- {0}; chmod 0755 -- {0}", folder.path),
                 (),
                 Applicability.GUIDED,
             ),

@@ -62,7 +62,7 @@ LEAST, MOST = 128, 4096
 def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
     used = isinstance(corosync, Unknown) or corosync.crypto.on
     state = key.file
-    at = evidence(sh("ls -l {}", state.path), state.listed)
+    at = evidence(sh("ls -l -- {}", state.path), state.listed)
     if state.size < LEAST:
         yield Finding(
             f"{state.path} has only {state.size} bytes; corosync requires {LEAST}",

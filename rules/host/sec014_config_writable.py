@@ -52,15 +52,15 @@ def config_writable(files: ClusterFiles) -> Findings:
         if who and state.kind in ("file", "folder"):
             yield Finding(
                 f"{who} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
-                at=evidence(sh("ls -ld {}", state.path), state.listed),
+                at=evidence(sh("ls -ld -- {}", state.path), state.listed),
                 why="the daemons that read it run as root",
                 fix=Fix(
-                    sh("chown root:root {0}; chmod go-w {0}", state.path),
+                    sh("chown root:root -- {0}; chmod go-w -- {0}", state.path),
                     (),
                     Applicability.GUIDED,
                 )
                 if not state.path.startswith(OF_CLUSTER)
-                else Fix(sh("chmod o-w {}", state.path), (), Applicability.GUIDED),
+                else Fix(sh("chmod o-w -- {}", state.path), (), Applicability.GUIDED),
             )
 
 

@@ -85,13 +85,15 @@ def boot_differs(peers: Peers) -> Findings:
 
 def _finding(found: tuple[Side, ...], names: list[str]) -> Finding:
     off, on = sorted(found, key=lambda side: bool(side.value))
-    command = sh("systemctl is-enabled {}", names[0])
+    command = sh("systemctl is-enabled -- {}", names[0])
     return Finding(
         f"{listed(names)} start{'s' if len(names) == 1 else ''} at boot on {on.names},"
         f" but not on {off.names}",
         *places(found, lambda p: p.evidence(command, "enabled" if p in on.peers else "disabled")),
         why=f"after a reboot the node {WITHOUT[names[0]]} until somebody starts {listed(names)}",
-        fix=Fix(f"on {off.names}: " + sh("systemctl enable {}", names), (), Applicability.GUIDED),
+        fix=Fix(
+            f"on {off.names}: " + sh("systemctl enable -- {}", names), (), Applicability.GUIDED
+        ),
         about=(*nodes(off.peers), *map(daemon, names)),
     )
 

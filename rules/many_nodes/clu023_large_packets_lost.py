@@ -88,7 +88,7 @@ def large_packets_lost(peers: Peers) -> Findings:
             yield Finding(
                 f"packets of {ping.size} bytes are lost {one.between} on link {link}, but small ones arrive",
                 sender.evidence(
-                    sh("ping -M do -s {} {}", ping.payload, ping.peer), "100% packet loss"
+                    sh("ping -M do -s {} -- {}", ping.payload, ping.peer), "100% packet loss"
                 ),
                 why="the cluster can stall when it sends a large message, such as the CIB",
                 fix=Fix(fix, (), Applicability.GUIDED),

@@ -87,7 +87,7 @@ def floating_address_taken(peers: Peers) -> Findings:
             if mac not in ours | routers:
                 yield Finding(
                     f"another host ({mac}) answers for {ip}, the address of '{floating[ip]}'",
-                    peer.evidence(sh("arping -D -I {} {}", interface, ip), mac),
+                    peer.evidence(sh("arping -D -I {} -- {}", interface, ip), mac),
                     why=f"some clients reach that host instead of {peer.name}",
                     fix=Fix(f"remove {ip} from the host with {mac}", (), Applicability.GUIDED),
                     about=(*nodes((peer,)), *resources(floating[ip])),

@@ -136,7 +136,7 @@ def hosts_conflict(
                         severity=Severity.WARNING,
                         fix=Fix(
                             sh(
-                                "check which one answers (ping {}, ping {}), and correct the other one on every node",
+                                "check which one answers (ping -- {}, ping -- {}), and correct the other one on every node",
                                 str(first.literal),
                                 str(near),
                             ),

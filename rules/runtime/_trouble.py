@@ -61,7 +61,7 @@ class Trouble(NamedTuple):
             severity=severity,
             fix=Fix(
                 f"{self._correction}; then: {cleanup}"
-                + (f" --node={next(iter(nodes))}" if len(nodes) == 1 else ""),
+                + (sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else ""),
                 (),
                 Applicability.GUIDED,
             )

@@ -66,8 +66,8 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
 def _reason(one: BrokenAgent) -> tuple[str, str]:
     """What is wrong with the file, and what to do."""
     if one.interpreter.endswith("\r"):
-        return "has Windows line endings", sh("convert it: sed -i 's/\\r$//' {}", one.path)
+        return "has Windows line endings", sh("convert it: sed -i 's/\\r$//' -- {}", one.path)
     if one.interpreter:
         missing = f"needs {one.interpreter}, which does not exist"
         return missing, f"install {one.interpreter}, or correct the first line of the agent"
-    return f"has mode {one.mode:04o}", sh("make it executable: chmod 755 {}", one.path)
+    return f"has mode {one.mode:04o}", sh("make it executable: chmod 755 -- {}", one.path)

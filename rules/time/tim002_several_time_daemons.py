@@ -59,7 +59,7 @@ def several_time_daemons(clock: Clock) -> Findings:
             why="they work against each other, and the clock jumps",
             fix=Fix(
                 f"keep {best}; when it has synchronised the clock: "
-                + sh("systemctl disable --now {}", others),
+                + sh("systemctl disable --now -- {}", others),
                 (),
                 Applicability.GUIDED,
             ),
@@ -68,9 +68,9 @@ def several_time_daemons(clock: Clock) -> Findings:
         names = [daemon.label for daemon in enabled]
         yield Finding(
             f"{listed(names)} are enabled: after a reboot {'both' if len(names) == 2 else 'all'} set the clock",
-            at=evidence(sh("systemctl is-enabled {}", names), "enabled"),
+            at=evidence(sh("systemctl is-enabled -- {}", names), "enabled"),
             why="they work against each other, and the clock jumps",
-            fix=Fix(sh("systemctl disable {}", names[1:]), (), Applicability.GUIDED),
+            fix=Fix(sh("systemctl disable -- {}", names[1:]), (), Applicability.GUIDED),
         )
 
 

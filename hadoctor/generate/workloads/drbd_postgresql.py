@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
+from hadoctor.command import sh
 from hadoctor.generate.cib import Primitive, monitor, role_monitors, timeouts
 from hadoctor.generate.description import DISTRIBUTIONS, Description, Workload
 from hadoctor.generate.floating import address_resources
@@ -72,7 +73,9 @@ def drbd_postgresql(section: Section, cluster: Description) -> Workload | None:
         ports=((port, port),),
         preparations=tuple(_preparations(resource, port, mount, parameters)),
         healthy="drbd promoted on one node, drbd-group started on the same node",
-        takeover=f"Before each test, wait until `drbdadm status {resource}` shows both disks UpToDate.",
+        takeover=sh(
+            "Before each test, wait until `drbdadm status {}` shows both disks UpToDate.", resource
+        ),
     )
 
 
@@ -114,7 +117,7 @@ def _preparations(
 ) -> Iterator[str]:
     yield (
         f"On both nodes, set up the DRBD resource {resource} with protocol C, port {port} and a section"
-        f" `volume 0`. Check: `drbdadm status {resource}` shows both disks UpToDate, and"
+        f" `volume 0`. Check: `{sh('drbdadm status {}', resource)}` shows both disks UpToDate, and"
         f" {mount['device']} exists."
     )
     yield (

@@ -49,7 +49,7 @@ def executable(world: World, path: str) -> Iterator[Command]:
     """The command that makes a program executable, if it is not."""
     state = world.stat(path)
     if not isinstance(state, Unknown) and state.kind == "file" and not state.mode & 0o111:
-        yield sh("chmod 755 {}", path)
+        yield sh("chmod 755 -- {}", path)
 
 
 def _access(state: FileState, wanted: Access) -> Iterator[SetAccess]:

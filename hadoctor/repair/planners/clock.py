@@ -62,10 +62,10 @@ def one_time_service(
         yield context.procedure(
             f"start {unit} to synchronize the clock",
             f"it rejects its configuration: {usable[0].refuses}",
-            sh("$ {} {}", EDITOR, _conf(context.world, usable[0].kind)),
+            sh("$ {} -- {}", EDITOR, _conf(context.world, usable[0].kind)),
             "$ chronyd -p    # must show no error",
-            sh("$ systemctl reset-failed {}", unit),
-            sh("$ systemctl enable --now {}", unit),
+            sh("$ systemctl reset-failed -- {}", unit),
+            sh("$ systemctl enable --now -- {}", unit),
         )
     elif usable:
         first = usable[0]
@@ -88,8 +88,8 @@ def one_time_service(
             "start a time service",
             is_masked(masked),
             IF_WANTED,
-            sh("  systemctl unmask {}", masked),
-            sh("  systemctl enable --now {}", masked),
+            sh("  systemctl unmask -- {}", masked),
+            sh("  systemctl enable --now -- {}", masked),
         )
     elif not clock.container:
         yield context.procedure(
@@ -98,7 +98,7 @@ def one_time_service(
             *for_host(
                 identity,
                 lambda row: sh(
-                    "{} chrony && systemctl enable --now {}", row.install, row.chrony.unit
+                    "{} chrony && systemctl enable --now -- {}", row.install, row.chrony.unit
                 ),
             ),
             "$ chronyc tracking    # after a minute it must show a source",
@@ -179,12 +179,12 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Sit
     kind = clock.running[0].kind
     unit = clock.running[0].unit or kind
     lines = [f"Set time sources that this node can reach in {_conf(context.world, kind)}. Then:"]
-    lines += [sh("$ systemctl restart {}", unit)]
+    lines += [sh("$ systemctl restart -- {}", unit)]
     if kind == "chrony":
         lines = ["See which of its sources answer (UDP port 123):"]
         lines += ["$ chronyc -n sources -v", "If none does, add another one, now and permanently:"]
         lines += ["  chronyc add server ADDRESS iburst"]
-        lines += [sh("$ {} {}    # server ADDRESS iburst", EDITOR, _conf(context.world, kind))]
+        lines += [sh("$ {} -- {}    # server ADDRESS iburst", EDITOR, _conf(context.world, kind))]
         lines += ["$ chronyc -n waitsync 60 0.5    # corrects the clock slowly"]
     if all(isinstance(one.finding.data, Synchronization) for one in context.found):
         # The source answers, but the clock differs from it.
@@ -207,7 +207,7 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Sit
 
 
 def _stepped(kind: str, unit: str, stack: Stack | Unknown, site: Site) -> Iterator[str]:
-    step = sh("chronyc makestep") if kind == "chrony" else sh("systemctl restart {}", unit)
+    step = sh("chronyc makestep") if kind == "chrony" else sh("systemctl restart -- {}", unit)
     if isinstance(stack, Unknown) or stack.corosync is not None:
         yield "If that takes too long, set the clock while the cluster is stopped on this node:"
         yield from while_stopped(site, step)
@@ -237,7 +237,7 @@ def no_jumps(context: Context, clock: Clock) -> Repairs:
             yield context.procedure(
                 "prevent clock jumps while the cluster runs",
                 INTENTIONAL,
-                *(sh("$ {} {}    # line {}: {}", EDITOR, path, s.line, s.text) for s in steps),
+                *(sh("$ {} -- {}    # line {}: {}", EDITOR, path, s.line, s.text) for s in steps),
                 cures=cures,
             )
 

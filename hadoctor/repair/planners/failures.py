@@ -109,8 +109,8 @@ def _executable(
     if site.uname(site.own) in nodes:
         yield from (sh("$ {}", command) for command in executable(context.world, path))
     for node in sorted(nodes - {site.uname(site.own)}):
-        yield f"Is the agent executable on {node}? If not: " + sh("chmod 755 {}", path)
-        yield "$ " + remote(sh("ls -l {}", path), node)
+        yield f"Is the agent executable on {node}? If not: " + sh("chmod 755 -- {}", path)
+        yield "$ " + remote(sh("ls -l -- {}", path), node)
 
 
 def _forgotten(

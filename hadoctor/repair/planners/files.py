@@ -60,7 +60,7 @@ def _is(context: Context, source: Source) -> bool:
 def writable(context: Context, files: ClusterFiles) -> Repairs:
     for state in files.files:
         cures = tuple(
-            r for r in context.found if r.finding.at.source.name == sh("ls -ld {}", state.path)
+            r for r in context.found if r.finding.at.source.name == sh("ls -ld -- {}", state.path)
         )
         if cures:
             before = Access(state.mode, state.owner, state.group)

@@ -254,7 +254,7 @@ def open_after_the_next_boot(
         yield context.procedure(
             _REBOOT,
             f"hadoctor cannot safely change the rules that {boot.unit} loads",
-            *(sh("$ {} {}", EDITOR, path) for path in boot.files),
+            *(sh("$ {} -- {}", EDITOR, path) for path in boot.files),
             "These packets must be accepted:",
             *lines_of(gates(wanted)),
             cures=cures,

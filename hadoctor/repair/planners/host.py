@@ -122,8 +122,8 @@ def room(context: Context, storage: Storage) -> Repairs:
             yield context.procedure(
                 f"free disk space on {mount}",
                 "hadoctor cannot know which files can be deleted",
-                sh("$ df -h {0}; df -i {0}", mount),
-                sh("$ du -xh --max-depth=3 {} | sort -h | tail -n 20", mount),
+                sh("$ df -h -- {0}; df -i -- {0}", mount),
+                sh("$ du -xh --max-depth=3 -- {} | sort -h | tail -n 20", mount),
                 *(_SHARED_MEMORY if mount == "/dev/shm" else _LOGS),
                 cures=cures,
             )
@@ -137,7 +137,7 @@ def room(context: Context, storage: Storage) -> Repairs:
                 sh("$ findmnt --target {}", one.path),
                 "$ journalctl --dmesg --priority=err",
                 "If the disk is healthy (if not, move the node's resources away and replace it):",
-                sh("  mount -o remount,rw {}", mount),
+                sh("  mount -o remount,rw -- {}", mount),
                 cures=read_only,
             )
 
@@ -192,12 +192,12 @@ def upgrades_by_hand(context: Context, upgrades: Upgrades, site: Site) -> Repair
 def _excluded(upgrades: Upgrades, for_apt: str) -> Iterator[str]:
     patterns = [f"{name}*" for name in upgrades.packages]
     if upgrades.program == UNATTENDED_UPGRADES.program:
-        yield sh("$ {} {}    # {}", EDITOR, _APT, for_apt)
+        yield sh("$ {} -- {}    # {}", EDITOR, _APT, for_apt)
     elif upgrades.program == DNF_AUTOMATIC.program:
         yield f"Add this line to the section [base] of {DNF_AUTOMATIC.conf}:"
         yield f"  exclude={' '.join(patterns)}"
     else:
-        yield sh("$ zypper addlock {}    # to upgrade them: zypper removelock", patterns)
+        yield sh("$ zypper addlock -- {}    # to upgrade them: zypper removelock", patterns)
     if upgrades.program == OS_UPDATE.program:
         yield f"It also restarts services and reboots. To stop that, set in {OS_UPDATE.conf}:"
         yield "  RESTART_SERVICES=no REBOOT_CMD=none"

@@ -70,7 +70,7 @@ def right_addresses(
             f"{PATH} and {CONF} have different ones, and either may be wrong",
             "The address that answers is right:",
             *(
-                sh("$ ping -c 2 {}    # in {}", str(address), path)
+                sh("$ ping -c 2 -- {}    # in {}", str(address), path)
                 for address, path in edit.claims(name, hosts)
             ),
             f"Correct the wrong one: {PATH} on all nodes, or {site.edited}, then restart corosync.",

@@ -69,7 +69,7 @@ def _one(context: Context, setting: Setting, sysctls: Sysctls) -> Repairs:
         yield context.procedure(
             setting.title,
             f"{others[0] if others else path} sets it, probably on purpose",
-            sh("$ grep -Hn {} {}", name.rpartition(".")[2], others or [path]),
+            sh("$ grep -Hn -- {} {}", name.rpartition(".")[2], others or [path]),
             "If nothing needs the old value, change it in that file. Then, on every node:",
             sh("  sysctl -w {}=1", name),
             cures=cures,

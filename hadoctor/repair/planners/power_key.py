@@ -39,7 +39,7 @@ def ignored(context: Context, key: PowerKey) -> Repairs:
         yield context.procedure(
             _TITLE,
             f"{key.origin} overrides the setting",
-            sh("$ {} {}    # HandlePowerKey=ignore", EDITOR, key.origin),
+            sh("$ {} -- {}    # HandlePowerKey=ignore", EDITOR, key.origin),
             sh("$ {}", _AGAIN),
         )
         return

@@ -114,7 +114,7 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
             if softdog.denied
             else f"{_FILE} exists but does not load it",
             *(
-                [sh("$ {} {}    # remove: blacklist softdog", EDITOR, softdog.denied)]
+                [sh("$ {} -- {}    # remove: blacklist softdog", EDITOR, softdog.denied)]
                 * bool(softdog.denied)
             ),
             *([] if softdog.at_boot else ["$ echo softdog > /etc/modules-load.d/watchdog.conf"]),

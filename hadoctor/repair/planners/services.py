@@ -65,8 +65,8 @@ def _unmasked(
         f"start {name} at boot",
         is_masked(name),
         IF_WANTED,
-        sh("  systemctl unmask {}", name),
-        *([sh("  systemctl enable {}", name)] if start else []),
+        sh("  systemctl unmask -- {}", name),
+        *([sh("  systemctl enable -- {}", name)] if start else []),
         cures=cures,
     )
 
@@ -110,8 +110,8 @@ def _waits(context: Context, unit: str, one: Reported) -> Repairs:
             f"wait for the network at boot ({unit})",
             is_masked(unit),
             IF_WANTED,
-            sh("  systemctl unmask {}", unit),
-            sh("  systemctl enable {}", unit),
+            sh("  systemctl unmask -- {}", unit),
+            sh("  systemctl enable -- {}", unit),
             cures=(one,),
         )
 
@@ -122,7 +122,7 @@ def _interface(context: Context, one: Reported) -> Procedure:
     return context.procedure(
         "wait for the cluster's network interface at boot",
         "a mistake in the network configuration makes the node unreachable after a reboot",
-        sh("$ {} {}    # {}: {}", EDITOR, place.source.name, place.text.strip(), change),
+        sh("$ {} -- {}    # {}: {}", EDITOR, place.source.name, place.text.strip(), change),
         "This takes effect at the next reboot. Test it while the node is on standby.",
         cures=(one,),
     )
@@ -214,7 +214,7 @@ def settings_of_the_package(context: Context, services: Services) -> Repairs:
                 "hadoctor does not change the file that sets it",
                 sh("$ systemctl cat -- {}.service", service.name),
                 *(
-                    sh("$ {} {}    # {} as in the package", EDITOR, path, ", ".join(words))
+                    sh("$ {} -- {}    # {} as in the package", EDITOR, path, ", ".join(words))
                     for path in (service.path, *service.drop_ins)
                     if path in service.drop_ins or path.startswith(("/etc/", "/run/"))
                 ),

@@ -177,9 +177,9 @@ def _by_hand(
         *(["corosync -t"] if "corosync" in names else []),
         *(["corosync-cfgtool -H"] if why == _FOREIGN else []),
         *(["systemctl daemon-reload"] if any(u.drop_ins or u.refused for u in units) else []),
-        *(sh("systemctl unmask {}", name) for name in masked),
-        *(sh("systemctl reset-failed {}", name) for name in failed),
-        *([sh("systemctl start {}", names)] if why != _UNKNOWN else []),
+        *(sh("systemctl unmask -- {}", name) for name in masked),
+        *(sh("systemctl reset-failed -- {}", name) for name in failed),
+        *([sh("systemctl start -- {}", names)] if why != _UNKNOWN else []),
     ]
     status = "crm_mon --one-shot" if "pacemaker" in names else "corosync-quorumtool -s"
     # A node that starts alone may fence the others, so no line here is safe to paste unread.

@@ -52,7 +52,7 @@ def _orders(place: Place, rule: Rule, why: str, through: tuple[Gate, ...]) -> It
     if "fail2ban" in why:
         yield "Add the nodes to ignoreip in /etc/fail2ban/jail.local. Then:"
         yield "$ fail2ban-client reload"
-        yield from (sh("$ fail2ban-client unban {}", peer) for peer in peers)
+        yield from (sh("$ fail2ban-client unban -- {}", peer) for peer in peers)
     elif "crowdsec" in why:
         yield from (sh("$ cscli decisions delete --ip {}", peer) for peer in peers)
         yield "Then add the nodes to a CrowdSec allowlist."
@@ -290,7 +290,7 @@ def one_manager(context: Context, firewall: FirewallUnits) -> Repairs:
         f"Several are loaded at boot: {', '.join(boots)}. Choose one and move all rules to it:",
         *("$ " + _SHOWN[name] for name in boots if name in _SHOWN),
         "Then disable the other one, on one node at a time. Work at the console:",
-        *("  " + off.get(name, sh("systemctl disable {}", name)) for name in boots),
+        *("  " + off.get(name, sh("systemctl disable -- {}", name)) for name in boots),
         "After each node, all links must be connected: corosync-cfgtool -s",
     )
 

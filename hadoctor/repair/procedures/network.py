@@ -65,7 +65,7 @@ def leased_addresses(context: Context) -> Repairs:
                     "  nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}",
                     address,
                 ),
-                sh("  nmcli device reapply {}", device),
+                sh("  nmcli device reapply -- {}", device),
                 "Then exclude it from the range of the DHCP server.",
                 cures=cures,
             )
@@ -127,10 +127,11 @@ def port_of_another(context: Context, site: Site) -> Repairs:
             yield context.procedure(
                 f"free udp port {socket.port} for corosync",
                 f"hadoctor cannot know whether '{socket.process}' is needed",
-                sh("$ systemctl status {}    # shows its service", socket.pid),
+                sh("$ systemctl status -- {}    # shows its service", socket.pid),
                 "Configure another port for it, or stop it if nobody needs it.",
                 sh(
-                    "$ ss -a -u -n -p 'sport = :{}'    # must show nothing or corosync", socket.port
+                    "$ ss -a -u -n -p {}    # must show nothing or corosync",
+                    f"sport = :{socket.port}",
                 ),
                 "Then, if corosync does not run:",
                 f"  {site.start}",

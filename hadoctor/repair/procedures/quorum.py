@@ -103,10 +103,10 @@ def _network(way: Route, corosync: Corosync) -> Iterator[str]:
     device = way.interface
     port = corosync.text("totem.interface.0.mcastport") or "5405"
     yield f"Test link {way.link} for latency, large packets, duplicate addresses and corosync's packets:"
-    yield sh("$ ping -c 5 {}", way.peer)
-    yield sh("$ ping -c 3 -M do -s 1400 {}", way.peer)
+    yield sh("$ ping -c 5 -- {}", way.peer)
+    yield sh("$ ping -c 3 -M do -s 1400 -- {}", way.peer)
     if not way.gateway and ":" not in way.own:
-        yield sh("$ arping -D -c 3 -I {} {}", device, way.own)
+        yield sh("$ arping -D -c 3 -I {} -- {}", device, way.own)
     yield sh("$ timeout 5 tcpdump -c 10 -n -i {} host {} and udp port {}", device, way.peer, port)
 
 

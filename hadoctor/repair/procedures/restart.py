@@ -24,7 +24,7 @@ def while_stopped(site: Site, *commands: Command) -> Iterator[str]:
     rejoined = sh("until crmadmin --dc_lookup --quiet | grep .; do sleep 1; done")
     back = [rejoined, site.shell.online(own)] if site.pacemaker else []
     yield "  " + all_or_nothing(
-        members(site), *away, sh("systemctl stop {}", units), *commands, site.start, *back
+        members(site), *away, sh("systemctl stop -- {}", units), *commands, site.start, *back
     )
 
 

@@ -70,7 +70,7 @@ class Site(NamedTuple):
     def start(self) -> Command:
         """Stopping corosync also stops corosync-qdevice, which nothing else starts again."""
         units = ["corosync", *["corosync-qdevice"] * self.device, *["pacemaker"] * self.pacemaker]
-        return sh("systemctl start {}", units)
+        return sh("systemctl start -- {}", units)
 
     @staticmethod
     def derived(facts: Facts) -> Site:

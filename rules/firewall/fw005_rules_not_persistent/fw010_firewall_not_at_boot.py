@@ -42,8 +42,8 @@ def firewall_not_at_boot(firewall: FirewallUnits) -> Findings:
         if unit.active and unit.boots is False:
             yield Finding(
                 f"{unit.name} is running, but does not start at boot",
-                evidence(sh("systemctl is-enabled {}", unit.name), "disabled"),
+                evidence(sh("systemctl is-enabled -- {}", unit.name), "disabled"),
                 why="after a reboot this host has other firewall rules, or none",
-                fix=Fix(sh("systemctl enable {}", unit.name), (), Applicability.GUIDED),
+                fix=Fix(sh("systemctl enable -- {}", unit.name), (), Applicability.GUIDED),
                 about=(thing.unit(unit.name),),
             )

@@ -39,6 +39,7 @@ Never.
 * firewall-cmd(1): --permanent
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall_units import FirewallUnits
 from hadoctor.facts.node.place import evidence
@@ -56,11 +57,14 @@ def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknow
         yield Finding(
             f"firewalld, zone '{entry.zone}': {entry.what} is {state}",
             evidence(
-                f"firewall-cmd {'' if entry.now else '--permanent '}--list-all-zones", entry.what
+                sh("firewall-cmd {}", ["--permanent"] * (not entry.now) + ["--list-all-zones"]),
+                entry.what,
             ),
             why=f"it {'is lost' if entry.now else 'takes effect'} when firewalld reloads or restarts",
             fix=Fix(
-                f"repeat the firewall-cmd {'with' if entry.now else 'without'} --permanent",
+                "repeat the firewall-cmd with --permanent"
+                if entry.now
+                else "repeat the firewall-cmd without --permanent",
                 (),
                 Applicability.GUIDED,
             ),

@@ -52,6 +52,6 @@ def remote_key_missing(pacemaker: Pacemaker, files: ClusterFiles) -> Findings:
     if user and path in files.absent:
         yield Finding(
             f"{path} is missing, but '{user}' needs it",
-            at=evidence(sh("ls -l {}", path)),
+            at=evidence(sh("ls -l -- {}", path)),
             why="Pacemaker cannot connect to the remote nodes from here",
         )

@@ -59,12 +59,12 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
         yield Finding(
             f"{who} {'change' if state.mode & 0o002 else 'read'} {state.path} ({state.permissions}"
             f" {state.owner}:{state.group})",
-            at=evidence(sh("ls -l {}", state.path), state.listed),
+            at=evidence(sh("ls -l -- {}", state.path), state.listed),
             why="anyone with the key can run commands as root on the remote nodes"
             if shared
             else "Pacemaker connects to the remote nodes as hacluster",
             fix=Fix(
-                sh("chown root:haclient {0}; chmod 0640 {0}", state.path),
+                sh("chown root:haclient -- {0}; chmod 0640 -- {0}", state.path),
                 (),
                 Applicability.GUIDED,
             ),

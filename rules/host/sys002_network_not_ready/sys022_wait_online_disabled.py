@@ -64,8 +64,8 @@ def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
         if names and unit not in network.waits:
             yield Finding(
                 f"the boot does not wait for {listed(names)}: {unit} is disabled",
-                at=evidence(sh("systemctl is-enabled {}", unit), "disabled"),
+                at=evidence(sh("systemctl is-enabled -- {}", unit), "disabled"),
                 why=WHY,
-                fix=Fix(sh("systemctl enable {}", unit), (), Applicability.GUIDED),
+                fix=Fix(sh("systemctl enable -- {}", unit), (), Applicability.GUIDED),
                 about=(thing.unit(unit),),
             )

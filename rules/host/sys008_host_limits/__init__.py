@@ -23,11 +23,13 @@ def refuses(
     """`what`: what the user hacluster cannot do with it. `mode` and `owner` are those of the package."""
     return Finding(
         f"user hacluster cannot {what} {state.path} ({state.permissions} {state.owner}:{state.group})",
-        at=evidence(sh("ls -ld {}", state.path), state.listed),
+        at=evidence(sh("ls -ld -- {}", state.path), state.listed),
         why=why,
         severity=severity,
         fix=Fix(
-            sh("chown {0} {1}; chmod {2} {1}", owner, state.path, mode), (), Applicability.GUIDED
+            sh("chown {0} -- {1}; chmod {2} -- {1}", owner, state.path, mode),
+            (),
+            Applicability.GUIDED,
         ),
         about=(file(state.path),),
     )

@@ -71,7 +71,7 @@ def file_system_full(storage: Storage) -> Findings:
         yield Finding(
             f"{mount} {'is full' if room.free < MIB else left}",
             at=evidence(
-                sh("df {}", room.path),
+                sh("df -- {}", room.path),
                 f"{room.mount}: {amount(room.free)} free of {amount(room.total)}",
             ),
             why=next(why for path, why in EFFECTS if room.path.startswith(path)),

@@ -58,7 +58,7 @@ def inodes_used_up(storage: Storage) -> Findings:
         mount, needed = room.mount or room.path, room.path.startswith(NEEDED)
         yield Finding(
             f"{mount} has only {room.inodes_free} of {room.inodes} inodes left",
-            at=evidence(sh("df -i {}", room.path), str(room.inodes_free)),
+            at=evidence(sh("df -i -- {}", room.path), str(room.inodes_free)),
             why="no new files can be created there",
             severity=Severity.ERROR if room.inodes_free < 100 and needed else Severity.WARNING,
             about=(file(mount),),

@@ -50,7 +50,7 @@ def folder_missing(files: ClusterFiles) -> Findings:
     if files.missing:
         yield Finding(
             f"{listed(files.missing)} {'is' if len(files.missing) == 1 else 'are'} missing",
-            at=evidence(sh("ls -d {}", files.missing[0])),
+            at=evidence(sh("ls -d -- {}", files.missing[0])),
             why="daemons or agents cannot write there, and fail",
             about=tuple(map(file, files.missing)),
         )
@@ -59,7 +59,7 @@ def folder_missing(files: ClusterFiles) -> Findings:
         if state is not None and state.kind not in ("folder", "link"):
             yield Finding(
                 f"{path} is not a folder",
-                at=evidence(sh("ls -ld {}", path), state.listed),
+                at=evidence(sh("ls -ld -- {}", path), state.listed),
                 why="corosync does not start",
                 about=(file(path),),
             )

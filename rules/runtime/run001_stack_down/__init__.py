@@ -54,7 +54,7 @@ def not_running(
     if unit is not None and unit.active:
         result = f" Result={unit.result}" if unit.result else ""
         at = evidence(
-            unit.origin or sh("systemctl show {}", name), f"ActiveState={unit.active}{result}"
+            unit.origin or sh("systemctl show -- {}", name), f"ActiveState={unit.active}{result}"
         )
         state = _state(unit)
         notes = (*(notes or _last_lines(unit)), *_drop_ins(unit))
@@ -99,20 +99,24 @@ def _remedy(name: str, unit: Service | None, start: str) -> str:
     if unit is not None and unit.refused:
         return f"{unit.mending}, and start {start}"
     if unit is not None and unit.masked:
-        return sh("find out who masked it; then systemctl unmask {} and start {}", name, units)
+        return sh("find out who masked it; then systemctl unmask -- {} and start {}", name, units)
     if unit is not None and unit.loader_error:
-        return sh("reinstall the package of that library; then: systemctl start {}", units)
+        return sh("reinstall the package of that library; then: systemctl start -- {}", units)
     if unit is not None and unit.unmet_condition:
-        return sh("meet the condition or remove it; then: systemctl start {}", units)
+        return sh("meet the condition or remove it; then: systemctl start -- {}", units)
     if unit is not None and unit.result == "start-limit-hit":
         return sh(
-            "correct the cause; then: systemctl reset-failed {} && systemctl start {}", name, units
+            "correct the cause; then: systemctl reset-failed -- {} && systemctl start -- {}",
+            name,
+            units,
         )
     if unit is not None and unit.failed_requirements:
         name = unit.failed_requirements[0]
     elif unit is not None and unit.active == "inactive" and not unit.gave_up:
-        return sh("systemctl start {}", units)
-    return sh("correct the cause (journalctl -u {} -n 20); then: systemctl start {}", name, units)
+        return sh("systemctl start -- {}", units)
+    return sh(
+        "correct the cause (journalctl -u {} -n 20); then: systemctl start -- {}", name, units
+    )
 
 
 def _state(unit: Service) -> str:

@@ -141,7 +141,7 @@ def _contradicted(gone: Absent, hosts: Hosts | Unknown) -> Lead | None:
             return Lead(
                 f"{gone.name} is {peer} in corosync.conf, where nobody answers, but {other} in the"
                 " hosts file",
-                sh("ping {}", str(other))
+                sh("ping -- {}", str(other))
                 + f"; if {gone.name} answers, correct the nodelist on all nodes",
                 (Note(line.address, "the other address"),),
             )

@@ -65,12 +65,12 @@ def time_service_down(clock: Clock) -> Findings:
 def _stopped(daemons: tuple[TimeDaemon, ...]) -> Finding:
     first, names = daemons[0], [daemon.label for daemon in daemons]
     rejected = next((daemon.refuses for daemon in daemons if daemon.refuses), "")
-    start = sh("systemctl enable --now {}", names[0])
+    start = sh("systemctl enable --now -- {}", names[0])
     states = ("has failed", "have failed") if first.failed else ("is stopped", "are stopped")
     return Finding(
         f"no time service is running: {listed(names)} {states[len(names) > 1]}",
         at=evidence(
-            sh("systemctl is-active {}", names[0]), "failed" if first.failed else "inactive"
+            sh("systemctl is-active -- {}", names[0]), "failed" if first.failed else "inactive"
         ),
         notes=(Note(evidence("chronyd -p", rejected), "error in its configuration"),)
         * bool(rejected),

@@ -43,7 +43,7 @@ def time_service_not_at_boot(clock: Clock) -> Findings:
     if daemon.enabled is False:
         yield Finding(
             f"{daemon.label} is running, but does not start at boot",
-            at=evidence(sh("systemctl is-enabled {}", daemon.unit), "disabled"),
+            at=evidence(sh("systemctl is-enabled -- {}", daemon.unit), "disabled"),
             why="after a reboot no program keeps the clock right",
-            fix=Fix(sh("systemctl enable {}", daemon.unit), (), Applicability.GUIDED),
+            fix=Fix(sh("systemctl enable -- {}", daemon.unit), (), Applicability.GUIDED),
         )
