@@ -22,8 +22,10 @@ from hadoctor.util.masking import Masks
 
 def dump(node: NodeSnapshot) -> str:
     """The facts as JSON text, without passwords and keys."""
+    from hadoctor.logs.catalogue import vocabulary
+
     cib = node.texts.get(CIB)
-    masks = Masks([cib.data] if isinstance(cib, Text) else [])
+    masks = Masks([cib.data] if isinstance(cib, Text) else [], map(str.encode, vocabulary()))
     texts: dict[str, Any] = {}
     for name, text in node.texts.items():
         if isinstance(text, Unknown):
@@ -48,16 +50,17 @@ def dump(node: NodeSnapshot) -> str:
     )
 
 
-def _masked(fact: Any, masks: Masks) -> Any:
+def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
     """Facts quote logs and error messages, in which an agent may have repeated its password."""
     if isinstance(fact, dict):
-        return {name: _masked(one, masks) for name, one in fact.items()}
+        return {name: _masked(one, masks, name) for name, one in fact.items()}
     if isinstance(fact, list):
         return [_masked(one, masks) for one in fact]
     if not isinstance(fact, str):
         return fact
     data = fact.encode("utf-8", "replace")
-    masked = masks.messages(data) if " " in fact else masks.text(data)
+    message = " " in fact or field in ("line", "text", "cause")
+    masked = masks.messages(data) if message else masks.text(data)
     return fact if masked == data else shown(masked)
 
 
