@@ -28,7 +28,8 @@ KEPT = 100
 """Maximum number of events of one kind to keep from one log. Symptoms count all of them."""
 DAEMONS = ("corosync", "pacemaker", "sbd")
 _OWN = [f"_SYSTEMD_UNIT={name}.service" for name in DAEMONS]
-_OWN += [f"UNIT={name}.service" for name in DAEMONS]
+# What systemd says about them. Any user can log with UNIT=, but not with _PID=1.
+_OWN += [f"_PID=1 UNIT={name}.service" for name in DAEMONS]
 MATCHES = [*_OWN, *(f"_SYSTEMD_UNIT={n}.service" for n in ("corosync-qdevice", *CHRONY_UNITS))]
 MATCHES += ["_TRANSPORT=kernel", "_TRANSPORT=audit"]
 EARLIER_MATCHES = [*_OWN, "_TRANSPORT=kernel PRIORITY=3"]
