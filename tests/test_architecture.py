@@ -16,7 +16,7 @@ PACKAGE = ROOT / "hadoctor"
 # Who may import whom: a package may only import from those before it.
 ORDER = (
     "util command phrase thing defect source finding target syntax edit logs model facts inputs probe remote"
-    " verdict rule rules engine config examples site diagnosis bundle repair distribute drill"
+    " scheduler verdict rule rules engine config examples site diagnosis bundle repair distribute drill"
     " generate convert explain buffer"
 ).split()
 UPPER = ["report", "lsp", "cli"]

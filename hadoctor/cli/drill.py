@@ -117,13 +117,13 @@ class _Session:
 
     def _plan(self, looked: Looked, seen: Sight, wanted: str | None) -> Plan:
         from hadoctor.drill.floating import floating, holders
-        from hadoctor.drill.preview import preview
+        from hadoctor.drill.preview import standby_preview
         from hadoctor.drill.run import Plan
         from hadoctor.drill.sight import own_name
         from hadoctor.facts import Unknown
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
         from hadoctor.probe.pacemaker import live_cib
-        from hadoctor.verdict.simulate import SchedulerError
+        from hadoctor.scheduler.simulate import SchedulerError
 
         pacemaker, own = looked.facts.get(Pacemaker), own_name(self.world)
         cib = live_cib(self.world)
@@ -143,7 +143,7 @@ class _Session:
                 Exit.USAGE,
             )
         try:
-            expected = preview(cib, node, pacemaker)
+            expected = standby_preview(cib, node, pacemaker)
         except SchedulerError as error:
             fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
         measured = tuple(one for one in addresses if one.resource in held)

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from hadoctor.drill.poll import Silence
 from hadoctor.facts.node.cluster import Failure
-from hadoctor.verdict.types import Down, Move
+from hadoctor.scheduler.moves import Down, Move
 
 
 class Trip(NamedTuple):

@@ -6,12 +6,11 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.drill.status import with_standby
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.verdict.moves import moves, without
-from hadoctor.verdict.settle import down, settle
-from hadoctor.verdict.simulate import NAME, Scheduler
-from hadoctor.verdict.state import State, read
-from hadoctor.verdict.types import Down, Move
+from hadoctor.scheduler.moves import Down, Move, down, moves, stopped, without
+from hadoctor.scheduler.preview import BusyError, preview
+from hadoctor.scheduler.simulate import NAME, Scheduler
 
 LIMIT = 60.0
 """Seconds for all simulations together."""
@@ -20,7 +19,7 @@ LIMIT = 60.0
 class Preview(NamedTuple):
     program: str
     """The scheduler and its version: `crm_simulate 2.1.5`."""
-    before: State
+    before: ClusterState
     moves: tuple[Move, ...] = ()
     down: tuple[Down, ...] = ()
     """Resources that would be down."""
@@ -35,19 +34,22 @@ class Preview(NamedTuple):
         return self[2:] == other[2:]
 
 
-def preview(cib: bytes, node: str, pacemaker: Pacemaker) -> Preview:
+def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> Preview:
     """Raises SchedulerError if the scheduler gives no answer."""
     with Scheduler(LIMIT) as scheduler:
         program = f"{NAME} {scheduler.version()}".strip()
-        before = read(scheduler.run(cib).out)
-        if before.moving:
-            return Preview(program, before, busy=True)
-        after = settle(scheduler, with_standby(cib, node))
+        try:
+            before, after = preview(scheduler, cib, with_standby(cib, node))
+        except BusyError:
+            return Preview(program, ClusterState(""), busy=True)
+        rest = without(after.state, node, pacemaker)
+        if gone := stopped(before, rest, pacemaker):
+            rest = rest._replace(bans=scheduler.bans(cib))
     return Preview(
         program,
         before,
         moves(before, after.state, pacemaker),
-        down(before, without(after.state, node), pacemaker),
+        down(gone, rest, pacemaker, after.blocked),
         fenced=tuple(sorted(after.fenced)),
-        rests=after.at_rest,
+        rests=after.finished,
     )

@@ -12,7 +12,7 @@ from hadoctor.drill import guard, status
 from hadoctor.drill.floating import Floating, holders
 from hadoctor.drill.outcome import Gap, Leg, Outcome, Trip
 from hadoctor.drill.poll import Poller
-from hadoctor.drill.preview import Preview, preview
+from hadoctor.drill.preview import Preview, standby_preview
 from hadoctor.drill.settle import Settled, UnsettledError, settle
 from hadoctor.drill.sight import sight
 from hadoctor.drill.standby import online, standby
@@ -25,10 +25,8 @@ from hadoctor.repair.apply import Applied, apply
 from hadoctor.repair.journal import Journal, State
 from hadoctor.repair.signals import DeferSignals, StoppedError
 from hadoctor.repair.undo import undo
-from hadoctor.verdict.moves import moves
-from hadoctor.verdict.settle import down
-from hadoctor.verdict.simulate import SchedulerError
-from hadoctor.verdict.state import State as Resting
+from hadoctor.scheduler.moves import down, moves, stopped
+from hadoctor.scheduler.simulate import SchedulerError
 
 WARM_UP = 0.5
 """Seconds of requests to the addresses before the drill begins; only those that reply are measured."""
@@ -57,7 +55,6 @@ class Plan(NamedTuple):
 class _Before(NamedTuple):
     cluster: ClusterState
     cib: bytes
-    expected: Preview
 
 
 def drill(world: World, journal: Journal, plan: Plan, say: Say) -> Outcome:
@@ -90,12 +87,12 @@ def _before(world: World, plan: Plan) -> _Before | str:
     if status.standby(cib, plan.node) is not None:
         return f"'{plan.node}' already has a transient attribute '{status.STANDBY}'"
     try:
-        now = preview(cib, plan.node, plan.pacemaker)
+        now = standby_preview(cib, plan.node, plan.pacemaker)
     except SchedulerError as error:
         return str(error)
     if not now.same(plan.expected):
         return "the prediction has changed since the preview"
-    return _Before(seen.cluster, cib, now)
+    return _Before(seen.cluster._replace(resources=now.before.resources), cib)
 
 
 class _Drill:
@@ -153,7 +150,7 @@ class _Drill:
         finally:
             self._changed = time.monotonic()
         self._spans.append((start, away.ended))
-        leg = self._leg(away, cluster, self.before.expected.before)
+        leg = self._leg(away, cluster)
         self.outcome = self.outcome._replace(away=leg)
         self._away = away
         self.say(f"settled after {away.seconds:.1f} s; bringing '{node}' back online")
@@ -182,16 +179,16 @@ class _Drill:
             self.outcome = self.outcome._replace(problems=(f"after the drill: {error}",))
             return
         self._spans.append((self._spans[0][0] if broken else start, back.ended))
-        state = self.before.expected.before if self._away is None else self._away.state
-        leg = self._leg(back, before, state)
-        elsewhere = moves(self.before.expected.before, back.state, self.plan.pacemaker)
+        leg = self._leg(back, before)
+        elsewhere = moves(self.before.cluster, back.cluster, self.plan.pacemaker)
         self.outcome = self.outcome._replace(back=leg, elsewhere=elsewhere)
 
-    def _leg(self, settled: Settled, cluster: ClusterState, state: Resting) -> Leg:
+    def _leg(self, settled: Settled, cluster: ClusterState) -> Leg:
         pacemaker = self.plan.pacemaker
-        seen = moves(state, settled.state, pacemaker)
+        seen = moves(cluster, settled.cluster, pacemaker)
         trips = tuple(Trip(one, settled.seconds_of(one, pacemaker)) for one in seen)
-        missing = down(self.before.expected.before, settled.state, pacemaker)
+        gone = stopped(self.before.cluster, settled.cluster, pacemaker)
+        missing = down(gone, settled.cluster, pacemaker, {})
         failures = tuple(f for f in settled.cluster.failures if f not in cluster.failures)
         return Leg(settled.seconds, trips, missing, failures)
 

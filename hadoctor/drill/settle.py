@@ -12,12 +12,12 @@ from hadoctor.drill.sight import Sight, sight
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.world import World
-from hadoctor.verdict.moves import resource_of
-from hadoctor.verdict.simulate import Scheduler, SchedulerError
-from hadoctor.verdict.state import PROMOTED, State, read
-from hadoctor.verdict.types import Move
+from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.preview import idle
+from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 
 BETWEEN = 0.2
 """Seconds between checks."""
@@ -39,9 +39,7 @@ class Arrival(NamedTuple):
 class Settled(NamedTuple):
     seconds: float
     """The time from the change until the cluster had settled."""
-    state: State
     cluster: ClusterState
-    cib: bytes
     arrivals: dict[Arrival, float]
     """When something was first seen there, in seconds from the change."""
     ended: float
@@ -49,9 +47,8 @@ class Settled(NamedTuple):
 
     def seconds_of(self, move: Move, pacemaker: Pacemaker) -> float | None:
         """The duration of a move: until the last of its resources had arrived."""
-        resource = resource_of(move.resource, pacemaker)
-        ids = [p.id for p in resource.primitives()] if resource is not None else []
-        ids = ids if resource is not None and resource.id == move.resource else [move.resource]
+        resource = pacemaker.resources.get(move.resource)
+        ids = [one.id for one in resource.primitives()] if resource else [move.resource]
         seen = [self.arrivals.get(Arrival(i, n, move.promoted)) for i in ids for n in move.to]
         known = [one for one in seen if one is not None]
         return max(known) if known and len(known) == len(seen) else None
@@ -87,9 +84,9 @@ def settle(
             if quiet >= QUIET:
                 found = _at_rest(world)
                 if not isinstance(found, str):
-                    state, cib = found
-                    ended = time.monotonic()
-                    return Settled(since, state, seen.cluster, cib, arrivals, ended)
+                    # Its state is newer than that of crm_mon, which has the failures and bans.
+                    cluster = seen.cluster._replace(resources=found.resources)
+                    return Settled(since, cluster, arrivals, time.monotonic())
                 quiet, why = 0, found
         time.sleep(BETWEEN)
     raise UnsettledError(f"the cluster has not settled after {limit:g} s: {why}")
@@ -120,11 +117,11 @@ def _active(resources: tuple[ResourceState, ...]) -> Iterator[Arrival]:
         if one.role not in _UNDER_WAY:
             for node in one.nodes:
                 yield Arrival(one.id, node, False)
-                if one.role in PROMOTED:
+                if is_promoted(one.role):
                     yield Arrival(one.id, node, True)
 
 
-def _at_rest(world: World) -> tuple[State, bytes] | str:
+def _at_rest(world: World) -> ClusterState | str:
     """The state according to the scheduler if it has no pending actions; otherwise why the cluster
     has not settled."""
     cib = live_cib(world)
@@ -132,7 +129,6 @@ def _at_rest(world: World) -> tuple[State, bytes] | str:
         return cib.why
     try:
         with Scheduler(30.0) as scheduler:
-            state = read(scheduler.run(cib).out)
+            return idle(scheduler, cib)
     except SchedulerError as error:
         return str(error)
-    return "there are pending actions" if state.moving else (state, cib)

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from hadoctor.drill.outcome import Gap, Leg, Outcome
     from hadoctor.drill.poll import Silence
     from hadoctor.drill.preview import Preview
-    from hadoctor.verdict.types import Down, Move
+    from hadoctor.scheduler.moves import Down, Move
 
 Lines = Iterator[list[Piece]]
 

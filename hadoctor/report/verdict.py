@@ -9,7 +9,8 @@ from hadoctor.report.frame import Piece
 from hadoctor.report.text import plural, printable
 
 if TYPE_CHECKING:
-    from hadoctor.verdict.types import Down, Loss, Move, Verdict
+    from hadoctor.scheduler.moves import Down, Move
+    from hadoctor.verdict.types import Loss, Verdict
 
 MOST = 8
 """Only so many moves, and resources with the same reason, are shown without -v."""

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from hadoctor.model.pacemaker.fence_device import KDUMP, FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import banned_from, bans
-from hadoctor.model.pacemaker.watchdog import runs, watchdog_timeout
+from hadoctor.model.pacemaker.watchdog import self_fencing
 
 
 class Fencing:
@@ -22,7 +22,7 @@ class Fencing:
     def __init__(self, pacemaker: Pacemaker, nodes: Iterable[str]) -> None:
         """`nodes`: the nodes that run corosync."""
         self.on = pacemaker.fencing is not False
-        self.watchdog = watchdog_timeout(pacemaker) is not None and runs(pacemaker) is not False
+        self.watchdog = self_fencing(pacemaker)
         self._pacemaker = pacemaker
         self._nodes = {name.lower() for name in nodes}
         self._bans = bans(pacemaker, self._nodes)

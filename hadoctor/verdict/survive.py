@@ -8,25 +8,25 @@ the cluster has settled.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from hadoctor.facts.node.cluster import Ban, ClusterState
 from hadoctor.model.cib.schemas import NAMES, first_with_schema
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker import values, watchdog
+from hadoctor.model.pacemaker import watchdog
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.lean import lean
+from hadoctor.scheduler.moves import Down, Stopped, down, moves, placed, replica, stopped, without
+from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
+from hadoctor.scheduler.start import Start, start
+from hadoctor.scheduler.transition import Transition
 from hadoctor.syntax.element import Element
 from hadoctor.target import leading_release
 from hadoctor.verdict import quorum
 from hadoctor.verdict.fencing import Fencing
-from hadoctor.verdict.lean import lean
-from hadoctor.verdict.moves import moves, placement, together, totals, without
-from hadoctor.verdict.reasons import Reasons
-from hadoctor.verdict.settle import Rested, down, settle, settle_quickly
-from hadoctor.verdict.simulate import NAME, Scheduler, SchedulerError
-from hadoctor.verdict.start import Start, start
-from hadoctor.verdict.state import State
-from hadoctor.verdict.types import Down, Loss, Verdict
+from hadoctor.verdict.types import Loss, Placement, Verdict
 
 LIMIT = 60.0
 """Seconds for one configuration."""
@@ -74,10 +74,12 @@ class _Judge:
         self.running = [(id_, node) for id_, node in configuration.running if node in first.nodes]
         self.fencing = Fencing(self.pacemaker, first.nodes)
         self.options = ("--watchdog=true",) if self.fencing.watchdog else ()
+        self.bans: tuple[Ban, ...] | None = None
 
     def verdict(self) -> Verdict:
         version = self.scheduler.version()
         before = self._start(version)
+        never = self._never(before)
         # If nothing runs, nothing can be lost.
         nodes = self.first.nodes if self._running(before.state) else ()
         if self.large:
@@ -88,15 +90,15 @@ class _Judge:
             self.given.path,
             f"{NAME} {version}".strip(),
             nodes=self.first.nodes,
-            never=self._never(before.state),
+            never=never,
             losses=tuple(losses),
             assumed=tuple(self._assumed(before)),
-            placement=placement(before.state, self.pacemaker),
+            placement=self._placement(before.state),
         )
 
     # The start
 
-    def _start(self, version: str) -> Rested:
+    def _start(self, version: str) -> Transition:
         """If the text names no schema, the newest one may be too new for the scheduler."""
         first_error: SchedulerError | None = None
         series = leading_release(version)[:2]
@@ -114,51 +116,59 @@ class _Judge:
 
     def _rest(
         self, scheduler: Scheduler, cib: bytes, *event: str, options: tuple[str, ...] = ()
-    ) -> Rested:
+    ) -> Transition:
         """The cluster after an event."""
-        after = settle_quickly if self.large else settle
-        return after(scheduler, cib, *event, options=(*self.options, *options))
+        return settle(scheduler, cib, *event, options=(*self.options, *options), quickly=self.large)
 
-    def _never(self, state: State) -> tuple[Down, ...]:
-        reasons = Reasons(self.pacemaker, state, self._idle())
-        placed = totals(state, self.pacemaker)
-        idle = [id_ for id_, where in placed.items() if not where.nodes]
-        found = [Down(name, reasons.why(id_)) for name, id_ in self._named(idle)]
-        for id_, where in placed.items():
-            resource = self.pacemaker.resources[id_]
-            promotable = resource.kind == "primitive" and resource.promotable is True
+    def _never(self, start: Transition) -> tuple[Down, ...]:
+        found, resources = placed(start.state, self.pacemaker), self.pacemaker.resources
+        gone = {id_: False for id_, where in found.items() if not where.nodes}
+        for id_, where in found.items():
+            promotable = resources[id_].kind == "primitive" and resources[id_].promotable is True
             if promotable and where.nodes and not where.promoted:
-                found.append(Down(id_, reasons.why(id_, unpromoted=True)))
-        return tuple(found)
+                gone[id_] = True
+        return self._down(self.scheduler, gone, start, start)
 
-    def _named(self, ids: list[str]) -> list[tuple[str, str]]:
-        return list(together(ids, self.pacemaker).items())
+    def _down(
+        self,
+        scheduler: Scheduler,
+        gone: Stopped,
+        start: Transition,
+        after: Transition,
+        cause: str = "",
+    ) -> tuple[Down, ...]:
+        """Only Pacemaker evaluates rules and patterns. No loss changes the result, so it is asked once."""
+        asked = any(one.rules or one.pattern for one in self.pacemaker.locations)
+        if gone and asked and not cause and self.bans is None:
+            self.bans = scheduler.bans(start.cib)
+        state = after.state._replace(bans=self.bans or ())
+        return down(gone, state, self.pacemaker, after.blocked, cause)
 
-    def _idle(self) -> str:
-        """Why the cluster starts nothing at all; empty if it does."""
-        for name in ("maintenance-mode", "stop-all-resources"):
-            setting = self.pacemaker.property(name)
-            if setting is not None and values.boolean(setting.value or "") is True:
-                return f"{name} is on"
-        if self.fencing.on and not self.fencing.possible:
-            return "fencing is on but there is no fence device, so the cluster starts nothing"
-        return ""
+    def _placement(self, state: ClusterState) -> tuple[Placement, ...]:
+        hosts = {replica(one): host for one in state.resources for host in one.nodes}
+
+        def on(nodes: Iterable[str]) -> tuple[str, ...]:
+            return tuple(sorted({hosts.get(node, node) for node in nodes}))
+
+        found = placed(state, self.pacemaker)
+        return tuple(Placement(id_, on(one.nodes), on(one.promoted)) for id_, one in found.items())
 
     # The loss of a node
 
-    def _loss(self, scheduler: Scheduler, node: str, before: Rested) -> Loss:
+    def _loss(self, scheduler: Scheduler, node: str, before: Transition) -> Loss:
         left = quorum.rest(node, len(self.first.nodes), self.corosync)
         notes: list[str] = []
         unfenced = self.fencing.why_not(node) if self.fencing.on and self.fencing.possible else ""
         try:
             if unfenced or len(self.first.nodes) == 1:
-                after = Rested(without(before.state, node), b"", frozenset(), True)
+                state = without(before.state, node, self.pacemaker)
+                after = Transition(state, before.cib, (), {}, frozenset(), finished=True)
             else:
                 options = () if left.quorate else ("--quorum=false",)
                 after = self._rest(scheduler, before.cib, f"--node-fail={node}", options=options)
         except SchedulerError as error:
             return Loss(node, unchecked=str(error))
-        whole = self._idle()
+        whole = ""
         if unfenced:
             whole = f"{node} cannot be fenced ({unfenced}), so it may still be running"
             notes.append(whole)
@@ -166,32 +176,33 @@ class _Judge:
             policy = self._policy()
             said = f"the remaining nodes have no quorum ({left.votes}; no-quorum-policy={policy})"
             notes.append(said)
-            whole = whole or ("" if policy == "ignore" else said)
-        if not after.at_rest:
+            whole = "" if policy == "ignore" else said
+        if not after.finished:
             notes.append("the cluster never settles: there are always new actions")
+        gone = stopped(before.state, after.state, self.pacemaker)
         return Loss(
             node,
             moves(before.state, after.state, self.pacemaker),
-            down(before.state, after.state, self.pacemaker, whole),
+            self._down(scheduler, gone, before, after, whole),
             running=self._running(after.state),
             fenced=node in after.fenced,
             quorum=left.quorate,
             notes=tuple(notes),
-            placement=placement(after.state, self.pacemaker),
+            placement=self._placement(after.state),
         )
 
-    def _running(self, state: State) -> int:
+    def _running(self, state: ClusterState) -> int:
         """The number of running resources, without fence devices."""
         return sum(
             bool(where.nodes) and not self.pacemaker.resources[id_].is_fencing
-            for id_, where in totals(state, self.pacemaker).items()
+            for id_, where in placed(state, self.pacemaker).items()
         )
 
     def _policy(self) -> str:
         setting = self.pacemaker.property("no-quorum-policy")
         return (setting.value or "stop") if setting is not None else "stop"
 
-    def _assumed(self, before: Rested) -> Iterator[str]:
+    def _assumed(self, before: Transition) -> Iterator[str]:
         said = quorum.assumed(len(self.first.nodes), self.corosync)
         if said:
             yield said
@@ -205,7 +216,7 @@ class _Judge:
         if self.running:
             yield "resources other than clones begin where they run now"
         yield from self.first.assumed
-        if not before.at_rest:
+        if not before.finished:
             yield (
                 "an initial state that never settles:"
                 " even with all nodes online, there are always new actions"

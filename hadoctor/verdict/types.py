@@ -4,17 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-
-class Move(NamedTuple):
-    """A resource that runs elsewhere after the loss."""
-
-    resource: str
-    """A primitive, or a group whose members all move the same way."""
-    origin: tuple[str, ...]
-    """The nodes that it leaves; empty if it was only promoted."""
-    to: tuple[str, ...]
-    promoted: bool = False
-    """Whether only the promoted role moves."""
+from hadoctor.scheduler.moves import Down, Move
 
 
 class Placement(NamedTuple):
@@ -23,13 +13,6 @@ class Placement(NamedTuple):
     resource: str
     nodes: tuple[str, ...] = ()
     promoted: tuple[str, ...] = ()
-
-
-class Down(NamedTuple):
-    """A resource that is down, and why."""
-
-    resource: str
-    why: str
 
 
 class Loss(NamedTuple):

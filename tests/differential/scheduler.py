@@ -16,9 +16,9 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.option import Option, Place, Type
 from hadoctor.model.pacemaker.options import option
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.simulate import program
+from hadoctor.scheduler.start import start
 from hadoctor.target import Targets
-from hadoctor.verdict.simulate import program
-from hadoctor.verdict.start import start
 from tests.required import require
 
 # Without a fence device nothing would start, and a transition would consist of probes only.

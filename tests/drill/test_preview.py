@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from hadoctor.drill.guard import expected
-from hadoctor.drill.preview import Preview, preview
+from hadoctor.drill.preview import Preview, standby_preview
 from hadoctor.facts.subject import Subject
 from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.lean import lean
+from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.start import start
 from hadoctor.target import DEFAULTS
-from hadoctor.verdict.lean import lean
-from hadoctor.verdict.settle import settle
-from hadoctor.verdict.simulate import Scheduler
-from hadoctor.verdict.start import start
-from hadoctor.verdict.types import Move
 from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.verdict.clusters import DATABASE, GROUP, THREE, TWO, UNFENCED
 
@@ -34,8 +34,8 @@ def of(text: str, node: str) -> Preview:
     pacemaker, cib = cluster(text)
     with Scheduler(30.0) as scheduler:
         rested = settle(scheduler, cib)
-    assert rested.at_rest
-    return preview(rested.cib, node, pacemaker)
+    assert rested.finished
+    return standby_preview(rested.cib, node, pacemaker)
 
 
 def test_a_group_moves() -> None:
@@ -68,6 +68,6 @@ def test_a_promoted_role_moves() -> None:
 
 def test_a_cluster_that_is_still_at_work() -> None:
     pacemaker, cib = cluster(TWO + GROUP + UNFENCED + STAY)
-    found = preview(cib, "alice", pacemaker)
+    found = standby_preview(cib, "alice", pacemaker)
     assert found.busy
     assert "still busy" in next(expected(found))

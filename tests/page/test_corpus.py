@@ -7,9 +7,9 @@ import os
 import subprocess
 from xml.etree import ElementTree
 
+from hadoctor.scheduler.start import start
 from hadoctor.target import DEFAULTS
 from hadoctor.verdict import survive
-from hadoctor.verdict.start import start
 from tests.differential.scheduler import Text, simulator
 from tests.page.pages import html, parsed, views, words
 from tests.shell.fixtures import CORPUS

@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from bench.verdict import cluster
-from hadoctor.verdict import simulate
+from hadoctor.scheduler import simulate
 from tests.diagnosis.recorded import recorded
 from tests.page.pages import FIXTURES, SHOP, html, parsed, views, words
 from tests.verdict import available

@@ -18,7 +18,7 @@ from hadoctor.inputs.snapshot import subjects
 from hadoctor.probe import node
 from hadoctor.probe.frozen import Frozen
 from hadoctor.repair.plan import Plan, plan
-from hadoctor.verdict.simulate import Scheduler
+from hadoctor.scheduler.simulate import Scheduler
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "nodes"
 CONF = "/etc/corosync/corosync.conf"

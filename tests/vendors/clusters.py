@@ -6,8 +6,8 @@ from pathlib import Path
 
 import hadoctor
 from hadoctor.finding import Severity
+from hadoctor.scheduler.start import start
 from hadoctor.target import DEFAULTS
-from hadoctor.verdict.start import start
 from tests.differential.scheduler import Text
 
 FIXTURES = Path(__file__).parents[2] / "fixtures" / "vendors"

@@ -6,8 +6,8 @@ import shlex
 
 import pytest
 
-from hadoctor.verdict import simulate
-from hadoctor.verdict.simulate import program
+from hadoctor.scheduler import simulate
+from hadoctor.scheduler.simulate import program
 from tests import required
 
 

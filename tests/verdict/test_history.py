@@ -2,7 +2,8 @@
 
 import pytest
 
-from hadoctor.verdict import history, settle, survive
+from hadoctor.scheduler import history, preview
+from hadoctor.verdict import survive
 from hadoctor.verdict.types import Placement
 from tests.verdict.available import each_scheduler  # noqa: F401
 from tests.verdict.clusters import DATABASE, FENCED, GROUP, TWO, corosync, judged, without
@@ -30,7 +31,7 @@ def test_same_verdict(more, conf, recorded, monkeypatch):
         return found
 
     monkeypatch.setattr(survive, "LARGE", 0)
-    monkeypatch.setattr(settle, "record", record)
+    monkeypatch.setattr(preview, "record", record)
     assert judged(text, conf) == slow
     assert used == [recorded] * 3
 
@@ -38,7 +39,7 @@ def test_same_verdict(more, conf, recorded, monkeypatch):
 def test_the_scheduler_has_nothing_to_correct(monkeypatch):
     """A wrong digest would restart every resource: the verdict would be right, but slow."""
     monkeypatch.setattr(survive, "LARGE", 0)
-    monkeypatch.setattr(settle, "STEPS", 2)
+    monkeypatch.setattr(preview, "STEPS", 2)
     verdict = judged(TWO + GROUP + FENCED + "location l site 50: bob\n")
     assert not without("bob", verdict).notes
     assert Placement("ip", ("bob",)) in verdict.placement

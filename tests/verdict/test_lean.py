@@ -8,9 +8,9 @@ from hadoctor.facts.subject import Subject
 from hadoctor.inputs.files import from_bytes
 from hadoctor.model.cib.text import render
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.lean import lean
 from hadoctor.target import DEFAULTS
 from hadoctor.verdict import survive
-from hadoctor.verdict.lean import lean
 from tests.verdict import available
 from tests.verdict.clusters import DATABASE, FENCED, GROUP, THREE, judged
 

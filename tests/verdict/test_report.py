@@ -11,7 +11,8 @@ import pytest
 
 import hadoctor
 from hadoctor.report import human, renderer
-from hadoctor.verdict.types import Down, Loss, Move, Verdict
+from hadoctor.scheduler.moves import Down, Move
+from hadoctor.verdict.types import Loss, Verdict
 from tests.examples import check
 from tests.verdict import available
 from tests.verdict.clusters import FENCED, GROUP, TWO

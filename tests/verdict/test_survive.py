@@ -46,7 +46,7 @@ def test_what_is_banned_from_the_other_node_stays_down_and_what_needs_it_too() -
     text = TWO + GROUP + FENCED + "location not-bob site -inf: bob\n"
     text += "primitive dep Dummy\ncolocation with inf: dep site\norder after Mandatory: site dep\n"
     loss = without("alice", judged(text))
-    assert down(loss)["site"] == "no node can run it: bob: banned by 'not-bob'"
+    assert down(loss)["site"] == "'not-bob' bans it from bob"
     assert "'site', which is down" in down(loss)["dep"]
     assert without("bob", judged(text)).survived
 
@@ -58,8 +58,7 @@ def test_what_is_banned_everywhere_never_starts() -> None:
     assert verdict.never == (
         (
             "x",
-            "no node can run it: alice: banned by 'no-alice'; bob: banned by 'no-bob';"
-            " carol: banned by 'no-carol'",
+            "'no-alice' bans it from alice; 'no-bob' bans it from bob; 'no-carol' bans it from carol",
         ),
     )
     assert all(loss.survived for loss in verdict.losses)
@@ -144,16 +143,14 @@ def test_a_bundle_keeps_a_replica_and_its_address_goes_unmentioned() -> None:
         assert loss.survived
         assert {m.resource for m in loss.moves} <= {"web-docker-0", "web-docker-1"}
     lonely = text.replace("replicas=2", "replicas=1") + "location no web -inf: bob\n"
-    assert down(without("alice", judged(lonely))) == {
-        "web": "no node can run it: bob: banned by 'no'"
-    }
+    assert down(without("alice", judged(lonely))) == {"web": "'no' bans it from bob"}
 
 
 def test_a_promoted_role_that_may_be_on_one_node_only(each_stack) -> None:
     role = "Master" if each_stack.name == "debian11" else "Promoted"
     text = TWO + DATABASE + FENCED + f"location m dbs role={role} -inf: bob\n"
     loss = without("alice", judged(text))
-    assert down(loss) == {"db": "nothing is promoted: bob: 'm' bans it"}
+    assert down(loss) == {"db": "nothing is promoted: 'm' forbids promoting it on bob"}
     assert loss.running == 1
 
 

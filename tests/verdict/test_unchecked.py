@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.verdict import simulate
-from hadoctor.verdict.simulate import Scheduler, SchedulerError
+from hadoctor.scheduler import simulate
+from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.verdict.survive import Configuration, judge
 from tests.verdict import available
 from tests.verdict.clusters import FENCED, GROUP, THREE, TWO, UNFENCED, asked, judged

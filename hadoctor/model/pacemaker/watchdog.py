@@ -35,6 +35,11 @@ def fencing_timeout(pacemaker: Pacemaker) -> tuple[int, Setting | None] | None:
     return (size, setting) if size else (60_000, setting)
 
 
+def self_fencing(pacemaker: Pacemaker) -> bool:
+    """Whether the cluster may rely on the watchdog of a lost node instead of a fence device."""
+    return watchdog_timeout(pacemaker) is not None and runs(pacemaker) is not False
+
+
 def runs(pacemaker: Pacemaker) -> bool | None:
     """Whether Pacemaker found SBD running, as it says itself; None where it does not say."""
     setting = pacemaker.property("have-watchdog")

@@ -8,7 +8,8 @@ from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
 from hadoctor.report.html.views import Mark, View
 from hadoctor.report.text import plural
 from hadoctor.report.verdict import destinations, outcome, reasons
-from hadoctor.verdict.types import Down, Loss
+from hadoctor.scheduler.moves import Down
+from hadoctor.verdict.types import Loss
 
 ALL = 1_000_000
 CHANGES = {

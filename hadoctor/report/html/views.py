@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.copies import by_resource
+from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.report.html.clusters import Cluster
-from hadoctor.verdict.state import PROMOTED
 from hadoctor.verdict.types import Loss, Placement, Verdict
 
 CONTAINERS = (":docker", ":podman", ":rkt")
@@ -112,4 +112,4 @@ def _mark(one: ResourceState) -> Mark:
         return Mark.FAILED
     if one.role.endswith("ing"):
         return Mark.BUSY
-    return Mark.PROMOTED if one.role in PROMOTED else Mark.RUNS
+    return Mark.PROMOTED if is_promoted(one.role) else Mark.RUNS

@@ -5,7 +5,8 @@ A resource should run, but is stopped on all nodes.
 ## Why
 
 Nobody has stopped it, and it has not failed. So something keeps it from starting: a constraint, a resource that it
-depends on, missing fencing, or the state of the nodes. `crm_simulate -sL` shows the scores of each node.
+depends on, missing fencing, or the state of the nodes. If the finding names no reason, `crm_simulate -sL` shows the
+scores of each node.
 
 ## When to ignore it
 
@@ -49,15 +50,15 @@ from hadoctor.facts.node.codes import meaning
 from hadoctor.facts.node.codes import said as told
 from hadoctor.facts.node.copies import plain
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.reasons import words
+from hadoctor.facts.stopped import Explanation
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
 from .._trouble import shown, with_agent_error
-from ._obstacles import obstacle
 from ._standing_still import Still, standing_still
-from ._waits_for import first_stopped
 
 
 @rule(
@@ -74,16 +75,17 @@ def resource_not_started(
     # One finding for all that wait for the same resource.
     stopped = {one.copies.id: one for one in standing_still(cluster, pacemaker)}
     found: dict[str, list[Still]] = {}
-    for name, first in first_stopped(pacemaker, stopped).items() if stopped else ():
+    explanation = Explanation(pacemaker, cluster)
+    for name, first in explanation.first_stopped(stopped).items():
         found.setdefault(first, []).append(stopped[name])
     for first, waiting in found.items():
         others = [one for one in waiting if one.copies.id != first]
-        yield _stopped(cluster, pacemaker, stopped[first], others, log)
+        yield _stopped(cluster, explanation, stopped[first], others, log)
 
 
 def _stopped(
     cluster: ClusterState,
-    pacemaker: Pacemaker,
+    explanation: Explanation,
     still: Still,
     others: list[Still],
     log: Log | Unknown,
@@ -96,7 +98,8 @@ def _stopped(
     elif still.proper:
         more, why = f": {still.doubt}", "this may be on purpose"
     else:
-        more, why = ", although it should run", obstacle(copies, cluster, pacemaker) or still.doubt
+        unknown = f"no reason found; {still.doubt}" if still.doubt else "no reason found"
+        more, why = ", although it should run", words(explanation.why(copies.id)) or unknown
     found = Finding(
         f"resource '{copies.id}' is stopped on all nodes{more}",
         at=shown(f'id="{copies.id}" role="Stopped"'),
@@ -120,7 +123,7 @@ def _stopped(
                 if n.health in ("red", "yellow")
             ),
         ),
-        why=why or "constraints, fencing or the state of the nodes keep it from starting",
+        why=why,
         fix=Fix(
             f"correct that; then: crm_resource --refresh --resource={copies.id}",
             (),

@@ -44,6 +44,8 @@ clone dbs db meta promotable=true
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import Instances, by_resource
+from hadoctor.facts.reasons import words
+from hadoctor.facts.stopped import Explanation
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import UNPROMOTED
@@ -53,7 +55,6 @@ from hadoctor.thing import resources
 
 from .._trouble import shown
 from ._standing_still import without_excuse
-from ._waits_for import first_stopped
 
 
 @rule(
@@ -68,17 +69,19 @@ from ._waits_for import first_stopped
 def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
     found = by_resource(cluster)
     demoted = [one for one in found if one.unpromoted and _should_be(one, pacemaker)]
+    explanation = Explanation(pacemaker, cluster)
     for still in without_excuse(cluster, pacemaker, demoted):
         copies = still.copies
         names = (copies.id, *copies.first.parents)
         bans = [*dict.fromkeys(ban.id for ban in cluster.bans if ban.resource in names)]
-        waits = first_stopped(pacemaker, [copies.id, *(one.id for one in found if not one.nodes)])
+        waits = explanation.first_stopped([copies.id, *(one.id for one in found if not one.nodes)])
         yield Finding(
             f"no instance of '{copies.id}' is promoted",
             at=shown(f'id="{copies.id}" role="{copies.first.role}"'),
             why=still.doubt
             if still.proper
-            else "its agent has set no promotion score, or a constraint forbids it"
+            else words(explanation.why(copies.id, promoted=True))
+            or "its agent has set no promotion score, or a constraint forbids it"
             + (f": see {quoted(bans)}" if bans else ""),
             severity=Severity.INFO if still.proper else None,
             about=resources(*names, *(name for name in waits if waits[name] == copies.id)),

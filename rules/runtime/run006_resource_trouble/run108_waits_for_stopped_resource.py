@@ -46,6 +46,7 @@ order data-first Optional: data web
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
+from hadoctor.facts.stopped import Explanation
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
@@ -53,7 +54,6 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
 from .._trouble import shown
-from ._waits_for import first_stopped
 
 
 @rule("RUN108", severity=Severity.WARNING, layer="resources", when=When.NOW)
@@ -62,14 +62,15 @@ def waits_for_stopped_resource(cluster: ClusterState, pacemaker: Pacemaker) -> F
     if cluster.at_work or not any(copies.stopped for copies in down.values()):
         return
     waiting: dict[str, list[str]] = {}
-    for name, first in first_stopped(pacemaker, down).items():
+    explanation = Explanation(pacemaker, cluster)
+    for name, first in explanation.first_stopped(down).items():
         if down[name].wanted and down[first].stopped:
             waiting.setdefault(first, []).append(name)
     for first, names in waiting.items():
         yield Finding(
             f"{quoted(names)} cannot run while '{first}' is stopped",
             at=shown(f'id="{names[0]}" role="Stopped"'),
-            why=f"a group or a constraint makes {'them' if names[1:] else 'it'} depend on '{first}'",
+            why="; ".join(f"{name}: {next(explanation.waits(name))}" for name in names[:3]),
             fix=Fix(f"start '{first}' by removing its target-role", (), Applicability.GUIDED),
             about=resources(first, *down[first].first.parents),
         )

@@ -3,8 +3,8 @@
 from hadoctor.drill.status import with_standby
 from hadoctor.repair.planners.transition import outlook
 from hadoctor.repair.step import Disruption
-from hadoctor.verdict.settle import settle
-from hadoctor.verdict.simulate import Scheduler
+from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.simulate import Scheduler
 from tests.drill.test_preview import STAY, cluster
 from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.verdict.clusters import FENCED, GROUP, TWO, UNFENCED

@@ -10,7 +10,6 @@ import re
 from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
 ENDED = b"\nRevised cluster status:"
-_SCORE = r"(?m)^\w+: (?P<id>\S+) allocation score on (?P<node>\S+): (?P<score>\S+)$"
 _FENCING = r"(?m)^ \* Fencing (?P<target>\S+) \("
 _NODE_ACTION = r" \* (?P<task>Shutdown|Fence \(\w+\)) (?P<node>\S+)"
 _RESOURCE_ACTION = r" \* (\S+) +(\S+) +\(([^()]+)\) *(?! )(?:due to (.*?))?( \(blocked\)|blocked)?"
@@ -20,14 +19,11 @@ _NOT_NODES = ("->", "Stopped", "Started", "Slave", "Master", "Unknown")
 def as_xml(out: bytes, status: bytes) -> bytes:
     """`status`: the XML of crm_mon for the resulting CIB. Raises ValueError rather than overlook an
     action."""
-    scores, heading, rest = out.decode("utf-8", "replace").partition("\nTransition Summary:\n")
+    _, heading, rest = out.decode("utf-8", "replace").partition("\nTransition Summary:\n")
     if not heading:
         raise ValueError("crm_simulate did not print its actions")
     summary, _, executed = rest.partition("\nExecuting cluster transition:\n")
     root = Element("pacemaker-result")
-    SubElement(root, "allocations").extend(
-        [Element("node_weight", one.groupdict()) for one in re.finditer(_SCORE, scores)]
-    )
     SubElement(root, "actions").extend(
         [_action(line) for line in summary.splitlines() if line.startswith(" * ")]
     )

@@ -24,10 +24,14 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from types import TracebackType
-from typing import NamedTuple, TypeVar
+from typing import TypeVar
 
+from hadoctor.facts.node.cluster import Ban
+from hadoctor.probe.pacemaker import read_cluster
+from hadoctor.probe.reply import reply
 from hadoctor.probe.world import ENVIRONMENT, FOLDERS
-from hadoctor.verdict.text_output import ENDED, as_xml
+from hadoctor.scheduler.text_output import ENDED, as_xml
+from hadoctor.scheduler.transition import Transition, read
 
 NAME = "crm_simulate"
 MONITOR = "crm_mon"
@@ -44,15 +48,6 @@ _NO_XML = rb"(?:Unknown|unrecognized) option '?--output-as"
 
 class SchedulerError(Exception):
     """The scheduler gave no answer; the text says why."""
-
-
-class Answer(NamedTuple):
-    """The output of one run (XML), and the resulting CIB."""
-
-    out: bytes
-    cib: bytes
-    finished: bool
-    """False if actions wait for each other, so that some never run."""
 
 
 def program(name: str = NAME) -> str | None:
@@ -97,25 +92,22 @@ class Scheduler:
         words = (out or err).decode("utf-8", "replace").split()
         return words[1] if words[:1] == ["Pacemaker"] and len(words) > 1 else ""
 
-    def run(self, cib: bytes, *options: str) -> Answer:
+    def bans(self, cib: bytes) -> tuple[Ban, ...]:
+        """The bans in force, including rules that are true; none if crm_mon does not answer."""
+        try:
+            root = reply(MONITOR, self._status(cib).decode("utf-8", "replace"))
+        except SchedulerError:
+            return ()
+        state = root and read_cluster(root)
+        return state.bans if state else ()
+
+    def run(self, cib: bytes, *options: str) -> Transition:
         """Simulates the next transition of the cluster in this CIB, with all its actions."""
-        if self._text_only:
-            return self._from_text(cib, options)
-        if self._cuts_off and options:
-            cib, options = self._changed(cib, options), ()
-        code, out, err = self._simulate(cib, ("--output-as=xml", *options))
-        if _FINAL_STATE in out:
-            return Answer(out, self._saved(out, err), finished=not code)
-        if re.search(_NO_XML, err):
-            self._text_only = True
-        elif code:
-            raise SchedulerError(self._said(out, err))
-        elif options:
-            # The output ends after the list of changes that the options make.
-            self._cuts_off = True
-        else:
-            raise SchedulerError(f"{NAME} did not print the final state")
-        return self.run(cib, *options)
+        try:
+            out, saved, code = self._as_xml(cib, options)
+            return read(out, saved, finished=not code)
+        except ValueError as error:
+            raise SchedulerError(str(error)) from None
 
     def plan(self, cib: bytes, *options: str) -> tuple[bytes, bytes]:
         """The CIB with the changes that the options make, and the graph of its next transition."""
@@ -143,34 +135,55 @@ class Scheduler:
                     process.kill()
                 raise
 
+    def _as_xml(self, cib: bytes, options: Sequence[str]) -> tuple[bytes, bytes, int]:
+        """The output, the resulting CIB and the exit code."""
+        if self._text_only:
+            return self._from_text(cib, options)
+        if self._cuts_off and options:
+            cib, options = self._changed(cib, options), ()
+        code, out, err = self._simulate(cib, ("--output-as=xml", *options))
+        if _FINAL_STATE in out:
+            return out, self._saved(out, err), code
+        if re.search(_NO_XML, err):
+            self._text_only = True
+        elif code:
+            raise SchedulerError(self._said(out, err))
+        elif options:
+            # The output ends after the list of changes that the options make.
+            self._cuts_off = True
+        else:
+            raise SchedulerError(f"{NAME} did not print the final state")
+        return self._as_xml(cib, options)
+
     def _changed(self, cib: bytes, options: Sequence[str]) -> bytes:
         """The CIB with the changes that the options make, before the cluster reacts."""
         _, out, err = self._on(cib, ("--run", f"--save-input={self._path('out.xml')}", *options))
         return self._saved(out, err)
 
-    def _from_text(self, cib: bytes, options: Sequence[str]) -> Answer:
+    def _from_text(self, cib: bytes, options: Sequence[str]) -> tuple[bytes, bytes, int]:
         code, out, err = self._simulate(cib, options)
         if ENDED not in out:
             raise SchedulerError(self._said(out, err))
         saved = self._saved(out, err)
-        arguments = ("--as-xml", "--inactive", f"--xml-file={self._path('out.xml')}")
-        _, status, _ = self._run(arguments, MONITOR)
-        try:
-            return Answer(as_xml(out, status), saved, finished=not code)
-        except ValueError as error:
-            raise SchedulerError(str(error)) from None
+        return as_xml(out, self._status(saved)), saved, code
+
+    def _status(self, cib: bytes) -> bytes:
+        form = "--as-xml" if self._text_only else "--output-as=xml"
+        return self._on(cib, (form, "--inactive"), MONITOR)[1]
 
     def _simulate(self, cib: bytes, options: Sequence[str]) -> tuple[int, bytes, bytes]:
         save = f"--save-output={self._path('out.xml')}"
-        return self._on(cib, ("--simulate", "--show-scores", save, *options))
+        return self._on(cib, ("--simulate", save, *options))
 
-    def _on(self, cib: bytes, arguments: Sequence[str]) -> tuple[int, bytes, bytes]:
-        for name in ("out.xml", "graph.xml"):
+    def _on(
+        self, cib: bytes, arguments: Sequence[str], name: str = NAME
+    ) -> tuple[int, bytes, bytes]:
+        for old in ("out.xml", "graph.xml"):
             with contextlib.suppress(FileNotFoundError):
-                os.unlink(self._path(name))
+                os.unlink(self._path(old))
         with open(self._path("in.xml"), "wb") as stream:
             stream.write(cib)
-        return self._run([f"--xml-file={stream.name}", *arguments])
+        return self._run([f"--xml-file={stream.name}", *arguments], name)
 
     def _saved(self, out: bytes, err: bytes, name: str = "out.xml") -> bytes:
         try:

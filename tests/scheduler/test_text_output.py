@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.verdict.state import read
-from hadoctor.verdict.text_output import as_xml
+from hadoctor.scheduler.text_output import as_xml
+from hadoctor.scheduler.transition import read
 
 RECORDED = Path(__file__).parents[2] / "fixtures" / "pacemaker-2.0"
 """Printed by Pacemaker 2.0.5 of Debian 11 for the loss of alice, which ran a group and a database."""
@@ -16,12 +16,12 @@ STATUS = (RECORDED / "crm_mon.xml").read_bytes()
 
 
 def test_the_loss_of_a_node():
-    state = read(as_xml(TEXT, STATUS))
-    assert state.moving
-    assert state.fenced == {"alice"}
-    assert state.online == state.eligible["ip"] == state.placed["web"].nodes == ("bob",)
-    assert state.placed["db"].promoted == ("bob",)
-    assert state.reasons["db"] == "node availability"
+    found = read(as_xml(TEXT, STATUS), b"", finished=True)
+    assert found.fenced == {"alice"}
+    assert {"fence node 'alice'", "move web from alice to bob"} <= set(map(str, found.actions))
+    assert [node.name for node in found.state.nodes if node.online] == ["bob"]
+    running = {(one.id, one.role, *one.nodes) for one in found.state.resources}
+    assert {("web", "Started", "bob"), ("db", "Master", "bob")} <= running
 
 
 def test_no_action_is_overlooked():
@@ -34,4 +34,6 @@ def test_damaged_output_is_read_or_rejected():
     for _ in range(200):
         cut = chance.randrange(len(TEXT))
         with suppress(ValueError):
-            read(as_xml(TEXT[:cut] + TEXT[cut + chance.randrange(40) :], STATUS))
+            read(
+                as_xml(TEXT[:cut] + TEXT[cut + chance.randrange(40) :], STATUS), b"", finished=True
+            )

@@ -1,0 +1,70 @@
+"""The XML output of crm_simulate: what the cluster does, and its state afterwards."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.copies import plain
+from hadoctor.probe.pacemaker import read_cluster
+from hadoctor.probe.reply import reply
+from hadoctor.syntax.element import Element
+
+
+class Action(NamedTuple):
+    task: str
+    """start, move, promote, fence …"""
+    resource: str
+    """Empty for an action on a whole node."""
+    node: str
+    origin: str = ""
+    """The node that the resource leaves."""
+
+    def __str__(self) -> str:
+        if not self.resource:
+            return f"{self.task} node '{self.node}'"
+        where = f"from {self.origin} to" if self.origin else "on"
+        return f"{self.task} {self.resource} {where} {self.node}"
+
+
+class Transition(NamedTuple):
+    state: ClusterState
+    """Afterwards. Only its nodes and resources are known."""
+    cib: bytes
+    """Afterwards."""
+    actions: tuple[Action, ...]
+    """Those that can run, fencing first."""
+    blocked: dict[str, str]
+    """By resource: the scheduler's own words for why an action cannot run."""
+    fenced: frozenset[str]
+    finished: bool
+    """False if actions wait for each other, so that some never run."""
+
+
+def read(out: bytes, cib: bytes, *, finished: bool) -> Transition:
+    """Raises ValueError if the output is incomplete."""
+    # The initial state is half of the output.
+    head, _, rest = out.partition(b"<cluster_status>")
+    text = (head + rest.partition(b"</cluster_status>")[2]).decode("utf-8", "replace")
+    root = reply("crm_simulate", text)
+    end = root and root.first("revised_cluster_status")
+    if root is None or end is None or (state := read_cluster(end)) is None:
+        raise ValueError("crm_simulate did not print the final state")
+    fencing = (one for part in root.all("transition") for one in part.all("fencing_action"))
+    fenced = [one.get("target") or "?" for one in fencing]
+    actions, blocked = [Action("fence", "", node) for node in fenced], {}
+    for one in (one for part in root.all("actions") for one in part.children):
+        action = _action(one)
+        if one.get("blocked") == "true":
+            blocked[plain(action.resource)] = one.get("reason") or ""
+        elif action.task.lower() != "leave":
+            actions.append(action)
+    return Transition(state, cib, tuple(actions), blocked, frozenset(fenced), finished)
+
+
+def _action(element: Element) -> Action:
+    node, dest = element.get("source") or element.get("node") or "", element.get("dest")
+    if element.tag == "node_action":
+        return Action((element.get("task") or "?").lower().partition(" ")[0], "", node or "?")
+    task, resource = element.get("action") or element.tag, element.get("resource") or "?"
+    return Action(task, resource, dest or node or "?", node if dest and dest != node else "")
