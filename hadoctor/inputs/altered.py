@@ -10,7 +10,7 @@ from hadoctor.facts.subject import PACEMAKER, Input, Subject, never
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
 from hadoctor.inputs.language import CIB, CONF, CRM
 from hadoctor.inputs.restore import Alteration, restore
-from hadoctor.inputs.typography import SOFT_HYPHEN, Typeset
+from hadoctor.inputs.typography import SOFT_HYPHEN, Typeset, invisible_in_value
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.names import bad_names
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -94,6 +94,8 @@ def _doubt(file: Source, text: Source, harmful: list[Alteration], characters: st
     original = restore(file.data).text if harmful else file.text
     if original.count(SOFT_HYPHEN) > text.text.count(SOFT_HYPHEN):
         return "type these words again: a soft hyphen may stand for '-' or for nothing"
+    if invisible_in_value(text.text):
+        return "replace them by hand: a quoted value also has an invisible one, which may be meant"
     lines = original.split("\n")
     for start, end in text.secrets_within(0, len(text.data)):
         secret = text.text[start:end].partition("\n")[0].strip("\"'")

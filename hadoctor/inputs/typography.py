@@ -95,6 +95,13 @@ class Typeset:
         return self._soft_hyphen if character == SOFT_HYPHEN else meant
 
 
+def invisible_in_value(text: str) -> bool:
+    """Whether a quoted value has an odd space, or a character without width."""
+    invisible = rf"{_SPACE}|{SOFT_HYPHEN}|\xe2\x80[\x8b-\x8d]|\xe2\x81\xa0"
+    values = re.finditer(r"""(?m)^[ \t]*#.*|("[^"\n]*"|'[^'\n]*')""", text)
+    return any(one[1] and re.search(invisible, one[1]) for one in values)
+
+
 @cache
 def _known() -> dict[str, tuple[str, str]]:
     return {

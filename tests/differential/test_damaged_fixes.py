@@ -47,7 +47,7 @@ CRM = """\
 node 1: web-1
 node 2: web-2
 primitive first-db Dummy \\
-    params state="/run/db.state" \\
+    params state="/run/a state" \\
     meta target-role=Stopped resource-stickiness=-10
 location never first-db -inf: web-2
 property stonith-enabled=false
