@@ -5,7 +5,7 @@ from __future__ import annotations
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.clock import Synchronization
 from hadoctor.probe.query import ask
-from hadoctor.probe.watched import missed, optional
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 TRACKING = ("chronyc", "-n", "-c", "tracking")
@@ -19,13 +19,10 @@ def state(world: World) -> Synchronization | Unknown:
     if isinstance(ran, Unknown):
         return ran
     found = read_tracking(ran.out)
-    sources = ask(world, "chronyc", "-n", "-c", "sources")
+    sources = ask(world, "chronyc", "-n", "-c", "sources", having=",")
     if isinstance(found, Unknown) or isinstance(sources, Unknown):
         return found
     counted = read_sources(sources.out)
-    if sources.out.strip() and not counted:
-        missed(world, Unknown("unexpected output of 'chronyc sources'"))
-        return found
     return found.with_sources(counted)
 
 

@@ -38,7 +38,7 @@ def devices(world: World) -> FenceDevices | Unknown:
 
 
 def _members(world: World) -> tuple[str, ...]:
-    ran = ask(world, "crm_node", "-l")
+    ran = ask(world, "crm_node", "-l", having=" ")
     return () if isinstance(ran, Unknown) else read_members(ran.out)[:MOST]
 
 

@@ -27,7 +27,7 @@ _POLICY = re.compile(r"src (\S+) dst (\S+) (?:proto (\S+))?.*\bdir (in|out) (.*)
 
 
 def ipsec(world: World) -> Ipsec | Unknown:
-    ran = ask(world, "ip", "-o", "xfrm", "policy")
+    ran = ask(world, "ip", "-o", "xfrm", "policy", having="src ")
     if isinstance(ran, Unknown):
         return ran
     policies = tuple(read_policies(ran.out))

@@ -9,6 +9,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.power_key import PowerKey
 from hadoctor.probe.dropins import FOLDERS, files
 from hadoctor.probe.gather import Probe
+from hadoctor.probe.query import ask
 from hadoctor.probe.systemctl import show
 from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
@@ -39,7 +40,7 @@ def power_key(world: World) -> PowerKey | Unknown:
             "" if isinstance(data, Unknown) else data.decode("latin-1")
         ):
             found = PowerKey(action, path, line, active)
-    ran = optional(world).run(*ASK) if active else Unknown("it is not running")
+    ran = ask(optional(world), *ASK, having='s "') if active else Unknown("it is not running")
     said = None if isinstance(ran, Unknown) else re.fullmatch(r's "([\w-]+)"\s*', ran.out)
     return found._replace(running=said[1]) if said else found
 

@@ -17,7 +17,7 @@ _HARMLESS = re.compile(r"netem|tbf rate (\d+[MGT]|\d{4,}K)bit")
 
 
 def qdiscs(world: World) -> Qdiscs | Unknown:
-    ran = ask(world, "tc", "qdisc", "show")
+    ran = ask(world, "tc", "qdisc", "show", having="qdisc ")
     return ran if isinstance(ran, Unknown) else read_qdiscs(ran.out)
 
 

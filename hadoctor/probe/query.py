@@ -13,13 +13,22 @@ NO_OPTION = "invalid option"
 
 
 def ask(
-    world: World, *command: str, limit: float = LIMIT, codes: tuple[int, ...] = (0,)
+    world: World,
+    *command: str,
+    limit: float = LIMIT,
+    codes: tuple[int, ...] = (0,),
+    having: str = "",
 ) -> Ran | Unknown:
-    """`codes`: the exit codes that come with an answer."""
+    """`codes`: the exit codes that come with an answer. `having`: a text in every answer that is not
+    empty."""
     ran = world.run(*command, limit=limit)
-    if isinstance(ran, Unknown) or ran.code in codes:
+    if isinstance(ran, Unknown):
         return ran
-    return refused(world, command, complaint(ran))
+    if ran.code not in codes:
+        return refused(world, command, complaint(ran))
+    if ran.out.strip() and having not in ran.out:
+        return missed(world, Unknown(f"unexpected output of {command[0]}"))
+    return ran
 
 
 def refused(world: World, command: tuple[str, ...], why: str) -> Unknown:

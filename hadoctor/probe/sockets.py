@@ -16,7 +16,7 @@ _USER = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
 
 
 def sockets(world: World) -> Sockets | Unknown:
-    ran = ask(optional(world), "ss", "-H", "-a", "-u", "-n", "-p")
+    ran = ask(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", having=":")
     if not isinstance(ran, Unknown):
         return Sockets(tuple(read_ss(ran.out)))
     # This source does not show the interfaces that sockets are bound to.

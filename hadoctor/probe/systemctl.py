@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.identity import runs_systemd
 from hadoctor.probe.query import ask
+from hadoctor.probe.watched import missed
 from hadoctor.probe.world import World
 
 
@@ -23,7 +24,7 @@ def show(
         return ran
     blocks = read_show(ran.out)
     if len(blocks) != len(units):
-        return Unknown("unexpected output of 'systemctl show'")
+        return missed(world, Unknown("unexpected output of 'systemctl show'"))
     both = zip(units, blocks, strict=True)
     return {unit: found for unit, found in both if found.get("LoadState") != "not-found"}
 

@@ -39,7 +39,7 @@ def unit_files(world: World) -> UnitFiles | Unknown:
     stems = sorted({name.removesuffix(".service") for name in names})
     patterns = [f"{stem}.{kind}" for stem in stems for kind in KINDS]
     # Newer releases give exit code 1 if none of them exists.
-    ran = ask(world, *COMMAND, "--", *patterns, codes=(0, 1))
+    ran = ask(world, *COMMAND, "--", *patterns, codes=(0, 1), having=".")
     if isinstance(ran, Unknown):
         return ran
     if ran.code and ran.err.strip():

@@ -85,6 +85,21 @@ def test_a_command_without_an_answer_adds_no_finding(failure):
             assert report.unseen or failure != "late", command
 
 
+@pytest.mark.parametrize("program", ["tc", "ss", "systemctl", "crm_node", "busctl", "firewall-cmd"])
+@pytest.mark.parametrize("failure", ["failed", "garbled"])
+def test_nonsense_is_not_an_empty_list(program, failure):
+    def missing(world):
+        facts = node.ask(world).node.facts
+        unknown = {kind.__name__ for kind in facts if isinstance(facts[kind], Unknown)}
+        return unknown | set(facts[Gaps].by_fact)
+
+    usual = missing(Frozen(answers()))
+    commands = [one for one in answers()["run"] if one.startswith(f"{program}\0")]
+    assert commands
+    for command in commands:
+        assert missing(with_answer("run", command, FAILURES[failure])) > usual, command
+
+
 def test_a_slow_firewall_cmd_gets_no_tick():
     world = with_answer("run", "firewall-cmd\0--list-all-zones", FAILURES["late"])
     snapshot = saved.load(saved.dump(node.ask(world).node).encode())
