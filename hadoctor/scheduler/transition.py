@@ -56,7 +56,8 @@ def read(out: bytes, cib: bytes, *, finished: bool) -> Transition:
     for one in (one for part in root.all("actions") for one in part.children):
         action = _action(one)
         if one.get("blocked") == "true":
-            blocked[plain(action.resource)] = one.get("reason") or ""
+            name = plain(action.resource)
+            blocked[name] = one.get("reason") or blocked.get(name, "")
         elif action.task.lower() != "leave":
             actions.append(action)
     return Transition(state, cib, tuple(actions), blocked, frozenset(fenced), finished)

@@ -7,7 +7,7 @@ from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
 from tests.drill.test_preview import STAY, cluster
 from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
-from tests.verdict.clusters import FENCED, GROUP, TWO, UNFENCED
+from tests.verdict.clusters import DATABASE, FENCED, GROUP, TWO, UNFENCED
 
 
 def settled(text):
@@ -21,6 +21,19 @@ def test_moves_and_stops():
     one = with_standby(cib, "alice")
     assert outlook(cib, one).lines == ("move ip from alice to bob", "move web from alice to bob")
     assert outlook(cib, with_standby(one, "bob")).lines == ("stop ip on alice", "stop web on alice")
+
+
+def test_only_starts_are_less_than_a_failover():
+    cib = settled(TWO + GROUP + UNFENCED + STAY)
+    moved = with_standby(cib, "alice")
+    assert outlook(cib, cib).disruption is Disruption.NONE
+    assert outlook(cib, moved).disruption is Disruption.FAILOVER
+    assert outlook(cib, moved).touched == {"ip", "web"}
+    assert outlook(moved, cib).endswith("pending action: move ip from alice to bob")
+    cib = settled(
+        TWO + DATABASE.replace("promotable=true", "promotable=true target-role=Stopped") + UNFENCED
+    )
+    assert outlook(cib, cib.replace(b'"Stopped"', b'"Started"')).disruption is Disruption.RESTART
 
 
 def test_fencing():
