@@ -21,6 +21,7 @@ from hadoctor.facts.subject import Input
 from hadoctor.inputs.installed import installed
 from hadoctor.logs.timeline import Entry
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.node_lists import lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import Targets
 
@@ -83,7 +84,9 @@ def _listed(node: Member) -> set[str]:
     """The nodes of its cluster, as Pacemaker or else corosync names them."""
     cib, conf = node.facts.get(Pacemaker), node.facts.get(Corosync)
     if isinstance(cib, Pacemaker) and cib.members:
-        return {one.name for one in cib.members if one.name}
+        both = lists(conf, cib) if isinstance(conf, Corosync) else None
+        gone = both.forgotten if both else []  # PCM032 reports them.
+        return {one.name for one in cib.members if one.name and one not in gone}
     return (
         {one.name.text for one in conf.nodes if one.name} if isinstance(conf, Corosync) else set()
     )

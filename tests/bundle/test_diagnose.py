@@ -212,3 +212,12 @@ def test_a_node_is_named_once():
     command = [sys.executable, "-m", "hadoctor", "diagnose", "--format", "nagios"]
     done = subprocess.run([*command, bundle("healthy-crmsh4")], capture_output=True, text=True)
     assert " - node1: not checked: membership" in done.stdout
+
+
+def test_a_forgotten_node_is_no_missing_bundle(diagnose, tmp_path):
+    for path in unpacked("healthy-sos", tmp_path).rglob("*"):
+        if path.is_file() and b"</nodes>" in (data := path.read_bytes()) and b"<cib " in data:
+            path.write_bytes(data.replace(b"</nodes>", b'<node id="9" uname="stale"/></nodes>'))
+    assert "PCM032" in codes(diagnose(tmp_path)[1])
+    lines = diagnose(tmp_path, format_="human")[1].splitlines()
+    assert not [line for line in lines if "stale" in line and "no bundle" in line]
