@@ -28,7 +28,8 @@ primitive web apache meta target-role=Started op monitor interval=10s
 
 ## Sources
 * Pacemaker Explained: target-role, is-managed, maintenance
-* crm_simulate of Pacemaker 2.1.5 and 3.0.0
+* crm_simulate -S of Pacemaker 2.1.5 and 3.0.0, and a running cluster: the managed members of an unmanaged group are
+  listed under "Start", but the transition fails and they stay stopped
 * DRBD user's guide: stacked resources; two SAN-backed Pacemaker clusters
 """
 
