@@ -33,12 +33,39 @@ class LateError(AgentError):
 
 
 _AS_ROOT = "allow this user to run Python with sudo, or log in as root"
+# A banner or a login script may print anything, so the patterns must not match ordinary sentences.
 _KNOWN = (
     (
         f"(?m)^{NO_PYTHON}",
         Failure.NO_PYTHON,
         "it has no Python 3.6 or newer",
         "install python3 there",
+    ),
+    # Before those of ssh: if sudo has spoken, the login has worked, whatever else was printed.
+    (
+        r"sudo(-rs)?: .{0,40}(password|authentication) is required",
+        Failure.SUDO_PASSWORD,
+        "sudo needs a password",
+        "run hadoctor on a terminal, or log in as root",
+    ),
+    (
+        "sudo: (command )?not found",
+        Failure.SUDO,
+        "the user is not root, and sudo is not installed",
+        "log in as root",
+    ),
+    (
+        "must have a tty",
+        Failure.SUDO,
+        "sudo requires a terminal",
+        "turn off requiretty for this user, or log in as root",
+    ),
+    (
+        "not in the sudoers|is not allowed to (execute|run sudo)|may not run sudo"
+        "|I'm afraid I can't do that",
+        Failure.SUDO,
+        "sudo does not allow it",
+        _AS_ROOT,
     ),
     (
         "IDENTIFICATION HAS CHANGED",
@@ -77,34 +104,10 @@ _KNOWN = (
         "check the node on its console",
     ),
     (
-        "timed out|No route to host|Network is unreachable|Host is down",
+        r"(Connection|Operation|port \d+) timed out|No route to host|Network is unreachable|Host is down",
         Failure.OFF,
         "it does not answer on the network",
         "check its power, its network and its firewall",
-    ),
-    (
-        "password is required|authentication is required",
-        Failure.SUDO_PASSWORD,
-        "sudo needs a password",
-        "run hadoctor on a terminal, or log in as root",
-    ),
-    (
-        "sudo: (command )?not found",
-        Failure.SUDO,
-        "the user is not root, and sudo is not installed",
-        "log in as root",
-    ),
-    (
-        "must have a tty",
-        Failure.SUDO,
-        "sudo requires a terminal",
-        "turn off requiretty for this user, or log in as root",
-    ),
-    (
-        "not in the sudoers|not allowed to|may not run sudo",
-        Failure.SUDO,
-        "sudo does not allow it",
-        _AS_ROOT,
     ),
 )
 _BUSY = r"_exchange_identification|Connection (closed|reset) by \S+ port"
