@@ -39,7 +39,7 @@ def _needed(transfers: list[Transfer], host: Host, source: Host) -> tuple[str, s
     if drift is None:
         return "corosync does not answer, so it may still use the old file.", ""
     together = _together(host, source)
-    if not drift and (together or not key):
+    if not drift and together:
         same = f"the same key as {source.name}" if key else "these settings"
         return f"no reload or restart is needed: corosync already runs with {same}.", ""
     if together and all(one.reloadable for one in drift):
@@ -47,9 +47,16 @@ def _needed(transfers: list[Transfer], host: Host, source: Host) -> tuple[str, s
     risk = "Services on this node move or stop"
     if together:
         risk += ", and the other nodes must have quorum without it"
+    # The daemon does not show all of its settings, e.g. not a key in the file.
+    restart = "corosync must be restarted there to use the new file"
+    if not drift and not key:
+        restart = (
+            f"corosync shows the new settings, but has not joined {source.name}."
+            " If the network is fine, restart it there"
+        )
     units = ["pacemaker"] * site.pacemaker + ["corosync"]
     return (
-        f"corosync must be restarted there to use the new file. {risk}:",
+        f"{restart}. {risk}:",
         sh("systemctl stop -- {} && {}", units, site.start),
     )
 

@@ -14,6 +14,7 @@ from hadoctor.facts.node import drift
 from hadoctor.facts.node.files import Authkey, FileState
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.sockets import Sockets
 from hadoctor.inputs.corosync import subject
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync, CorosyncFile
@@ -58,7 +59,7 @@ class Host(NamedTuple):
         running = self.facts.get(RunningMap)
         if isinstance(running, Unknown) or not isinstance(conf, Corosync):
             return None
-        return drift.differences(conf, running)
+        return drift.differences(conf, running, self.facts.get(Sockets))
 
     def runs_with(self, conf: CorosyncFile) -> bool:
         found = self.drift(conf)

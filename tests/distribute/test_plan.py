@@ -157,6 +157,7 @@ def test_verification():
     assert unverified(transfer, cluster(GOOD, GOOD, GOOD)) == ""
 
 
+PORT = GOOD.replace(b"totem {", b"totem {\n interface {\n linknumber: 0\n mcastport: 5500\n }")
 RESTART = "systemctl stop corosync && systemctl start corosync"
 
 
@@ -165,6 +166,8 @@ RESTART = "systemctl stop corosync && systemctl start corosync"
     [
         (host(3, SLOW), "systemctl start corosync"),
         (host(3, SLOW, runs=GOOD), ""),
+        (host(3, SLOW, runs=GOOD, members=(3,)), RESTART),
+        (host(3, PORT, runs=PORT), RESTART),
         (host(3, SLOW, runs=SLOW), RELOAD),
         (host(3, SLOW, runs=SLOW, members=(3,)), RESTART),
         (host(3, SLOW, runs=conf(cluster_name="x")), RESTART),

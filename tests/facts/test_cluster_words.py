@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.drift import differences
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.sockets import Sockets, UdpSocket
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
@@ -65,6 +68,38 @@ def test_differences() -> None:
     assert changed(head + " token: 5s\n}\n" + NODES, totem_token="5000") == []
     # Secrets are not compared, because they are only known as stars.
     assert changed(head + " key: abc\n}\n" + NODES, totem_key="********") == []
+
+
+def test_keys_of_a_link_that_only_the_daemon_has() -> None:
+    knet = "totem {\n version: 2\n cluster_name: c\n}\n" + NODES
+    udp = knet.replace("version: 2", "version: 2\n transport: udp")
+
+    def only_running(text, **keys):
+        corosync = Corosync(parse(Source("corosync.conf", text.encode()), DEFAULT), DEFAULT)
+        link = {f"totem.interface.0.{key}": value for key, value in keys.items()}
+        found = differences(corosync, RunningMap({**RUNNING, **link}))
+        return [(d.key.rpartition(".")[2], d.reloadable) for d in found if d.written is None]
+
+    assert only_running(knet, mcastport="5500") == [("mcastport", False)]
+    assert only_running(knet, knet_link_priority="5") == [("knet_link_priority", True)]
+    assert only_running(udp, mcastaddr="239.1.1.1") == [("mcastaddr", False)]
+    # As corosync 3.1.7 stores them for this cluster name.
+    assert only_running(udp, mcastaddr="239.192.0.99", mcastport="5405") == []
+
+
+@pytest.mark.parametrize(
+    ("written", "bound", "differs"),
+    [("5600", 5405, True), ("", 5500, True), ("5600", 5600, False), ("", 5405, False)],
+)
+def test_a_reload_stores_a_port_without_using_it(written, bound, differs) -> None:
+    section = f" interface {{\n linknumber: 0\n mcastport: {written}\n }}\n" if written else ""
+    text = f"totem {{\n version: 2\n{section}}}\n{NODES}"
+    corosync = Corosync(parse(Source("corosync.conf", text.encode()), DEFAULT), DEFAULT)
+    stored = {"totem.interface.0.mcastport": written} if written else {}
+    running = RunningMap({**RUNNING, **stored, "runtime.members.1.ip": "r(0) ip(10.0.0.1) "})
+    sockets = Sockets((UdpSocket("10.0.0.1", bound, process="corosync"),))
+    found = [(d.running, d.reloadable) for d in differences(corosync, running, sockets)]
+    assert found == [(str(bound), False)] * differs
 
 
 def test_the_order_of_nodes_means_nothing() -> None:

@@ -2,28 +2,34 @@
 
 The keys of the running map are compared with those that the daemon would store from the file. Keys that it
 writes itself are left out: the address of each link, generated node ids, its own position in the list. Tested
-with corosync 3.1.7, which leaves keys that a reload cannot change as they were.
+with corosync 3.1.7. A reload leaves most keys that it cannot change as they were, but it stores a link's new
+port and keeps using the old one: only the sockets show that.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.sockets import Sockets
+from hadoctor.model.address import parse
+from hadoctor.model.clusters import derived
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.option import Option
 
-COMPARED = ("totem.", "nodelist.", "quorum.", "logging.")
+COMPARED = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
 SECRETS = ("totem.key",)
 _MADE = re.compile(
-    r"totem\.interface\.\d+\..*|totem\.(?:nodeid|config_path)|nodelist\.local_node_pos"
+    r"totem\.interface\.\d+\.member\..*|totem\.(?:nodeid|config_path)|nodelist\.local_node_pos"
     r"|nodelist\.node\.\d+\.nodeid|quorum\.cancel_wait_for_all"
 )
 """Keys that the daemon or a command writes, without one in the file."""
 _BIND = re.compile(r"totem\.interface\.\d+\.bindnetaddr|totem\.nodeid")
+_CHOSEN = re.compile(r"totem\.interface\.(\d+)\.(mcastport|mcastaddr)")
 _NODE = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
 
 
@@ -48,27 +54,62 @@ class Difference(NamedTuple):
         return f"{self.key} is '{self.running}', but '{self.written}' in the file"
 
 
-def differences(corosync: Corosync, running: RunningMap) -> tuple[Difference, ...]:
+def differences(
+    corosync: Corosync, running: RunningMap, sockets: Sockets | Unknown | None = None
+) -> tuple[Difference, ...]:
+    keys = running.keys
+    if isinstance(sockets, Sockets):
+        keys = {**keys, **dict(_ports(corosync, running, sockets))}
     written = {k: e for k, e in corosync.cmap.entries.items() if k.startswith(COMPARED)}
     spoiled = corosync.cmap.spoiled
     same_nodes = _nodes(running.keys) == _nodes({k: _text(e) for k, e in written.items()})
     found: list[Difference] = []
-    for key in sorted(written.keys() | running.keys.keys()):
+    for key in sorted(written.keys() | keys.keys()):
         if not key.startswith(COMPARED) or key in SECRETS or _BIND.fullmatch(key):
             continue
         if same_nodes and _NODE.fullmatch(key):
             continue
-        entry, value = written.get(key), running.keys.get(key)
+        entry, value = written.get(key), keys.get(key)
         if entry is None and (_MADE.fullmatch(key) or key in spoiled):
             continue
         text = None if entry is None else _text(entry)
-        if text != value:
-            section, _, name = key.rpartition(".")
+        if text != value and not _implied(corosync, key, value):
+            section, _, name = re.sub(r"\.\d+(?=\.)", "", key).rpartition(".")
             option = entry.option if entry else corosync.schema.option(section, name)
             # An unknown key has no effect, whether a reload stores it or not.
             reloadable = option is None or option.reloadable
             found.append(Difference(key, value, text, entry, option, reloadable))
     return tuple(found)
+
+
+def _ports(corosync: Corosync, running: RunningMap, sockets: Sockets) -> Iterator[tuple[str, str]]:
+    """The port on which the daemon listens for each link, as a key with its value."""
+    own = running.member(running.own_id)
+    addresses = own.addresses if own is not None else {}
+    for link in corosync.links:
+        address = addresses.get(link.number, "")
+        ports = {s.port for s in sockets.udp if s.process == "corosync" and s.address == address}
+        # Links may share an address. udp also uses the port below, udpu random ones for sending.
+        if ports and link.port and list(addresses.values()).count(address) == 1:
+            usual = max(ports) if corosync.transport == "udp" else min(ports)
+            port = link.port if link.port in ports else usual
+            yield f"totem.interface.{link.number}.mcastport", str(port)
+
+
+def _implied(corosync: Corosync, key: str, value: str | None) -> bool:
+    """Whether the daemon would choose this value for a link itself. Some releases store it."""
+    match = _CHOSEN.fullmatch(key)
+    link = next((one for one in corosync.links if match and str(one.number) == match[1]), None)
+    if match is None or link is None:
+        return False
+    if match[2] == "mcastport":
+        return not link.port or value == str(link.port)
+    if link.mcastaddr or value is None:
+        return False
+    group = derived(
+        corosync.text("totem.cluster_name") or "", link.number, 6 if ":" in value else 4
+    )
+    return corosync.transport != "udp" or bool(link.broadcast) or group in (None, parse(value))
 
 
 def _text(entry: Entry) -> str:

@@ -8,6 +8,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.drift import Difference, differences
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.sockets import Sockets
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import Corosync
@@ -38,8 +39,9 @@ def reload(
     quorum: QuorumState,
     stack: Stack | Unknown,
     site: Site,
+    sockets: Sockets | Unknown,
 ) -> Repairs:
-    found = differences(corosync, running)
+    found = differences(corosync, running, sockets)
     refused = [r for r in context.found if isinstance(r.finding.data, RefusedReload)]
     cures = (*filter(is_drift, context.found), *refused)
     if not cures or corosync.source.name != PATH or not reads_it(stack) or not site.complete:
