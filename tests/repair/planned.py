@@ -25,6 +25,7 @@ from hadoctor.repair.plan import Plan, plan
 from hadoctor.repair.step import Argv, Repair, Run
 from hadoctor.report.plan import machine
 from hadoctor.target import Targets
+from tests.repair.hostile import check_plan
 
 ORIGINS = {
     CONF: "/etc/corosync/corosync.conf",
@@ -64,6 +65,7 @@ def planned(
     plans = plan(looked.told, looked.facts, world, looked.targets, lambda _: True)
     assert plans.broken == ()
     assert json.loads(json.dumps(machine(plans))) == machine(plans)
+    check_plan(plans, looked.told, looked.facts, world, looked.targets)
     return plans
 
 

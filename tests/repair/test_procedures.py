@@ -9,10 +9,17 @@ import subprocess
 import pytest
 
 from hadoctor.facts.node.shell import Shell
+from hadoctor.facts.node.stack import Stack
+from hadoctor.model.corosync import Corosync
+from hadoctor.probe.frozen import Frozen
+from hadoctor.repair.context import Context
+from hadoctor.repair.procedures import authkey
+from hadoctor.repair.procedures.conf_text import model_of
 from hadoctor.repair.procedures.new_conf import Change, Effect, changed, everywhere
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Procedure
-from hadoctor.target import DEFAULT, TARGETS
+from hadoctor.target import DEFAULT, DEFAULTS, TARGETS
+from tests.commands.renamed import check_names
 
 from .planning import planned
 
@@ -85,6 +92,19 @@ def test_names_are_no_commands(effect: Effect) -> None:
     for line in lines:
         if line.startswith("$ "):
             assert "$(reboot)" not in line.replace("'$(reboot)'", "")
+
+
+@pytest.mark.parametrize("maker", [authkey.broken_key, authkey.weak_key])
+def test_the_path_of_the_key_is_no_command(maker) -> None:
+    def printed(rename):
+        text = f"totem {{\n keyfile: {rename('/srv/key')}\n}}\n".encode()
+        corosync = model_of(text, DEFAULTS)
+        facts = {Corosync: corosync, Stack: Stack(), Site: SITE}
+        given = {name: facts[kind] for name, kind in maker.needs.items()}
+        made = maker.make(Context((), (), Frozen({}), DEFAULTS), **given) if corosync else ()
+        return [line for one in made for line in one.lines]
+
+    check_names(printed, ["/srv/key"])
 
 
 def test_who_stops_corosync_starts_the_quorum_device_again() -> None:

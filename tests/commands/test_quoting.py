@@ -1,0 +1,55 @@
+"""Any name arrives as one word, in each shell that reads the command."""
+
+from __future__ import annotations
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from hadoctor.command import sh
+from hadoctor.facts.node.shell import Shell
+from hadoctor.repair.procedures.on_nodes import fetch, on_each, remote, send
+from tests.commands.bash import started
+
+NAMES = st.lists(st.sampled_from([*"a $`'\"\\\n\t;*!#~{}-é\u202e\udcff", "$(hit)", "$f"])).map(
+    "".join
+)
+ODD = "x$(hit) 'y"
+
+
+@settings(max_examples=50, deadline=None)
+@given(NAMES)
+def test_a_name_is_one_word(name):
+    show = sh("show {}", name)
+    command = sh("{}; {}    # {}", show, on_each([name], remote(show)), name)
+    assert command.isprintable()
+    assert started(command) == [["show", name], ["ssh", "--", f"root@{name}"], ["show", name]]
+
+
+def test_ordinary_names_stay_plain():
+    stop = remote(sh("systemctl stop -- {}", ["pacemaker", "a@b.service"]))
+    loop = "for node in n1 n2; do ssh root@$node systemctl stop pacemaker a@b.service; done"
+    assert on_each(["n1", "n2"], stop) == loop
+
+
+def test_a_name_is_not_an_option():
+    assert sh("systemctl stop -- {}", "-.mount") == "systemctl stop -- -.mount"
+
+
+def test_scp_reaches_an_ipv6_address():
+    nodes = ["fd00::1"]
+    assert started(on_each(nodes, send(nodes, "/k"))) == [["scp", "-p", "/k", "root@[fd00::1]:/k"]]
+
+
+@pytest.mark.parametrize("copy", [send(["n1"], ODD), fetch(["n1"], ODD, ODD)])
+def test_scp_gets_no_unusual_path(copy):
+    programs = started(on_each(["n1"], copy))
+    assert ["install", "-m", "600", "/dev/stdin", ODD] in [one[:5] for one in programs]
+    assert not {"scp", "hit"} & {one[0] for one in programs}
+
+
+@pytest.mark.parametrize("shell", Shell)
+def test_crm_gets_no_unusual_name(shell):
+    assert started(shell.standby(ODD)) == [["crm_standby", "--node", ODD, "--update", "on"]]
+    xpath = """//constraints/*[@id=concat("a", '"', "b")]"""
+    assert started(shell.delete_constraint('a"b')) == [["cibadmin", "--delete", "--xpath", xpath]]

@@ -1,0 +1,50 @@
+"""Plans each procedure of these tests again with hostile names, and lets bash read the commands."""
+
+from __future__ import annotations
+
+from hadoctor.facts import Facts
+from hadoctor.repair.plan import plan
+from hadoctor.repair.procedures.site import Site
+from tests.commands.renamed import check_names
+
+_SEEN = set()
+
+
+def check_plan(made, report, facts, world, targets):
+    for procedure in made.procedures:
+        shape = (procedure.title, len(procedure.lines))
+        if shape not in _SEEN:
+            _SEEN.add(shape)
+            codes = {one.code for one in procedure.cures}
+            found = tuple(one for one in report.findings if one.code in codes)
+            _check(report._replace(findings=found), facts, world, targets)
+
+
+def _check(report, facts, world, targets):
+    # The site is derived from parsed files, which are not renamed.
+    given = report.findings, {**facts._known, Site: facts.get(Site)}
+
+    def printed(rename):
+        findings, known = _deep(given, rename)
+        made = plan(
+            report._replace(findings=findings), Facts(known), world, targets, lambda _: True
+        )
+        return [line for one in made.procedures for line in one.lines]
+
+    strings = set()
+    _deep(given, lambda text: strings.add(text) or text)
+    check_names(printed, strings)
+
+
+def _deep(value, rename):
+    """The value with `rename` applied to its strings. Parsed files stay as they are."""
+    if type(value) is str:
+        return rename(value)
+    if type(value) is dict:
+        return {_deep(key, rename): _deep(one, rename) for key, one in value.items()}
+    if isinstance(value, tuple | frozenset):
+        items = [_deep(one, rename) for one in value]
+        if all(new is old for new, old in zip(items, value, strict=True)):
+            return value
+        return getattr(value, "_make", type(value))(items)
+    return value
