@@ -43,22 +43,22 @@ def events(origin: str, records: Iterable[Record], zone: int) -> Iterator[Event]
     clues = [(one.clue, kind) for kind in kinds().values() for one in kind.wordings]
     said: deque[str] = deque(maxlen=LAST_WORDS)
     for when, line, *_ in records:
-        line, lowered = _masked(line), line.lower()
+        lowered, before = line.lower(), tuple(said)
         if own := _OF_COROSYNC.search(line):
-            before = tuple(said)
-            said.append(own[1].strip()[:SHOWN])
+            said.append(own[1].strip())
         for kind in {kind.event: kind for clue, kind in clues if clue in lowered}.values():
-            if (values := kind.values(line)) is None:
+            # Masking takes longer than matching twice, and most lines with a clue do not match.
+            if kind.values(line) is None or (values := kind.values(safe := _masked(line))) is None:
                 continue
             # The scheduler repeats old failures whenever it runs.
             wall = wall_time(values.pop("at")) if "at" in values else None
             yield Event(
                 kind.event,
                 wall - zone if wall and when - (wall - zone) > ECHO else when,
-                line.strip()[:SHOWN],
+                safe.strip()[:SHOWN],
                 origin,
                 {key: value[:SHOWN] for key, value in values.items()},
-                before if own and kind.context else (),
+                tuple(map(quotable, before)) if kind.context else (),
             )
             if kind.event in STARTS_AND_EXITS:
                 said.clear()
