@@ -3,6 +3,7 @@ it is verified and how it is undone."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
@@ -149,7 +150,13 @@ def _command(words: Argv) -> str:
 
 
 def _safe(text: str) -> str:
-    return masked(text.encode("utf-8", "surrogateescape")).decode("utf-8", "replace")
+    """Without secrets. Quotes and the start of a comment stay: a name can be made to look like a
+    secret, and without them the shell would run the rest of it."""
+    data = text.encode("utf-8", "surrogateescape")
+    shown = bytearray(masked(data))
+    for kept in re.finditer(rb"""['"]|    # """, data):
+        shown[kept.start() : kept.end()] = kept[0]
+    return shown.decode("utf-8", "replace")
 
 
 def machine(plan: Plan) -> dict[str, Any]:

@@ -8,7 +8,10 @@ from hypothesis import strategies as st
 
 from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
+from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedures.on_nodes import fetch, on_each, remote, send
+from hadoctor.repair.step import Procedure
+from hadoctor.report.plan import machine
 from tests.commands.bash import started
 
 NAMES = st.lists(st.sampled_from([*"a $`'\"\\\n\t;*!#~{}-é\u202e\udcff", "$(hit)", "$f"])).map(
@@ -24,6 +27,16 @@ def test_a_name_is_one_word(name):
     command = sh("{}; {}    # {}", show, on_each([name], remote(show)), name)
     assert command.isprintable()
     assert started(command) == [["show", name], ["ssh", "--", f"root@{name}"], ["show", name]]
+
+
+@pytest.mark.parametrize(
+    "name", ["$(hit) passwd=x' $(hit) '", "passwd='\"x' $(hit)", "passwd=a'b c"]
+)
+def test_masking_a_secret_leaves_the_quotes(name):
+    line = sh("show {0} {1} && show {0}    # {1}", name, "' $(hit)")
+    (shown,) = machine(Plan((), (Procedure("", (), "", (line,)),)))["protocols"][0]["lines"]
+    assert shown != line
+    assert {one[0] for one in started(shown)} == {"show"}
 
 
 def test_ordinary_names_stay_plain():
