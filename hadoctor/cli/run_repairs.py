@@ -182,7 +182,8 @@ class Session:
         return by_urgency(planned, looked.told.findings, selected=bool(self.looker.options.select))
 
     def _shown(self, one: Reported) -> bool:
-        if one.code == "FEN008" and "RES022" not in self.selected:
+        starts = one.code == "FEN008" and one.finding.fix and one.finding.fix.edits
+        if starts and "RES022" not in self.selected:
             return False  # Without RES022, no stopped resource is started, not even a fence device.
         infos = self.looker.options.verbose
         return one.code in self.selected and (infos or one.severity > Severity.INFO)
