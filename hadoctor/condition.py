@@ -33,6 +33,7 @@ class Condition(Flag):
     PACEMAKER_DOWN = auto()
     PACEMAKER_FAILING = auto()
     """It runs, but a part of it does not work."""
+    PACEMAKER_HANGS = auto()
     SBD_DOWN = auto()
     DAEMON_KILLED = auto()
 
@@ -66,3 +67,8 @@ class Condition(Flag):
     """A resource has failed, or does not work as it should."""
     RESOURCE_STOPPED = auto()
     """A resource should run, but is not started."""
+
+    # What a defect often causes together
+    MEMBER_LOST = NO_RING | NODE_ABSENT | QDEVICE_LOST | NO_DC | NOT_JOINED | NODE_UNCLEAN
+    FENCING_BROKEN = NO_FENCE_DEVICE | FENCE_DEVICE_FAILED | FENCING_PENDING | FENCING_FAILED
+    RESOURCE_DOWN = RESOURCE_FAULTY | RESOURCE_STOPPED

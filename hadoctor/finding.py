@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from enum import Enum, IntEnum
 
+from hadoctor.condition import Condition
 from hadoctor.source import Span
 from hadoctor.thing import Thing
 from hadoctor.util.record import NamedTuple
@@ -85,6 +86,10 @@ class Finding(NamedTuple):
     """Further data for repairs, as a typed value; never shown."""
     layer: str = ""
     """Overrides that of the rule."""
+    causes: Condition = Condition.NONE
+    """What this finding causes, in addition to what all findings of its rule do."""
+    mirror: Finding | None = None
+    """For a difference between two files: the same finding, seen from the other file."""
 
 
 class Unchecked(NamedTuple):
@@ -111,6 +116,8 @@ class Reported(NamedTuple):
     """In the diagnosis of a whole cluster: the nodes where the defect is."""
     affects: tuple[str, ...] = ()
     """For a cause in such a diagnosis: the other nodes that its consequences reach."""
+    copies: tuple[Span, ...] = ()
+    """Its places on other saved nodes, if their findings were merged into this one."""
 
     def __str__(self) -> str:
         """One line for people."""

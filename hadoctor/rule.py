@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 from enum import Enum
 from typing import Any
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.util.record import NamedTuple
 
@@ -80,7 +81,7 @@ class Rule(NamedTuple):
     module: str
     explains: tuple[str, ...] = ()
     """The codes of findings that a finding of this rule explains, if both are about the same things
-    (`thing.related`)."""
+    (`thing.related`). For site rules, and where no condition fits."""
     layer: str = ""
     """One of LAYERS."""
     when: When = When.SETUP
@@ -97,6 +98,15 @@ class Rule(NamedTuple):
     """Whether clusters are often set up like this on purpose. `diagnose` puts it after the oversights."""
     noted: bool = False
     """Whether the board of `diagnose` names even an info finding: it may well be a mistake."""
+    shows: Condition = Condition.NONE
+    """The state that the rule observes. Its findings explain what that state leads to."""
+    causes: Condition = Condition.NONE
+    """Its findings explain those that show this, even more severe ones. A finding that lowers its own
+    severity is harmless at the moment, and only counts like `may_cause`."""
+    may_cause: Condition = Condition.NONE
+    """Like `causes` for a defect that is often harmless: it explains nothing more severe than itself."""
+    clues: tuple[str, ...] = ()
+    """For a comparison of nodes: the codes of findings on one node that show which side is wrong."""
 
     @property
     def page(self) -> str:
@@ -135,6 +145,10 @@ def rule(
     advice: str = "",
     deliberate: bool = False,
     noted: bool = False,
+    shows: Condition = Condition.NONE,
+    causes: Condition = Condition.NONE,
+    may_cause: Condition = Condition.NONE,
+    clues: tuple[str, ...] = (),
 ) -> Callable[[Check], Rule]:
     """Turns a check function into a rule. Its annotations must be types, not strings."""
 
@@ -158,6 +172,10 @@ def rule(
             advice,
             deliberate,
             noted,
+            shows,
+            causes,
+            may_cause,
+            clues,
         )
 
     return make

@@ -15,7 +15,8 @@ ROOT = Path(__file__).parent.parent
 PACKAGE = ROOT / "hadoctor"
 # Who may import whom: a package may only import from those before it.
 ORDER = (
-    "util command phrase thing defect source finding target syntax edit logs model facts inputs probe remote"
+    "util command phrase thing condition defect source finding target syntax edit logs model facts"
+    " inputs probe remote"
     " scheduler verdict rule rules engine config examples site diagnosis bundle repair distribute drill"
     " generate convert explain buffer"
 ).split()

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from hadoctor.diagnosis.root_cause import by_cause, causes
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Blocks, Finding, Reported, Severity
 from hadoctor.thing import Thing, daemon, file, links, log, node, port, resources
+from tests.diagnosis.recorded import with_causes
 
 CONF = "/etc/corosync/corosync.conf"
 
@@ -26,7 +26,7 @@ def found(
 
 
 def tree(*findings: Reported) -> list[tuple[str, list[str]]]:
-    return [(c.finding.code, [f.code for f in c.follows]) for c in causes(findings)]
+    return [(c.finding.code, [f.code for f in c.follows]) for c in with_causes(*findings).causes]
 
 
 def test_a_resource_explains_only_itself() -> None:
@@ -105,7 +105,7 @@ def test_what_is_wrong_now_comes_before_how_it_was_set_up_and_before_the_past() 
 def test_every_format_lists_the_cause_first_then_its_consequences() -> None:
     lint = found("COR005", severity=Severity.WARNING)
     note = found("NET013", severity=Severity.INFO)
-    listed = by_cause((note, lint, found("RUN002"), found("RUN017", daemon("corosync"))))
+    listed = with_causes(note, lint, found("RUN002"), found("RUN017", daemon("corosync"))).findings
     assert [(one.code, one.follows_from) for one in listed] == [
         ("RUN017", ""),
         ("RUN002", "RUN017"),

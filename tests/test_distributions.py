@@ -34,11 +34,11 @@ def told(*node, **changes):
     """The codes of the findings, and all that they and the plan say."""
     looked, plan = diagnosed(Constructed(*node, **changes))
     assert not looked.report.broken
-    findings = [one.finding for one in looked.told.findings]
+    findings = [one.finding for one in looked.report.findings]
     lines = [f"{one.message} {one.why} {one.fix and one.fix.title}" for one in findings]
     lines += [f"{one.title} {one.risk} {one.steps}" for one in plan.repairs]
     lines += [line for one in plan.procedures for line in (one.title, one.why, *one.lines)]
-    return {one.code for one in looked.told.findings}, "\n".join(lines)
+    return {one.code for one in looked.report.findings}, "\n".join(lines)
 
 
 @pytest.mark.parametrize(

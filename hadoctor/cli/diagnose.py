@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import sys
-from typing import TYPE_CHECKING, Annotated, NoReturn
+from typing import Annotated
 
 import typer
 
@@ -26,13 +25,9 @@ from hadoctor.cli.options import (
     Select,
     Target,
 )
-from hadoctor.cli.output import Destination, outlast_reader, say_unseen, write_outputs
+from hadoctor.cli.output import outlast_reader
 from hadoctor.cli.parsed import DEFAULTS, Options
-from hadoctor.cli.run_check import exit_code, outputs
 from hadoctor.repair.step import Disruption
-
-if TYPE_CHECKING:
-    from hadoctor.engine.run import Report
 
 ALLOWED = {one.word: one for one in Disruption if Disruption.NONE < one < Disruption.FENCE_RISK}
 
@@ -152,48 +147,18 @@ def diagnose(
         run_repairs(options, wanted)
     if dry_run or yes or allow:
         fail("--dry-run, --yes and --allow need --fix", Exit.USAGE)
+    nodes = on or ([] if all_ else None)
     if watch:
-        from hadoctor.cli.watch import INTERVAL, at_cluster, at_node, run_watch
+        from hadoctor.cli.watch import INTERVAL, run_watch
 
-        look = at_cluster(options, on or []) if all_ or on else at_node(options)
-        run_watch(look, options, interval or INTERVAL)
+        run_watch(options, nodes, interval or INTERVAL)
+    from hadoctor.cli.observe import run_diagnose
+
     outlast_reader()
-    if bundles:
-        from hadoctor.cli.observe_bundles import run_bundles
-
-        run_bundles(options, bundles)
-    if all_ or on:
-        run_diagnose_all(options, on or [])
-    run_diagnose(options)
+    run_diagnose(options, nodes, bundles or ())
 
 
 def _disruption(word: str) -> Disruption:
     if word.strip() not in ALLOWED:
         fail(f"--allow takes {', '.join(ALLOWED)}, not {word!r}", Exit.USAGE)
     return ALLOWED[word.strip()]
-
-
-def run_diagnose(options: Options) -> NoReturn:
-    from hadoctor.cli.observe import Looker
-
-    also = outputs(options)
-    looker = Looker(options)
-    looked = looker.look(progress=True)
-    looker.show(looked, sys.stdout, repairs=True)
-    _finish(looked.told, options, also)
-
-
-def run_diagnose_all(options: Options, on: list[str]) -> NoReturn:
-    from hadoctor.cli.observe_cluster import ClusterLooker
-
-    also = outputs(options)
-    looker = ClusterLooker(options, on)
-    looked = looker.look()
-    looker.show(looked, sys.stdout)
-    _finish(looked.report, options, also)
-
-
-def _finish(report: Report, options: Options, also: list[Destination]) -> NoReturn:
-    say_unseen(report, options)
-    write_outputs(report, options, also)
-    sys.exit(exit_code(report, options))

@@ -20,7 +20,7 @@ from hadoctor.cli.parsed import DEFAULTS, Options
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.cli.observe import Looked
+    from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.drill.outcome import Outcome
     from hadoctor.drill.run import Plan
     from hadoctor.drill.sight import Sight
@@ -115,7 +115,7 @@ class _Session:
         self._told(plan, outcome)
         sys.exit(_exit(outcome))
 
-    def _plan(self, looked: Looked, seen: Sight, wanted: str | None) -> Plan:
+    def _plan(self, looked: Diagnosis, seen: Sight, wanted: str | None) -> Plan:
         from hadoctor.drill.floating import floating, holders
         from hadoctor.drill.preview import standby_preview
         from hadoctor.drill.run import Plan
@@ -149,7 +149,7 @@ class _Session:
         measured = tuple(one for one in addresses if one.resource in held)
         return Plan(node, own, pacemaker, expected, measured, self.limit)
 
-    def _refusals(self, looked: Looked, seen: Sight, plan: Plan) -> tuple[list[str], list[str]]:
+    def _refusals(self, looked: Diagnosis, seen: Sight, plan: Plan) -> tuple[list[str], list[str]]:
         """Why the drill is refused, and which resources would be down without permission."""
         from hadoctor.drill import guard
         from hadoctor.facts.node.fencing import FenceHistory
@@ -168,7 +168,7 @@ class _Session:
             for one in down
         ]
 
-    def _show(self, plan: Plan, looked: Looked) -> None:
+    def _show(self, plan: Plan, looked: Diagnosis) -> None:
         from hadoctor.report.drill import preview_lines
 
         if self.human:
@@ -243,7 +243,7 @@ def _holder(held: dict[str, str]) -> str:
     return fail(f"{where}; name the node to test", Exit.USAGE)
 
 
-def _notes(plan: Plan, looked: Looked) -> Iterator[str]:
+def _notes(plan: Plan, looked: Diagnosis) -> Iterator[str]:
     from hadoctor.facts.node.cluster import ClusterState
     from hadoctor.facts.node.quorum import QuorumState
 

@@ -1,56 +1,52 @@
-"""Diagnoses this node: gathers its facts and applies the rules."""
+"""Takes snapshots of this node, of all nodes or of bundles, diagnoses them, and shows the result."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple, TextIO
+import sys
+from collections.abc import Sequence
+from functools import partial
+from typing import TYPE_CHECKING, NoReturn
 
-from hadoctor.cli.output import colored, write
+from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.output import say_unseen, write, write_outputs
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import Progress, working
-from hadoctor.cli.run_check import rule_set
+from hadoctor.cli.run_check import exit_code, outputs, rule_set
+from hadoctor.cli.target import parse
 from hadoctor.finding import Severity
 
 if TYPE_CHECKING:
-    from hadoctor.engine.run import Report
-    from hadoctor.facts import Facts
-    from hadoctor.inputs.snapshot import NodeSnapshot
+    from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.diagnosis.snapshots import Snapshots
+    from hadoctor.engine.outcome import Report
     from hadoctor.repair.plan import Plan
-    from hadoctor.target import Targets
-
-
-class Looked(NamedTuple):
-    node: NodeSnapshot
-    facts: Facts
-    """All facts of the node, including its configurations."""
-    report: Report
-    targets: Targets
-    seconds: float
-    """How long the slowest probe took."""
-
-    @property
-    def told(self) -> Report:
-        """The report in the order of all formats: causes before their consequences."""
-        from hadoctor.diagnosis.root_cause import by_cause
-
-        return self.report._replace(findings=tuple(by_cause(self.report.findings)))
 
 
 class Looker:
-    """Diagnoses the node repeatedly, always with the same rules."""
+    """Diagnoses repeatedly, always with the same rules. `on`: the values of --on, empty for --all.
+    Without it and without bundles, it looks at this node."""
 
-    def __init__(self, options: Options) -> None:
-        self.options = options
+    def __init__(
+        self, options: Options, on: Sequence[str] | None = None, bundles: Sequence[str] = ()
+    ) -> None:
+        self.options, self.on, self.bundles = options, on, bundles
         config, self.rules = rule_set(options)
         self.settings = config.settings()
 
-    def look(self, *, progress: bool = False) -> Looked:
-        """`progress`: show on the terminal how many probes have ended."""
-        from hadoctor.cli.target import parse
-        from hadoctor.engine.run import run
-        from hadoctor.facts import Facts
-        from hadoctor.facts.subject import Subject
+    def look(self, *, progress: bool = False) -> Diagnosis:
+        """`progress`: show on the terminal how many probes of this node have ended."""
+        if self.bundles:
+            snapshots = self._from_bundles()
+        else:
+            snapshots = self._this_node(progress) if self.on is None else self._all_nodes(self.on)
+        with working("applying the rules"):
+            from hadoctor.diagnosis.run import diagnose
+
+            return diagnose(snapshots, self.rules, self.settings)
+
+    def _this_node(self, progress: bool) -> Snapshots:
+        from hadoctor.diagnosis.snapshots import this_node
         from hadoctor.inputs.installed import installed
-        from hadoctor.inputs.snapshot import subjects
         from hadoctor.probe.machine import Machine
         from hadoctor.probe.node import ask, probes
 
@@ -61,48 +57,74 @@ class Looker:
             with working("checking the node"):
                 asked = ask(Machine(one_look=True), meanwhile=self.rules.load)
         targets = parse(self.options.target, installed(asked.node))
-        inputs = list(subjects(asked.node, targets))
-        last = inputs[-1]
-        facts = last.facts if isinstance(last, Subject) else Facts({})
-        with working("applying the rules"):
-            report = run(inputs, self.rules, targets, self.settings)
-        report = report._replace(subjects=tuple(i for i in inputs if isinstance(i, Subject)))
-        seconds = max(asked.seconds.values(), default=0.0)
-        return Looked(asked.node, facts, report, targets, seconds)
+        return this_node(asked.node, targets, max(asked.seconds.values(), default=0.0))
 
-    def show(self, looked: Looked, stream: TextIO, *, repairs: bool = False) -> None:
-        """The board, or another format. `repairs`: also say what --fix could do."""
-        if self.options.format == "human":
-            self._board(looked, stream, _planned(looked) if repairs else None)
-        else:
-            write(looked.told, self.options, stream)
+    def _all_nodes(self, on: Sequence[str]) -> Snapshots:
+        from hadoctor.cli.all_nodes import ask_all
+        from hadoctor.diagnosis.snapshots import Snapshots, member
+        from hadoctor.inputs.installed import installed
 
-    def _board(self, looked: Looked, stream: TextIO, plan: Plan | None) -> None:
-        from hadoctor.report.board import Node, render
-        from hadoctor.report.human import judged_for
-        from hadoctor.report.state import state, unused
-
-        report, name = looked.told, looked.node.name
-        node = Node(
-            f"{name}: {judged_for(report)} (checked in {looked.seconds:.1f} s)",
-            state(looked.facts),
-            unused(looked.facts),
-            bool(self.options.select),
-            plan,
-            alone=True,
+        found = ask_all(on)
+        members = tuple(
+            member(one.name, one.node, parse(self.options.target, installed(one.node)))
+            for one in found.visits
         )
-        render(
-            report, node, stream, color=colored(self.options.color), verbose=self.options.verbose
-        )
-        stream.flush()
+        origin = next((one.name for one in found.visits if not one.route.destination), "")
+        return Snapshots(members, tuple(found.unreachable), origin, found.seconds, found.visits)
+
+    def _from_bundles(self) -> Snapshots:
+        from hadoctor.bundle.cluster import UnrelatedError, snapshots
+        from hadoctor.bundle.nodes import Capture, read
+        from hadoctor.facts.subject import Input
+
+        with working("reading the bundles"):
+            inputs = [one for path in dict.fromkeys(self.bundles) for one in read(path)]
+        captures = [one for one in inputs if isinstance(one, Capture)]
+        unreadable = [one for one in inputs if isinstance(one, Input)]
+        if not captures:
+            fail([f"{one.path}: {one.error}" for one in unreadable], Exit.INPUT)
+        try:
+            with working("reading the bundles"):
+                return snapshots(captures, unreadable, partial(parse, self.options.target))
+        except UnrelatedError as error:
+            fail(str(error), Exit.USAGE)
 
 
-def _planned(looked: Looked) -> Plan | None:
-    """Not for warnings about choices alone, as planning takes time."""
-    from hadoctor.diagnosis.root_cause import deliberate
+def run_diagnose(
+    options: Options, on: Sequence[str] | None = None, bundles: Sequence[str] = ()
+) -> NoReturn:
+    also = outputs(options)
+    found = Looker(options, on, bundles).look(progress=True)
+    for_people = "human" in (options.format, *(one[0] for one in also))
+    plan = possible_repairs(found) if for_people and found.snapshots.alone else None
+    write(found, options, sys.stdout, plan)
+    if bundles and options.format != "human":
+        from hadoctor.report.bundles import caveats
 
-    problems = [one for one in looked.report.findings if one.severity > Severity.INFO]
-    if all(map(deliberate, problems)) and looked.report.count(Severity.ERROR) == 0:
+        for line in caveats(found):
+            say(line)
+    say_unseen(found.report, options)
+    write_outputs(found, options, also, plan)
+    sys.exit(exit_code(_as_collected(found.report) if bundles else found.report, options))
+
+
+def _as_collected(report: Report) -> Report:
+    """Some tools never collect these parts, so their absence does not change the exit code."""
+    from hadoctor.bundle.collected import NOT_COLLECTED
+    from hadoctor.facts.node.unseen import Part
+
+    optional = Part.MEMBERSHIP, Part.QUORUM, Part.FENCING
+    unseen = (u for u in report.unseen if u.part not in optional or NOT_COLLECTED not in u)
+    return report._replace(unseen=tuple(unseen))
+
+
+def possible_repairs(found: Diagnosis) -> Plan | None:
+    """What --fix could do on this node. Not for warnings about choices alone, as planning takes time."""
+    from hadoctor.diagnosis.ranking import deliberate
+
+    report = found.report
+    problems = [one for one in report.findings if one.severity > Severity.INFO]
+    if all(map(deliberate, problems)) and report.count(Severity.ERROR) == 0:
         return None
     from hadoctor.probe.machine import Machine
     from hadoctor.repair.failed_before import without_failed
@@ -110,7 +132,7 @@ def _planned(looked: Looked) -> Plan | None:
     from hadoctor.repair.plan import plan
     from hadoctor.repair.urgency import by_urgency
 
-    told = looked.told
+    (node,) = found.snapshots.members
     with working("looking for repairs"):
-        planned = without_failed(plan(told, looked.facts, Machine(), looked.targets), Journal())
-    return by_urgency(planned, told.findings)
+        planned = without_failed(plan(report, node.facts, Machine(), node.targets), Journal())
+    return by_urgency(planned, report)

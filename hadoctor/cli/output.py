@@ -14,7 +14,9 @@ from hadoctor.util.record import NamedTuple
 if TYPE_CHECKING:
     from hadoctor.cli.overwrite import Watched
     from hadoctor.cli.parsed import Options
+    from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine.run import Report
+    from hadoctor.repair.plan import Plan
     from hadoctor.report.json_lines import Writer
 
 
@@ -55,10 +57,19 @@ def outlast_reader() -> None:
             setattr(sys, name, io.TextIOWrapper(pipe, out.encoding, out.errors, None, lines))
 
 
-def write(report: Report, options: Options, stream: TextIO) -> None:
+def write(
+    result: Report | Diagnosis, options: Options, stream: TextIO, plan: Plan | None = None
+) -> None:
+    """`plan`: the repairs that a diagnosis for people can offer."""
     from hadoctor.report import renderer
 
-    if options.format == "human":
+    report, diagnosis = _parts(result)
+    if options.format == "human" and diagnosis:
+        from hadoctor.report.diagnosis import render as board
+
+        selected, color = bool(options.select), colored(options.color)
+        board(diagnosis, stream, color=color, verbose=options.verbose, selected=selected, plan=plan)
+    elif options.format == "human":
         from hadoctor.report.human import render
 
         render(
@@ -72,18 +83,31 @@ def write(report: Report, options: Options, stream: TextIO) -> None:
     elif options.format == "html":
         from hadoctor.cli.page import write_page
 
-        write_page(report, stream, selected=bool(options.select))
+        write_page(report, diagnosis, stream, selected=bool(options.select))
+    elif options.format in ("json", "json-lines") and diagnosis and diagnosis.snapshots.origins:
+        from hadoctor.report import json, json_lines
+
+        (json.render if options.format == "json" else json_lines.render)(report, stream, diagnosis)
     else:
         renderer(options.format)(report, stream)
     stream.flush()
 
 
-def write_outputs(report: Report, options: Options, also: list[Destination]) -> None:
+def _parts(result: Report | Diagnosis) -> tuple[Report, Diagnosis | None]:
+    from hadoctor.engine.outcome import Report
+
+    return (result, None) if isinstance(result, Report) else (result.report, result)
+
+
+def write_outputs(
+    result: Report | Diagnosis, options: Options, also: list[Destination], plan: Plan | None = None
+) -> None:
     """The further outputs, to their files; an older one stays if the new one cannot be written."""
+    report, diagnosis = _parts(result)
     if options.open:
         from hadoctor.cli.page import open_page
 
-        open_page(report, selected=bool(options.select))
+        open_page(report, diagnosis, selected=bool(options.select))
     if not also:
         return
     from io import StringIO
@@ -96,7 +120,7 @@ def write_outputs(report: Report, options: Options, also: list[Destination]) -> 
             one.existing.refuse_if_read(read, options.paths)
     for name, file, _ in also:
         text = StringIO()
-        write(report, options._replace(format=name, color="never"), text)
+        write(result, options._replace(format=name, color="never"), text, plan)
         try:
             put(file, text.getvalue().encode("utf-8", "backslashreplace"))
         except OSError as error:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import tempfile
 import webbrowser
 from pathlib import Path
-from typing import TextIO
+from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.engine.outcome import Report
@@ -13,22 +13,27 @@ from hadoctor.report.html import render
 from hadoctor.report.html.clusters import clusters
 from hadoctor.verdict.clusters import verdicts
 
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.run import Diagnosis
 
-def write_page(report: Report, stream: TextIO, *, selected: bool) -> None:
+
+def write_page(
+    report: Report, diagnosis: Diagnosis | None, stream: TextIO, *, selected: bool
+) -> None:
     found = report.verdicts or ()
     known = {one.path for one in found}
     for cluster in clusters(report.subjects):
         if cluster.path not in known:
             found += verdicts(cluster.files)
-    render(report._replace(verdicts=found), stream, selected=selected)
+    render(report._replace(verdicts=found), stream, diagnosis, selected=selected)
 
 
-def open_page(report: Report, *, selected: bool) -> None:
+def open_page(report: Report, diagnosis: Diagnosis | None, *, selected: bool) -> None:
     """Only this user can read the file. It stays, as the browser may read it after we have ended."""
     try:
         descriptor, path = tempfile.mkstemp(prefix="hadoctor-", suffix=".html")
         with open(descriptor, "w", encoding="ascii") as stream:
-            write_page(report, stream, selected=selected)
+            write_page(report, diagnosis, stream, selected=selected)
     except OSError as error:
         fail(f"cannot write the page: {error.strerror}; set TMPDIR to another folder", Exit.USAGE)
     say(f"wrote {path}")

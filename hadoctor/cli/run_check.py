@@ -98,6 +98,10 @@ def run_check(options: Options) -> NoReturn:
             report = report._replace(verdicts=verdicts(judged))
     if baseline:
         report = baseline.applied(report, options.names)
+    if any(one.saved for one in judged):
+        from hadoctor.diagnosis.saved import with_causes
+
+        report = with_causes(report)
     # Standard output is for the fixed text, if there is one.
     stream = sys.stderr if fixer is not None and fixer.print_text() else sys.stdout
     if fixer is not None:

@@ -8,8 +8,9 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import NoReturn
 
+from hadoctor.cli import output
 from hadoctor.cli.exit import Exit
-from hadoctor.cli.observe_cluster import ClusterLooker
+from hadoctor.cli.observe import Looker
 from hadoctor.cli.output import colored, write_outputs
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
@@ -24,7 +25,6 @@ from hadoctor.distribute.plan import Manual, Proposal, proposals, unverified
 from hadoctor.distribute.send import send
 from hadoctor.distribute.transfer import Transfer
 from hadoctor.facts.subject import SCOPES
-from hadoctor.finding import Severity
 from hadoctor.remote.survey import Visit
 from hadoctor.repair.plan import Plan
 from hadoctor.report import distribution
@@ -45,7 +45,7 @@ _LOST = "FAILED; the node rolls the file back unless the confirmation has reache
 def run_distribution(options: Options, on: Sequence[str], wanted: Wanted) -> NoReturn:
     also = outputs(options)
     check_format(options)
-    run = _Run(ClusterLooker(options, on), wanted)
+    run = _Run(Looker(options, on), wanted)
     run.show_board()
     planned = run.plan()
     for proposal in planned:
@@ -65,14 +65,14 @@ def run_distribution(options: Options, on: Sequence[str], wanted: Wanted) -> NoR
     if not run.human:
         _json(run, planned, steps, others)
     if also:
-        write_outputs(run.looked.report, options, also)
+        write_outputs(run.looked, options, also)
     sys.exit(Exit.UNDONE if run.failed else exit_code(run.looked.report, options))
 
 
 class _Run:
     """The latest look at the cluster, and what was installed so far."""
 
-    def __init__(self, looker: ClusterLooker, wanted: Wanted) -> None:
+    def __init__(self, looker: Looker, wanted: Wanted) -> None:
         self.looker = looker
         self.wanted = wanted
         self.human = looker.options.format == "human"
@@ -85,12 +85,12 @@ class _Run:
 
     @property
     def visits(self) -> dict[str, Visit]:
-        return {one.name: one for one in self.looked.survey.visits}
+        return {one.name: one for one in self.looked.snapshots.visits}
 
     def hosts(self) -> list[Host]:
         return [
             Host(one.name, one.facts, one.targets.corosync, self.visits[one.name].python)
-            for one in self.looked.diagnosis.members
+            for one in self.looked.snapshots.members
         ]
 
     def plan(self) -> list[Proposal]:
@@ -159,10 +159,9 @@ class _Run:
         """Not for nodes with a file in doubt: on their own, they might give the opposite advice."""
         doubtful = {name for one in planned for name in one.doubtful}
         causes: dict[str, set[str]] = {}
-        for one in self.looked.report.findings:
-            if one.severity > Severity.INFO and not one.follows_from:
-                for name in one.on or self.visits:
-                    causes.setdefault(name, set()).add(one.code)
+        for cause, _ in self.looked.report.causes:
+            for name in cause.on or self.visits:
+                causes.setdefault(name, set()).add(cause.code)
         # A finding can prevent a repair even if its rule was not selected.
         _, rules = rule_set(self.looker.options._replace(select=()))
         with working("planning repairs"), ThreadPoolExecutor() as pool:
@@ -175,7 +174,7 @@ class _Run:
                     rules,
                     self.looker.settings,
                 )
-                for one in self.looked.diagnosis.members
+                for one in self.looked.snapshots.members
                 if one.name in causes.keys() - doubtful
             }
         plans = {name: found for name, one in futures.items() if (found := one.result())}
@@ -190,7 +189,7 @@ class _Run:
 
     def show_board(self) -> None:
         if self.human:
-            self.looker.show(self.looked, sys.stdout)
+            output.write(self.looked, self.looker.options, sys.stdout)
             self.say("")
 
     def show(self, lines: Lines) -> None:

@@ -12,17 +12,16 @@ from enum import Enum
 from typing import TYPE_CHECKING, NamedTuple, NoReturn
 
 from hadoctor.cli.exit import Exit, fail
-from hadoctor.cli.observe import Looked, Looker
-from hadoctor.cli.output import colored, write_outputs
+from hadoctor.cli.observe import Looker, possible_repairs
+from hadoctor.cli.output import colored, write, write_outputs
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
 from hadoctor.cli.prompts import still_there, yes_or_no
 from hadoctor.cli.run_check import exit_code, outputs, rule_set
 from hadoctor.command import sh
-from hadoctor.engine.run import run
+from hadoctor.diagnosis.run import Diagnosis, diagnose
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
-from hadoctor.inputs.snapshot import subjects
 from hadoctor.probe.machine import Machine
 from hadoctor.repair.apply import Applied, apply
 from hadoctor.repair.disk import RefusedError
@@ -93,8 +92,7 @@ def run_repairs(options: Options, wanted: Wanted) -> NoReturn:
     session = Session(looker, wanted)
     looked = looker.look(progress=True)
     if session.human:
-        looker.show(looked, sys.stdout)
-        sys.stdout.flush()
+        write(looked, looker.options, sys.stdout)
     if in_transition(looked.facts, Machine()):
         session.say("the cluster is busy; waiting for it to finish")
         looked = session.look_at_rest()
@@ -118,9 +116,11 @@ def run_repairs(options: Options, wanted: Wanted) -> NoReturn:
     elif session.outcomes:
         session.say("")
         # After a failure, this would offer the same repair again.
-        looker.show(looked, sys.stdout, repairs=not session.failed)
+        write(
+            looked, looker.options, sys.stdout, None if session.failed else possible_repairs(looked)
+        )
     if also:
-        write_outputs(looked.told, options, also)
+        write_outputs(looked, options, also)
     sys.exit(_exit(session, looked, options))
 
 
@@ -129,7 +129,7 @@ def check_format(options: Options) -> None:
         fail(f"--fix supports the formats human and json, not {options.format}", Exit.USAGE)
 
 
-def _exit(session: Session, looked: Looked, options: Options) -> int:
+def _exit(session: Session, looked: Diagnosis, options: Options) -> int:
     if session.failed:
         return Exit.UNDONE
     return exit_code(looked.report, options)
@@ -169,17 +169,16 @@ class Session:
                 self.failed = True
                 self.say(f"interrupted, but rollback failed: {entry.title} ({entry.why})")
 
-    def plan(self, looked: Looked) -> Plan:
+    def plan(self, looked: Diagnosis) -> Plan:
         """Repairs for the findings that are shown, without those that have failed before. A finding can
         prevent a repair even if its rule was not selected."""
         if self.looker.options.select:
-            inputs = subjects(looked.node, looked.targets)
-            report = run(inputs, self.rules, looked.targets, self.looker.settings)
-            looked = looked._replace(report=report)
+            looked = diagnose(looked.snapshots, self.rules, self.looker.settings)
+        (node,) = looked.snapshots.members
         with working("planning repairs"):
-            planned = plan(looked.told, looked.facts, Machine(), looked.targets, self._shown)
+            planned = plan(looked.report, node.facts, Machine(), node.targets, self._shown)
         planned = without_failed(planned, self.journal)
-        return by_urgency(planned, looked.told.findings, selected=bool(self.looker.options.select))
+        return by_urgency(planned, looked.report, selected=bool(self.looker.options.select))
 
     def _shown(self, one: Reported) -> bool:
         starts = one.code == "FEN008" and one.finding.fix and one.finding.fix.edits
@@ -188,7 +187,7 @@ class Session:
         infos = self.looker.options.verbose
         return one.code in self.selected and (infos or one.severity > Severity.INFO)
 
-    def rounds(self, looked: Looked, planned: Plan) -> tuple[Looked, Plan]:
+    def rounds(self, looked: Diagnosis, planned: Plan) -> tuple[Diagnosis, Plan]:
         """The final state, and the repairs of all rounds with the procedures that are left after the last."""
         tried: list[Repair] = []
         moved: list[Repair] = []
@@ -209,7 +208,7 @@ class Session:
         return looked, planned._replace(repairs=every)
 
     @working("waiting for the cluster to settle")
-    def look_at_rest(self) -> Looked:
+    def look_at_rest(self) -> Diagnosis:
         """Diagnoses again, after a busy cluster has finished or REST seconds have passed."""
         deadline = time.monotonic() + REST
         while True:
@@ -283,7 +282,7 @@ class Session:
         sys.stdout.flush()
 
 
-def _json(looked: Looked, planned: Plan, outcomes: list[Applied]) -> None:
+def _json(looked: Diagnosis, planned: Plan, outcomes: list[Applied]) -> None:
     """The final report, with the plan and its results."""
     from hadoctor.report.json import document
     from hadoctor.report.plan import machine
@@ -297,6 +296,6 @@ def _json(looked: Looked, planned: Plan, outcomes: list[Applied]) -> None:
         }
         for one in outcomes
     ]
-    found = {**document(looked.told), "plan": machine(planned), "repaired": repaired}
+    found = {**document(looked.report), "plan": machine(planned), "repaired": repaired}
     json.dump(found, sys.stdout, indent=2)
     print()

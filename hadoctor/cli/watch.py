@@ -6,13 +6,13 @@ import gc
 import sys
 import time
 from collections import deque
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import partial
 from typing import NoReturn
 
 from hadoctor.cli.exit import Exit
-from hadoctor.cli.output import write_outputs
+from hadoctor.cli.observe import Looker
+from hadoctor.cli.output import write, write_outputs
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.run_check import exit_code, outputs
 from hadoctor.engine.outcome import Report
@@ -25,37 +25,12 @@ HISTORY = 8
 """How many changes stay on the screen."""
 CLEAR = "\033[H\033[2J"
 
-Look = Callable[[], tuple[Report, Callable[[], None]]]
-"""Returns a diagnosis, and a function that prints it."""
 State = Mapping[object, str]
 
 
-def at_node(options: Options) -> Look:
-    from hadoctor.cli.observe import Looker
-
-    looker = Looker(options)
-
-    def look() -> tuple[Report, Callable[[], None]]:
-        looked = looker.look(progress=True)
-        return looked.told, partial(looker.show, looked, sys.stdout)
-
-    return look
-
-
-def at_cluster(options: Options, on: list[str]) -> Look:
-    from hadoctor.cli.observe_cluster import ClusterLooker
-
-    looker = ClusterLooker(options, on)
-
-    def look() -> tuple[Report, Callable[[], None]]:
-        looked = looker.look()
-        return looked.report, partial(looker.show, looked, sys.stdout)
-
-    return look
-
-
-def run_watch(look: Look, options: Options, interval: float) -> NoReturn:
+def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> NoReturn:
     """Ends with the exit code of the last diagnosis."""
+    looker = Looker(options, on)
     also = outputs(options)
     human = options.format == "human"
     screen = human and sys.stdout.isatty()
@@ -66,7 +41,7 @@ def run_watch(look: Look, options: Options, interval: float) -> NoReturn:
     with suppress(KeyboardInterrupt):
         while True:
             try:
-                report, show = look()
+                found = looker.look(progress=True)
             except SystemExit as ended:
                 # No node answers, and the reasons were printed. It may just be rebooting.
                 if before is None or ended.code != Exit.INPUT:
@@ -74,20 +49,21 @@ def run_watch(look: Look, options: Options, interval: float) -> NoReturn:
                 code = Exit.INPUT
                 time.sleep(interval)
                 continue
+            report = found.report
             code, clock = exit_code(report, options), time.strftime("%H:%M:%S")
             now = _state(report, infos=options.verbose or not human)
             changes = [] if before is None else [f"{clock} {c}" for c in _changes(before, now)]
             history += changes
             if screen:
                 print(CLEAR, end="")
-                show()
+                write(found, options, sys.stdout)
                 print("", *history, f"{clock} next check in {interval:g} s; Ctrl-C ends", sep="\n")
             elif before is None or changes:
                 if human and changes:
                     print("", *changes, sep="\n")
-                show()
+                write(found, options, sys.stdout)
             sys.stdout.flush()
-            write_outputs(report, options, also)
+            write_outputs(found, options, also)
             before = now
             time.sleep(interval)
     sys.exit(code)

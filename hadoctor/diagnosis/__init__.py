@@ -1,5 +1,7 @@
-"""The diagnosis of a whole cluster from the facts of its nodes, wherever they come from.
+"""The diagnosis of a cluster from snapshots of its nodes. One node is a cluster of one.
 
-`diagnosis` is the entry point. It runs the rules; `located` finds the nodes of each finding,
-`across` what a defect on one node explains on the others, and `causes` puts them in order.
+`run.diagnose` is the entry point, and `snapshots` what it takes. `located` finds the nodes and
+conditions of each finding, `graph` says which condition leads to which, `across` whether a defect
+lies on the path between two nodes. `causes` builds the tree from that, in the order of `ranking`,
+and `advice` adds what only the whole cluster can tell. No module here names a rule.
 """

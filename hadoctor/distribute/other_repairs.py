@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from hadoctor.diagnosis.root_cause import by_cause
+from hadoctor.diagnosis.run import diagnose
+from hadoctor.diagnosis.snapshots import this_node
 from hadoctor.engine.registry import RuleSet
-from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.subject import Subject
-from hadoctor.inputs.snapshot import subjects
 from hadoctor.remote.connection import LostError, connect
 from hadoctor.remote.survey import Visit
 from hadoctor.remote.world import PROGRAM, Remote
@@ -23,13 +21,11 @@ def plan_on(
 ) -> Plan | None:
     """`codes`: the causes that the diagnosis of the cluster has found on this node. On its own, it
     would also plan for the consequences of faults elsewhere. None if it no longer answers."""
-    inputs = [one for one in subjects(visit.node, targets) if isinstance(one, Subject)]
-    report = run(inputs, rules, targets, settings)
-    report = report._replace(findings=tuple(by_cause(report.findings)))
+    alone = diagnose(this_node(visit.node, targets), rules, settings)
     try:
         with connect(visit.route, PROGRAM) as connection:
             world = Remote(connection)
-            found = plan(report, inputs[-1].facts, world, targets, lambda one: one.code in codes)
-            return None if connection.lost else by_urgency(found, report.findings)
+            found = plan(alone.report, alone.facts, world, targets, lambda one: one.code in codes)
+            return None if connection.lost else by_urgency(found, alone.report)
     except LostError:
         return None

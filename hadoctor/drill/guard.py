@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from hadoctor.diagnosis.root_cause import layer
+from hadoctor.diagnosis.ranking import layer
 from hadoctor.drill.preview import Preview
 from hadoctor.drill.sight import Sight
 from hadoctor.facts import Unknown

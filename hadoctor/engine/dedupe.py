@@ -65,5 +65,7 @@ def alike(found: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
     for number, places in more.items():
         finding = kept[number].finding
         notes = (*finding.notes, *(Note(at, "the same here") for at in places))
-        kept[number] = kept[number]._replace(finding=finding._replace(notes=notes))
+        kept[number] = kept[number]._replace(
+            finding=finding._replace(notes=notes), copies=tuple(places)
+        )
     return kept

@@ -58,6 +58,18 @@ class Baselined(NamedTuple):
     """Path, code and message of each recorded finding that no longer occurs."""
 
 
+class Cause(NamedTuple):
+    """A warning or error that no other finding explains."""
+
+    finding: Reported
+    follows: tuple[Reported, ...] = ()
+    """Its consequences, the most severe first."""
+
+    @property
+    def findings(self) -> tuple[Reported, ...]:
+        return self.finding, *self.follows
+
+
 class Report(NamedTuple):
     """The result of a run."""
 
@@ -86,15 +98,14 @@ class Report(NamedTuple):
     is healthy."""
     releases: tuple[tuple[str, Target], ...] = ()
     """Each program and release that an input was checked against. `targets` has one per program."""
-    bundles: dict[str, object] | None = None
-    """For support bundles: their origins and timeline, as keys of the JSON report."""
     baseline: Baselined | None = None
     failed_actions: tuple[tuple[str, Failure], ...] = ()
     """Those in the status section of a CIB file, with its path. `check` only mentions them."""
     subjects: tuple[Subject, ...] = ()
     """The inputs with their facts, from which the HTML page draws the clusters."""
-    caveats: tuple[str, ...] = ()
-    """What limits the diagnosis of support bundles."""
+    causes: tuple[Cause, ...] = ()
+    """For nodes: their warnings and errors by cause, the likeliest first. `findings` has the same
+    ones in this order, and then all others."""
 
     @property
     def mixed(self) -> bool:

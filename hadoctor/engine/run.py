@@ -198,6 +198,8 @@ class _Judge:
         fix, allows = finding.fix, self.allows.get(finding.at.source.name)
         if fix and allows and not all(map(allows, fix.edits)):
             finding = finding._replace(fix=Fix(fix.title, (), Applicability.GUIDED))
+        if finding.mirror:
+            finding = finding._replace(mirror=discreet(finding.mirror))
         severity = finding.severity or rule.severity
         reported = Reported(rule.code, rule.name, severity, discreet(finding), group=rule.group)
         return self.settings.adjusted(reported)

@@ -81,7 +81,7 @@ def plan(
 ) -> Plan:
     """Repairs and procedures for the findings, in the order of MODULES.
 
-    `report` names the cause of each consequence (`root_cause.by_cause`). A consequence gets no
+    `report` names the cause of each consequence (`diagnosis.run`). A consequence gets no
     repair of its own: it disappears with its cause, or is planned for when the cause is gone.
     `shown`: whether the user sees a finding; the others get no repair, but can prevent one.
     """

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import NamedTuple
 
-from hadoctor.diagnosis.root_cause import current, deliberate
-from hadoctor.finding import Reported, Severity
+from hadoctor.diagnosis.ranking import current, deliberate
+from hadoctor.engine.outcome import Report
+from hadoctor.finding import Severity
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Procedure, Repair, Turn
 
@@ -19,15 +19,11 @@ class _Rank(NamedTuple):
     """Whether it is probably on purpose, and not the most urgent error either."""
 
 
-def by_urgency(planned: Plan, findings: Iterable[Reported], *, selected: bool = False) -> Plan:
-    """`findings`: in the order of `root_cause.by_cause`. Repairs keep their order, because later
-    ones may depend on earlier ones. `selected`: the user asked for these, so none is postponed."""
-    groups: list[list[Reported]] = []
-    for one in findings:
-        if one.follows_from and groups:
-            groups[-1].append(one)
-        else:
-            groups.append([one])
+def by_urgency(planned: Plan, report: Report, *, selected: bool = False) -> Plan:
+    """Repairs keep their order, because later ones may depend on earlier ones. `selected`: the user
+    asked for these, so none is postponed."""
+    groups = [cause.findings for cause in report.causes]
+    groups += ((one,) for one in report.findings if one.severity is Severity.INFO)
     ranks: dict[object, _Rank] = {}
     for place, group in enumerate(groups):
         waits = group[0].severity is Severity.INFO or not current(group)

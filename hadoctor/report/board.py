@@ -4,26 +4,25 @@ with its consequences, then what can wait. The last line says whether the node i
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, NamedTuple, TextIO
+from collections.abc import Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.diagnosis.root_cause import current, layer, layer_of, when
+from hadoctor.diagnosis.ranking import current, layer, layer_of, when
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing
 from hadoctor.facts.node.unseen import Part
 from hadoctor.finding import Reported, Severity
-from hadoctor.report import human
-from hadoctor.report.entry import on_a_line
+from hadoctor.report.entry import finding, on_a_line
 from hadoctor.report.fold import Shown, covers, fold
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.offer import offer, with_next_step
-from hadoctor.report.terminal import columns_of, write
+from hadoctor.report.summary import skipped
 from hadoctor.report.text import plural, printable, shortened
 from hadoctor.report.unseen import reason, sentences
 from hadoctor.rule import LAYERS, When
 
 if TYPE_CHECKING:
-    from hadoctor.engine.run import Report
+    from hadoctor.engine.outcome import Cause, Report
     from hadoctor.repair.plan import Plan
 
 Lines = Iterator[list[Piece]]
@@ -68,13 +67,6 @@ class Node(NamedTuple):
     """Whether only this node was asked."""
 
 
-def render(
-    report: Report, node: Node, stream: TextIO, *, color: bool = False, verbose: bool = False
-) -> None:
-    columns = columns_of(stream) or COLUMNS
-    write(document(report, node, verbose, columns), stream, color=color)
-
-
 def document(report: Report, node: Node, verbose: bool, columns: int = COLUMNS) -> Lines:
     yield [("path", printable(node.head))]
     yield from _layers(report, node, columns)
@@ -84,7 +76,7 @@ def document(report: Report, node: Node, verbose: bool, columns: int = COLUMNS) 
 
 def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
     """Everything below the layers."""
-    causes = causes_of(report)
+    causes = folded(report.causes)
     offered = ""
     if node.plan is not None and causes:
         offered = offer(node.plan, causes[0].findings)
@@ -92,7 +84,7 @@ def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
     yield from _problems(causes, verbose, columns)
     for reported in report.findings if verbose else ():
         if reported.severity is Severity.INFO:
-            yield from human.finding(reported, columns)
+            yield from finding(reported, columns)
             yield []
     for broken in report.broken:
         yield [("error", f"{broken.code} {broken.name} failed: {printable(broken.error)}")]
@@ -100,7 +92,7 @@ def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
     for item in report.unreadable:
         yield [("error", f"{printable(item.path)}: {printable(item.error)}")]
     if verbose:
-        yield from human.skipped(report)
+        yield from skipped(report)
     shown = Counter(one.severity for cause in causes for one in cause.findings)
     yield from _end(report, node, shown, offered, verbose)
 
@@ -141,18 +133,18 @@ def _healthy(report: Report, name: str, columns: int) -> list[Piece]:
 
 def unknown(report: Report, name: str) -> str:
     """Why a layer cannot be called healthy, or nothing: a correct file says nothing about what runs."""
-    skipped = [s for s in report.skipped if layer(s.code) == name]
+    gaps = [s for s in report.skipped if layer(s.code) == name]
     checked = any(layer(code) == name for code in report.checked)
     unseen = next((u.why for u in report.unseen if u.part in PARTS.get(name, ())), None)
     if not checked:
-        why = reason(unseen) if unseen else next((s.why for s in skipped), "no rule was selected")
+        why = reason(unseen) if unseen else next((s.why for s in gaps), "no rule was selected")
         return f"not checked: {why}"
     if unseen is not None:
         return f"configuration checked, live state unavailable: {reason(unseen)}"
-    live = next((s for s in skipped if s.code.startswith(RUNNING)), None)
+    live = next((s for s in gaps if s.code.startswith(RUNNING)), None)
     if live and not any(c.startswith(RUNNING) and layer(c) == name for c in report.checked):
         return f"configuration checked, live state unavailable: {live.why}"
-    for one in skipped:
+    for one in gaps:
         rule = rule_of(one.code)
         decisive = rule is not None and rule.within(DECISIVE) and one.gap is None
         if decisive or one.gap is Missing.NO_ANSWER:
@@ -164,17 +156,11 @@ def _sign(sign: tuple[str, str]) -> Piece:
     return sign[0], f"  {sign[1]}"
 
 
-def _problems(causes: list[Cause], verbose: bool, columns: int) -> Lines:
+def _problems(causes: Sequence[Folded], verbose: bool, columns: int) -> Lines:
     """With the lines that show them. What is not wrong now is short if it is only a warning, or if
     something else is wrong now."""
     problems = [cause for cause in causes if current(cause.findings)]
-    for number, cause in enumerate(problems):
-        if number < 2:
-            first = "probable cause" if cause.follows else "found"
-            yield [("plain", "also found:" if number else f"{first}:")]
-        yield from on_a_line([cause.shown], columns)
-        yield from _consequences(cause.follows)
-        yield []
+    yield from in_full(problems, columns)
     rest = [cause for cause in causes if cause not in problems]
     for past, title in ((False, "in the configuration:"), (True, "in the logs:")):
         section = [one for one in rest if (when(one.shown.reported) is When.PAST) is past]
@@ -192,7 +178,17 @@ def _problems(causes: list[Cause], verbose: bool, columns: int) -> Lines:
             yield []
 
 
-class Cause(NamedTuple):
+def in_full(causes: Sequence[Folded], columns: int) -> Lines:
+    for number, cause in enumerate(causes):
+        if number < 2:
+            first = "probable cause" if cause.follows else "found"
+            yield [("plain", "also found:" if number else f"{first}:")]
+        yield from on_a_line([cause.shown], columns)
+        yield from _consequences(cause.follows)
+        yield []
+
+
+class Folded(NamedTuple):
     """A finding with all that need not be understood by itself: what it covers, and its consequences."""
 
     shown: Shown
@@ -203,29 +199,20 @@ class Cause(NamedTuple):
         return self.shown.reported, *self.follows
 
 
-def causes_of(report: Report) -> list[Cause]:
-    """In the order of the report (`root_cause.by_cause`), which has consequences behind their cause."""
-    follows: dict[int, list[Reported]] = {}
-    heads: list[Reported] = []
-    for one in report.findings:
-        if one.severity is Severity.INFO:
-            continue
-        if one.follows_from and heads:
-            follows[id(heads[-1])].append(one)
-        else:
-            heads.append(one)
-            follows[id(one)] = []
-    return [_with_consequences(shown, follows) for shown in fold(heads)]
+def folded(causes: Sequence[Cause]) -> list[Folded]:
+    """A cause that another one covers becomes a part of it."""
+    follows = {id(cause.finding): cause.follows for cause in causes}
+    return [_with_consequences(shown, follows) for shown in fold(one.finding for one in causes)]
 
 
-def _with_consequences(shown: Shown, follows: dict[int, list[Reported]]) -> Cause:
+def _with_consequences(shown: Shown, follows: dict[int, tuple[Reported, ...]]) -> Folded:
     found = [one for head in (shown.reported, *shown.covered) for one in follows.get(id(head), ())]
     same = tuple(one for one in found if covers(shown.reported, one))
     left = tuple(one for one in found if one not in same)
-    return Cause(shown._replace(covered=(*shown.covered, *same)), left)
+    return Folded(shown._replace(covered=(*shown.covered, *same)), left)
 
 
-def _with_next_step(plan: Plan | None, cause: Cause) -> Cause:
+def _with_next_step(plan: Plan | None, cause: Folded) -> Folded:
     shown = cause.shown
     return cause._replace(shown=shown._replace(reported=with_next_step(plan, shown.reported)))
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from hadoctor.bundle.collected import NOT_COLLECTED
 from hadoctor.bundle.layouts import TOGETHER
-from hadoctor.diagnosis.across import INFERRED, LINK_DOWN, MISSING
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.located import role
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.facts.node.wording import listed
 from hadoctor.report.board import Lines
@@ -17,30 +18,34 @@ from hadoctor.report.frame import HANG
 from hadoctor.report.text import plural, printable
 
 if TYPE_CHECKING:
-    from hadoctor.bundle.diagnosis import BundleDiagnosis
-    from hadoctor.bundle.nodes import Capture
+    from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.diagnosis.snapshots import Origin
     from hadoctor.logs.timeline import Entry
 
-UNEXPLAINED = (MISSING, LINK_DOWN, *INFERRED)
+UNEXPLAINED = Condition.NODE_ABSENT | Condition.LINK_DOWN
 SHOWN = 16
 QUIET = 900
 """Seconds without trouble that separate two incidents."""
 
 
-def collected(found: BundleDiagnosis) -> str:
-    return f"collected {_date(max(one.node.taken for one in found.used), found.used[0].zone)}"
+def used(found: Diagnosis) -> list[Origin]:
+    return [one for one in found.snapshots.origins if one.used]
 
 
-def background(found: BundleDiagnosis, *, verbose: bool) -> Lines:
-    zone = found.used[0].zone
-    for captures, label in ((found.used, "from"), (found.unused, "not used:")):
-        bundles: dict[tuple[str, str], list[Capture]] = {}
-        for one in captures:
-            bundles.setdefault((one.path, "cleaned " * one.cleaned + one.tool), []).append(one)
-        for (path, tool), some in bundles.items():
-            names, when = listed(one.name for one in some), _date(some[0].node.taken, zone)
-            yield [HANG, ("dim", printable(f"{label} {path}: {tool} of {names}, {when}"))]
-    if any(one.tool == "supportconfig" for one in found.used):
+def collected(found: Diagnosis) -> str:
+    return f"collected {_date(max(one.taken for one in used(found)), used(found)[0].zone)}"
+
+
+def background(found: Diagnosis, *, verbose: bool) -> Lines:
+    zone = used(found)[0].zone
+    bundles: dict[str, list[Origin]] = {}
+    for one in found.snapshots.origins:
+        label, tool = "from" if one.used else "not used:", "cleaned " * one.cleaned + one.tool
+        bundles.setdefault(f"{label} {one.path}: {tool}", []).append(one)
+    for bundle, some in bundles.items():
+        names, when = listed(one.node for one in some), _date(some[0].taken, zone)
+        yield [HANG, ("dim", printable(f"{bundle} of {names}, {when}"))]
+    if any(one.tool == "supportconfig" for one in used(found)):
         yield [HANG, ("dim", "supportconfig drops comments, so line numbers differ on the node")]
     yield []
     if found.timeline:
@@ -48,49 +53,26 @@ def background(found: BundleDiagnosis, *, verbose: bool) -> Lines:
         yield []
 
 
-def gaps(found: BundleDiagnosis) -> list[str]:
-    """What limits the diagnosis, besides the facts that are unknown."""
-    lines = (
-        [f"{', '.join(found.absent)}: not checked: no bundle has its data"] if found.absent else []
-    )
-    report, members, _ = found.diagnosis
-    blind = [one.name for one in members if one.facts.get(Firewall) is NOT_COLLECTED]
-    if blind and any(r.code in UNEXPLAINED and not r.follows_from for r in report.findings):
-        lines.append(
+def caveats(found: Diagnosis) -> Iterator[str]:
+    """What limits the diagnosis of bundles, besides the facts that are unknown."""
+    snapshots = found.snapshots
+    if snapshots.absent:
+        yield f"{', '.join(snapshots.absent)}: not checked: no bundle has its data"
+    blind = [one.name for one in snapshots.members if one.facts.get(Firewall) is NOT_COLLECTED]
+    if blind and any(role(one.finding).shows & UNEXPLAINED for one in found.report.causes):
+        yield (
             f"{listed(blind)}: not checked: the firewall, which may be the cause;"
             " 'hadoctor show facts' on the node saves its rules"
         )
-    times = [one.node.taken for one in found.used]
-    if max(times) - min(times) > TOGETHER:
-        lines.append(
-            "the nodes were collected at different times, so they may show different states"
-        )
-    if any(one.cleaned for one in found.unused):
-        lines.append(
-            "reports that were cleaned separately have unrelated names: diagnose each alone"
-        )
-    return lines
+    times = [one.taken for one in used(found)]
+    if times and max(times) - min(times) > TOGETHER:
+        yield "the nodes were collected at different times, so they may show different states"
+    if any(one.cleaned and not one.used for one in snapshots.origins):
+        yield "reports that were cleaned separately have unrelated names: diagnose each alone"
 
 
-def as_json(found: BundleDiagnosis) -> dict[str, Any]:
-    return {
-        "bundles": [
-            {
-                "path": one.path,
-                "tool": one.tool,
-                "node": one.name,
-                "collected": _moment(one.node.taken, one.zone).isoformat(),
-                "used": used,
-            }
-            for captures, used in ((found.used, True), (found.unused, False))
-            for one in captures
-        ],
-        "not_collected": list(found.absent),
-        "timeline": [
-            {"time": _moment(one.time, 0).isoformat(), "node": one.node, "message": one.text}
-            for one in found.timeline
-        ],
-    }
+def stamp(seconds: float, zone: int = 0) -> str:
+    return _moment(seconds, zone).isoformat()
 
 
 def _timeline(events: Sequence[Entry], zone: int, verbose: bool) -> Lines:

@@ -3,10 +3,11 @@ node. What the nodes have in common is shown once. The last line says where to l
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.diagnosis.root_cause import current, layer_of
+from hadoctor.diagnosis.ranking import current, layer_of
+from hadoctor.engine.outcome import Cause
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Reported, Severity
 from hadoctor.report.board import SIGNS, UNKNOWN, Lines, Node, body, unknown
@@ -21,8 +22,8 @@ from hadoctor.rule import LAYERS
 from hadoctor.thing import node
 
 if TYPE_CHECKING:
-    from hadoctor.diagnosis.diagnosis import Diagnosis
-    from hadoctor.diagnosis.members import Member
+    from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.diagnosis.snapshots import Member
     from hadoctor.engine.outcome import Report
 
 AFFECTED = ("warning", "~")
@@ -37,46 +38,52 @@ LEGEND = {
 
 
 def document(
-    diagnosis: Diagnosis,
-    when: str,
-    columns: int,
-    *,
-    verbose: bool = False,
-    selected: bool = False,
-    background: Iterable[list[Piece]] = (),
-    caveats: Sequence[str] = (),
+    diagnosis: Diagnosis, columns: int, *, verbose: bool = False, selected: bool = False
 ) -> Lines:
-    """`selected`: whether only some rules were asked. `background` comes before the findings,
-    `caveats` after them."""
-    report, members, unreachable = diagnosis
+    """`selected`: whether only some rules were asked."""
+    report, snapshots = diagnosis.report, diagnosis.snapshots
+    members, unreachable = snapshots.members, snapshots.unreachable
     names = [*(one.name for one in members), *(one.name for one in unreachable)]
     count = (f"{len(members)} of " if unreachable else "") + plural(len(names), "node")
+    gaps = [*_unseen(diagnosis, names), *_unreachable(diagnosis)]
+    when, background = f"checked in {snapshots.seconds:.1f} s", []
+    if snapshots.origins:
+        from hadoctor.report import bundles
+
+        when = bundles.collected(diagnosis)
+        background = list(bundles.background(diagnosis, verbose=verbose))
+        gaps += [[HANG, ("warning", printable(one))] for one in bundles.caveats(diagnosis)]
     yield [HANG, ("path", f"{count}: {judged_for(report)} ({when})")]
     yield from _layers(diagnosis, names, columns)
     yield []
     yield from background
-    findings = report.findings if verbose else _without_repeats(report.findings)
     shown = report._replace(
-        findings=tuple(_with_nodes(one, names) for one in findings),
+        findings=tuple(_with_nodes(one, names) for one in report.findings),
+        causes=tuple(with_nodes(one, names, repeats=verbose) for one in report.causes),
         inputs=tuple(one for one in report.inputs if one.path not in names),
         unseen=(),
     )
-    gaps = [*_unseen(diagnosis, names), *_unreachable(diagnosis)]
-    gaps += [[HANG, ("warning", printable(one))] for one in caveats]
-    summary = Node("", state(members[0].facts), selected=selected, incomplete=bool(gaps))
+    summary = Node("", state(diagnosis.facts), selected=selected, incomplete=bool(gaps))
     yield from body(shown, summary, verbose, columns)
     yield from gaps
-    yield from _first_cause(report.findings, names)
+    yield from _first_cause(report.causes, names)
+
+
+def with_nodes(cause: Cause, names: Sequence[str], *, repeats: bool) -> Cause:
+    """With messages that say where they are. `names`: all nodes."""
+    follows = cause.follows if repeats else _without_repeats(cause.follows)
+    return Cause(_with_nodes(cause.finding, names), tuple(_with_nodes(r, names) for r in follows))
 
 
 def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
-    report, members, unreachable = diagnosis
+    report, members = diagnosis.report, diagnosis.snapshots.members
     own = {one.name: _of_node(report, one) for one in members}
     rows = {}
     for name in LAYERS:
         signs = [_sign(own[one.name], one.name, name) for one in members]
-        found = [r for r in report.findings if layer_of(r) == name and not r.follows_from]
-        gone = [_worst(found, one.name) or UNREACHABLE for one in unreachable]
+        gone = [
+            _worst(report, one.name, name) or UNREACHABLE for one in diagnosis.snapshots.unreachable
+        ]
         used = [name not in unused(one.facts) for one in members]
         signs = [s if u or s != SIGNS[None] else UNKNOWN for s, u in zip(signs, used, strict=True)]
         if any(used) or set(signs) != {UNKNOWN}:
@@ -100,24 +107,24 @@ def _of_node(report: Report, member: Member) -> Report:
 
 def _sign(report: Report, name: str, of: str) -> Piece:
     found = [r for r in report.findings if layer_of(r) == of and r.severity > Severity.INFO]
-    if worst := _worst([one for one in found if not one.follows_from], name):
+    if worst := _worst(report, name, of):
         return worst
     if any(name in one.on or (name in one.affects and one.code.startswith("RUN")) for one in found):
         return AFFECTED
     return UNKNOWN if unknown(report, of) else SIGNS[None]
 
 
-def _worst(found: Sequence[Reported], name: str) -> Piece | None:
-    return SIGNS.get(max((r.severity for r in found if name in r.on), default=Severity.INFO))
+def _worst(report: Report, name: str, of: str) -> Piece | None:
+    """The sign for the causes on a node in a layer."""
+    here = (r.severity for r, _ in report.causes if name in r.on and layer_of(r) == of)
+    return SIGNS.get(max(here, default=Severity.INFO))
 
 
 def _without_repeats(findings: Sequence[Reported]) -> Iterator[Reported]:
     """Consequences that differ only in each node's own details, such as its address, come once."""
     alike: dict[Hashable, list[Reported]] = {}
-    cause = 0
-    for number, one in enumerate(findings):
-        cause = cause if one.follows_from else number
-        alike.setdefault((cause, one.follows_from, one.code, one.finding.about), []).append(one)
+    for one in findings:
+        alike.setdefault((one.code, one.finding.about), []).append(one)
     for first, *others in alike.values():
         more = [name for one in others for name in one.on]
         if more and len({*first.on, *more}) == len(first.on) + len(more):
@@ -141,14 +148,14 @@ def _nodes(some: Sequence[str], names: Sequence[str]) -> str:
     others = [name for name in names if name not in some]
     if not others and len(names) > 1:
         return "all nodes" if len(names) > 2 else "both nodes"
-    if len(some) > max(3, len(others)):
+    if others and len(some) > max(3, len(others)):
         return f"all nodes but {listed(others, len(others))}"
     return listed(some, len(some))
 
 
 def _unseen(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
     nodes: dict[str, list[str]] = {}
-    for one in diagnosis.members:
+    for one in diagnosis.snapshots.members:
         for sentence in sentences(_of_node(diagnosis.report, one).unseen):
             nodes.setdefault(sentence, []).append(one.name)
     for sentence, some in nodes.items():
@@ -157,7 +164,7 @@ def _unseen(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
 
 def _unreachable(diagnosis: Diagnosis) -> Lines:
     nodes: dict[tuple[str, str], list[str]] = {}
-    for one in diagnosis.unreachable:
+    for one in diagnosis.snapshots.unreachable:
         nodes.setdefault((one.why, one.hint), []).append(one.name)
     for (why, hint), some in nodes.items():
         yield [HANG, ("error", printable(f"{', '.join(some)}: not checked: {why}"))]
@@ -165,11 +172,11 @@ def _unreachable(diagnosis: Diagnosis) -> Lines:
             yield [("gutter", "  = "), ("plain", "fix: "), HANG, ("plain", printable(hint))]
 
 
-def _first_cause(findings: Sequence[Reported], names: Sequence[str]) -> Lines:
+def _first_cause(causes: Sequence[Cause], names: Sequence[str]) -> Lines:
     """By now the first finding may have scrolled off the screen."""
-    for shown in fold(one for one in findings if not one.follows_from)[:1]:
+    for shown in fold(one.finding for one in causes)[:1]:
         first = shown.reported
-        if first.severity > Severity.INFO and (first.affects or current((first,))):
+        if first.affects or current((first,)):
             affects = f"; it affects {_nodes(first.affects, names)}" if first.affects else ""
             text = f"start with {first.code} {first.name} on {_nodes(first.on, names)}{affects}"
             yield [HANG, (first.severity.word, printable(text))]

@@ -9,10 +9,10 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.finding import Severity
-from hadoctor.report.entry import finding, has_lines, line_numbers, on_a_line
+from hadoctor.report.entry import has_lines, line_numbers, on_a_line
 from hadoctor.report.fold import FOR_COROSYNC_2, Shown, fold
 from hadoctor.report.frame import HANG, Piece
-from hadoctor.report.summary import fixable_files, judged_for, skipped, summary
+from hadoctor.report.summary import fixable_files, skipped, summary
 from hadoctor.report.terminal import columns_of, write
 from hadoctor.report.text import printable
 from hadoctor.util.record import NamedTuple
@@ -20,8 +20,8 @@ from hadoctor.util.record import NamedTuple
 if TYPE_CHECKING:
     from hadoctor.engine.run import Report
     from hadoctor.engine.suppress import Unused
-
-__all__ = ["View", "document", "finding", "judged_for", "render", "skipped"]
+    from hadoctor.finding import Reported
+    from hadoctor.report.board import Folded
 
 ROOM = 38
 """Lines for the findings: with the verdict and the summary they fill two screens of 24 lines."""
@@ -69,9 +69,19 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
             ("plain", f": {printable(item.error)}"),
         ]
     infos = view.infos or view.verbose or view.full
-    folded = tuple(map(Shown, report.findings)) if view.full else fold(report.findings)
-    shown = sorted((one for one in folded if infos or not _is_info(one)), key=_weight)
-    yield from _verdict(report, shown)
+    causes, rest = _current_causes(report, view) if report.causes and not view.full else ([], None)
+    found = report.findings if rest is None else rest
+    folded = tuple(map(Shown, found)) if view.full else fold(found)
+    shown = [one for one in folded if infos or not _is_info(one)]
+    if not (view.full and report.causes):
+        shown.sort(key=_weight)
+    first = [one for cause in causes for one in (cause.shown, *map(Shown, cause.follows))]
+    yield from _verdict(report, (*first, *shown))
+    if causes:
+        from hadoctor.report.board import in_full
+
+        yield from in_full(causes, view.columns)
+        yield from [[("plain", "other findings:")]] if shown else ()
     fixable = fixable_files(report)
     framed = len(shown) if view.full else _framed(shown, view.columns, fixable)
     yield from _findings(shown, framed, view.columns, fixable)
@@ -95,11 +105,25 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     if any(one.old and one not in shown for one in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
     hidden = len(folded) - len(shown)
-    yield from summary(report, shown, hidden, listed=framed < len(shown), verbose=view.verbose)
+    yield from summary(
+        report, first + shown, hidden, listed=framed < len(shown), verbose=view.verbose
+    )
     if report.verdicts is not None:
         from hadoctor.report import verdict
 
         yield from verdict.lines(report.verdicts, view.verbose)
+
+
+def _current_causes(report: Report, view: View) -> tuple[list[Folded], list[Reported]]:
+    """What is wrong on saved nodes now, as `diagnose` shows it, and all other findings."""
+    from hadoctor.diagnosis.ranking import current
+    from hadoctor.report.board import folded
+    from hadoctor.report.cluster_board import with_nodes
+
+    now = [one for one in report.causes if current(one.findings)]
+    told = {id(one) for cause in now for one in cause.findings}
+    causes = folded([with_nodes(one, (), repeats=view.verbose) for one in now])
+    return causes, [one for one in report.findings if id(one) not in told]
 
 
 def _line(unused: Unused) -> tuple[str, int]:

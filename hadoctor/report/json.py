@@ -12,6 +12,7 @@ from hadoctor.source import Span, shown
 from hadoctor.target import dotted
 
 if TYPE_CHECKING:
+    from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.engine.run import Report, Skipped
     from hadoctor.finding import Finding, Reported
     from hadoctor.verdict.types import Placement, Verdict
@@ -19,13 +20,13 @@ if TYPE_CHECKING:
 SCHEMA = 1
 
 
-def render(report: Report, stream: TextIO) -> None:
+def render(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
     # ASCII only: names of files may hold bytes that no encoding likes.
-    json.dump(document(report), stream, indent=2)
+    json.dump(document(report, diagnosis), stream, indent=2)
     stream.write("\n")
 
 
-def document(report: Report) -> dict[str, Any]:
+def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, Any]:
     fixes = [r.finding.fix.applicability for r in report.findings if r.finding.fix]
     return {
         "schema": SCHEMA,
@@ -50,7 +51,7 @@ def document(report: Report) -> dict[str, Any]:
         ],
         **_unread(report),
         **_unseen(report),
-        **(report.bundles or {}),
+        **_bundles(diagnosis),
         **_clusters(report),
         "findings": [finding_object(r) for r in report.findings],
         "skipped": [_skipped(s) for s in report.skipped],
@@ -71,6 +72,30 @@ def document(report: Report) -> dict[str, Any]:
             "not_checked": len(report.skipped),
         },
         **_verdict(report),
+    }
+
+
+def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
+    if diagnosis is None:
+        return {}
+    from hadoctor.report.bundles import stamp
+
+    return {
+        "bundles": [
+            {
+                "path": one.path,
+                "tool": one.tool,
+                "node": one.node,
+                "collected": stamp(one.taken, one.zone),
+                "used": one.used,
+            }
+            for one in diagnosis.snapshots.origins
+        ],
+        "not_collected": list(diagnosis.snapshots.absent),
+        "timeline": [
+            {"time": stamp(one.time), "node": one.node, "message": one.text}
+            for one in diagnosis.timeline
+        ],
     }
 
 

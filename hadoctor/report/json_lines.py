@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 from collections.abc import Hashable, Iterable
-from typing import TextIO
+from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.engine.dedupe import identity
 from hadoctor.engine.outcome import Report
 from hadoctor.finding import Reported
 from hadoctor.report.json import document, finding_object
+
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.run import Diagnosis
 
 
 class Writer:
@@ -23,9 +26,9 @@ class Writer:
         self._findings(found)
         self._early.update(map(identity, found))
 
-    def finish(self, report: Report) -> None:
+    def finish(self, report: Report, diagnosis: Diagnosis | None = None) -> None:
         self._findings(report.findings)
-        rest = document(report)
+        rest = document(report, diagnosis)
         del rest["findings"]
         print(json.dumps({"type": "summary", **rest}), file=self._stream, flush=True)
 
@@ -36,5 +39,5 @@ class Writer:
         self._stream.flush()
 
 
-def render(report: Report, stream: TextIO) -> None:
-    Writer(stream).finish(report)
+def render(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
+    Writer(stream).finish(report, diagnosis)

@@ -12,6 +12,7 @@ from itertools import islice
 from pathlib import Path
 from types import ModuleType
 
+from hadoctor.condition import Condition
 from hadoctor.config import Config
 from hadoctor.engine.apply import MOST, describe
 from hadoctor.engine.registry import SITE, SiteRule
@@ -100,6 +101,8 @@ def _load(path: Path, name: str) -> SiteRule:
         raise _InvalidError(f"severity must be a Severity, and layer one of {', '.join(LAYERS)}")
     if not isinstance(rule.covers, tuple) or not isinstance(rule.explains, tuple):
         raise _InvalidError("covers and explains must be tuples of codes")
+    if not all(isinstance(one, Condition) for one in (rule.shows, rule.causes, rule.may_cause)):
+        raise _InvalidError("shows, causes and may_cause must be a Condition; join several with |")
     scope = getattr(module, "SCOPE", None) or _scope(rule)
     if scope not in SCOPES:
         raise _InvalidError(f"SCOPE must be one of {', '.join(SCOPES)}")

@@ -31,6 +31,7 @@ Pacemaker Explained, "Cluster Options" and "Cluster Nodes"; crm_simulate.
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.edits import fix, remove_pair
@@ -45,7 +46,7 @@ SWITCHES = {
 }
 
 
-@rule("PCM004", severity=Severity.WARNING, when=When.NOW)
+@rule("PCM004", severity=Severity.WARNING, when=When.NOW, shows=Condition.MAINTENANCE)
 def maintenance_left_on(pacemaker: Pacemaker) -> Findings:
     for name, effect in SWITCHES.items():
         setting = pacemaker.property(name)

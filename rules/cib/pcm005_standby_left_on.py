@@ -33,6 +33,7 @@ Pacemaker Explained, "Cluster Nodes"; crm_simulate.
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.edits import fix, remove_pair
@@ -42,7 +43,7 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, When, rule
 
 
-@rule("PCM005", severity=Severity.WARNING, when=When.NOW)
+@rule("PCM005", severity=Severity.WARNING, when=When.NOW, shows=Condition.STANDBY)
 def standby_left_on(pacemaker: Pacemaker) -> Findings:
     found = [
         (node, setting)

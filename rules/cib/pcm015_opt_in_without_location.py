@@ -44,6 +44,7 @@ Pacemaker Explained, "Location Constraints"; crm_simulate of 2.1.5
 import re
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker import values
@@ -58,7 +59,7 @@ MAX_PATTERNS = 50
 """With more patterns the comparison would take too long."""
 
 
-@rule("PCM015", severity=Severity.ERROR, explains=("RUN006", "RUN008"))
+@rule("PCM015", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN)
 def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
     setting = pacemaker.property("symmetric-cluster")
     if setting is None or not pacemaker.whole or values.boolean(setting.value or "") is not False:

@@ -32,6 +32,7 @@ clone ags ag meta promotable=true notify=true
 * the agents of SAPHanaSR 0.162.5, SAPHanaSR-angi 1.3.4, mssql-server-ha and PAF 2.3.0
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.alike import EachResource
@@ -40,7 +41,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("RES160", severity=Severity.ERROR, explains=("RUN006",))
+@rule("RES160", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def clone_refused_by_agent(pacemaker: EachResource) -> Findings:
     for one in pacemaker.services if pacemaker.sure else ():
         clone, agent = one.clone, one.facts

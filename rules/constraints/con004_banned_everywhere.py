@@ -37,6 +37,7 @@ property stonith-enabled=true
 Pacemaker Explained, "Location constraints"; crm_simulate of 2.1.5
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Severity
@@ -52,7 +53,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("CON004", severity=Severity.ERROR, explains=("RUN006",))
+@rule("CON004", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     if not nodes.complete:

@@ -43,6 +43,7 @@ crm_simulate of Pacemaker 2.1.5: "An invalid transition was produced"; crm_verif
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY, Colocation, Constraint, Member, Order
@@ -56,7 +57,7 @@ from hadoctor.thing import resources
 @rule(
     "CON005",
     severity=Severity.ERROR,
-    explains=("RUN006",),
+    causes=Condition.RESOURCE_DOWN,
     advice="remove one of these constraints",
 )
 def contradictory_constraints(pacemaker: Pacemaker) -> Findings:

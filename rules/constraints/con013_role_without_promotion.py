@@ -40,6 +40,7 @@ order disk-then-fs Mandatory: disks:promote fs:start
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Edit, Finding, Fix, Severity
 from hadoctor.model.pacemaker.constraints import (
     INFINITY,
@@ -57,7 +58,7 @@ from hadoctor.source import Span
 from hadoctor.thing import resources
 
 
-@rule("CON013", severity=Severity.ERROR, explains=("RUN048",))
+@rule("CON013", severity=Severity.ERROR, causes=Condition.RESOURCE_STOPPED)
 def role_without_promotion(pacemaker: Pacemaker) -> Findings:
     for constraint in pacemaker.constraints:
         for member, word, at in _roles(constraint):

@@ -40,6 +40,7 @@ property cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.finding import Finding, Severity
@@ -54,7 +55,7 @@ SET_AT_START = ("#health-cpu", "#health-iowait", "#health-smart", "#health_disk"
 """Pacemaker's own health agents set these."""
 
 
-@rule("CON163", severity=Severity.ERROR, explains=("RUN006",))
+@rule("CON163", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> Findings:
     for location in pacemaker.locations if pacemaker.whole else ():
         for one in location.rules:

@@ -49,6 +49,7 @@ from bisect import bisect_left
 from collections.abc import Iterator
 from itertools import count
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
@@ -62,7 +63,7 @@ MAX = 65535
 FIX = Fix("number the nodes 1, 2, 3, … identically on all nodes", (), Applicability.GUIDED)
 
 
-@rule("COR023", severity=Severity.ERROR, explains=("PCM006", "RUN003"))
+@rule("COR023", severity=Severity.ERROR, causes=Condition.STALE_SETTINGS, explains=("PCM006",))
 def bad_nodeid(corosync: Corosync) -> Findings:
     if corosync.transport == "knet":
         yield from _out_of_range(corosync)

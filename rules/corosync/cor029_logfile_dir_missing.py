@@ -41,6 +41,7 @@ logging {
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, Unchecked
@@ -54,7 +55,7 @@ from hadoctor.thing import file
 _DIRECTORIES = ("/", "/var", "/var/log", "/tmp", "/etc", "/dev", "/run", "/usr", "/var/lib")
 
 
-@rule("COR029", severity=Severity.ERROR, explains=("RUN017",))
+@rule("COR029", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
 def logfile_dir_missing(corosync: Corosync, files: ClusterFiles | Unknown) -> Findings:
     for entry in logfiles(corosync):
         path = entry.text

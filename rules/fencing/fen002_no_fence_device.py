@@ -35,6 +35,7 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing"; sbd(8)
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -42,7 +43,11 @@ from hadoctor.model.pacemaker.watchdog import watchdog_timeout
 from hadoctor.rule import Findings, rule
 
 
-@rule("FEN002", severity=Severity.ERROR, explains=("RUN048", "RUN056", "RUN059"))
+@rule(
+    "FEN002",
+    severity=Severity.ERROR,
+    causes=Condition.RESOURCE_STOPPED | Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
+)
 def no_fence_device(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole or pacemaker.fencing is not True or pacemaker.fence_devices:
         return

@@ -34,6 +34,7 @@ primitive fence2 stonith:fence_virsh params pcmk_host_map="node1:vm\\ 1 node2=vm
 * the fencer and cibadmin of Pacemaker 2.1.5, cibadmin of 3.0.0
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix, rename, set_value
 from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
@@ -44,7 +45,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("FEN003", severity=Severity.ERROR, explains=("RUN008",))
+@rule("FEN003", severity=Severity.ERROR, causes=Condition.FENCING_BROKEN)
 def host_map_syntax(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         yield from _map(device)

@@ -40,6 +40,7 @@ SBD_WATCHDOG_TIMEOUT=5
 lib/common/watchdog.c of Pacemaker 2.1.5; sbd(8)
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Note, Severity
@@ -55,8 +56,7 @@ from hadoctor.thing import daemon, option
 @rule(
     "FEN006",
     severity=Severity.ERROR,
-    # When Pacemaker shuts down for this reason, it also stops corosync.
-    explains=("RUN017", "RUN018", "RUN020"),
+    causes=Condition.COROSYNC_DOWN | Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
     advice="set up SBD on all nodes with a matching timeout, or delete the property",
 )
 def watchdog_timeout_mismatch(

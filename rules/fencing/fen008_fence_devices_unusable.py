@@ -38,6 +38,7 @@ property stonith-enabled=true
 daemons/fenced/pacemaker-fenced.c and fenced_commands.c of Pacemaker 2.1.5
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Note, Severity
@@ -54,8 +55,8 @@ from hadoctor.thing import node, resources
 @rule(
     "FEN008",
     severity=Severity.ERROR,
-    explains=("RUN008",),
     covers=("RES022",),
+    causes=Condition.FENCING_BROKEN,
     advice="let the device run on a node other than its target",
 )
 def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:

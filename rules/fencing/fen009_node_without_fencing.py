@@ -35,6 +35,7 @@ property stonith-enabled=true
 daemons/fenced/fenced_commands.c of Pacemaker 2.1.5
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
@@ -50,7 +51,7 @@ from hadoctor.thing import node
 @rule(
     "FEN009",
     severity=Severity.ERROR,
-    explains=("RUN056", "RUN059"),
+    causes=Condition.NO_FENCE_DEVICE | Condition.FENCING_FAILED,
     advice="add the node to the pcmk_host_list or pcmk_host_map of a fence device, or create a new device",
 )
 def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:

@@ -36,6 +36,7 @@ daemons/fenced/fenced_commands.c of Pacemaker 2.1.5
 
 import re
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
@@ -50,7 +51,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import node, resources
 
 
-@rule("FEN010", severity=Severity.WARNING, explains=("RUN008",))
+@rule("FEN010", severity=Severity.WARNING, may_cause=Condition.FENCING_BROKEN)
 def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     if not nodes.complete:

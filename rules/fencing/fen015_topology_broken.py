@@ -39,6 +39,7 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing Topologies"
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
@@ -55,7 +56,7 @@ from hadoctor.thing import node
 HIGHEST = 9
 
 
-@rule("FEN015", severity=Severity.ERROR, explains=("RUN056",))
+@rule("FEN015", severity=Severity.ERROR, causes=Condition.FENCING_FAILED)
 def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     said: set[tuple[str, str]] = set()

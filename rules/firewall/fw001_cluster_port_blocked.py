@@ -53,6 +53,7 @@ COMMIT
 * rules of nftables, iptables, ufw and firewalld on running clusters
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.cluster_host import Crossing, nameless
@@ -68,7 +69,6 @@ from hadoctor.model.firewall.obstacles import Obstacle, obstacles
 from hadoctor.model.firewall.packet import Direction
 from hadoctor.rule import Findings, When, rule
 
-from .._symptoms import CUT_OFF
 from ._packets import concerned, manager, message, seen
 
 
@@ -76,7 +76,7 @@ from ._packets import concerned, manager, message, seen
     "FW001",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=CUT_OFF,
+    causes=Condition.CUT_OFF,
     advice="accept these packets before the rule that drops them",
 )
 def cluster_port_blocked(

@@ -47,6 +47,7 @@ COMMIT
 * corosync.conf(5): mcastport
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster_host import Crossing
 from hadoctor.facts.node.place import evidence
@@ -55,7 +56,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.judge import Standing
 from hadoctor.rule import Findings, When, rule
 
-from .._symptoms import CUT_OFF
 from ._near_misses import misses
 from ._packets import missed
 
@@ -64,7 +64,8 @@ from ._packets import missed
     "FW003",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=("FW001", *CUT_OFF),
+    causes=Condition.CUT_OFF,
+    explains=("FW001",),
     advice="accept udp instead of tcp",
 )
 def tcp_instead_of_udp(corosync: Corosync, crossing: Crossing) -> Findings:

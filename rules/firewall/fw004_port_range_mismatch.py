@@ -49,6 +49,7 @@ COMMIT
 * corosync.conf(5): mcastport
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster_host import Crossing
 from hadoctor.facts.node.place import evidence
@@ -57,7 +58,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.judge import Standing
 from hadoctor.rule import Findings, When, rule
 
-from .._symptoms import CUT_OFF
 from ._near_misses import misses
 from ._packets import missed
 
@@ -66,7 +66,8 @@ from ._packets import missed
     "FW004",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=("FW001", *CUT_OFF),
+    causes=Condition.CUT_OFF,
+    explains=("FW001",),
     advice="accept the port that the cluster uses",
 )
 def port_range_mismatch(corosync: Corosync, crossing: Crossing) -> Findings:

@@ -57,6 +57,7 @@ COMMIT
 * pcsd(8): port 2224; corosync-qnetd(8): port 5403; dlm_controld(8): port 21064
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.cluster_host import Crossing
@@ -75,7 +76,7 @@ from ._packets import concerned, seen
     "FW007",
     severity=Severity.WARNING,
     when=When.NOW,
-    explains=("RUN030",),
+    may_cause=Condition.QDEVICE_LOST,
     advice="accept these packets before the rule that drops them",
 )
 def helper_port_blocked(

@@ -64,6 +64,7 @@ COMMIT
 * the daemons, with `meta l4proto ipv6-icmp drop` on one node
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster_host import Crossing
@@ -75,11 +76,10 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packet import Direction
 from hadoctor.rule import Findings, When, rule
 
-from .._symptoms import CUT_OFF
 from ._discovery import deaf
 
 
-@rule("FW008", severity=Severity.ERROR, when=When.NOW, explains=CUT_OFF)
+@rule("FW008", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
 def neighbour_discovery_blocked(
     corosync: Corosync, crossing: Crossing, interfaces: Interfaces
 ) -> Findings:

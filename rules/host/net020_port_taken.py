@@ -37,6 +37,7 @@ totem {
 * udp(7), ss(8)
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sockets import Sockets
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -44,12 +45,15 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
-
 ALL = ("0.0.0.0", "::", "*")
 
 
-@rule("NET020", severity=Severity.ERROR, when=When.NOW, explains=("RUN017", *CUT_OFF))
+@rule(
+    "NET020",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    causes=Condition.CUT_OFF | Condition.COROSYNC_DOWN,
+)
 def port_taken(corosync: Corosync, sockets: Sockets) -> Findings:
     addresses = {e.text for node in corosync.nodes for e in node.addresses.values()}
     for port in dict.fromkeys(link.port for link in corosync.links if link.port):

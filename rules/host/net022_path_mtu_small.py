@@ -56,6 +56,7 @@ totem {
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.carriers import Carriers
@@ -72,7 +73,7 @@ from ._path_mtu import Narrow, dropped, narrow
 FIX = "set the same MTU on all interfaces of the link and on the switch"
 
 
-@rule("NET022", severity=Severity.WARNING, when=When.NOW, explains=("RUN036",))
+@rule("NET022", severity=Severity.WARNING, when=When.NOW, shows=Condition.LARGE_PACKETS_LOST)
 def path_mtu_small(
     running: RunningMap,
     interfaces: Interfaces,

@@ -42,6 +42,7 @@ If the other node is off.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
@@ -51,11 +52,10 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
 from ._dead_routes import dead_routes
 
 
-@rule("NET024", severity=Severity.ERROR, when=When.NOW, explains=CUT_OFF)
+@rule("NET024", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
 def fixed_neighbour(
     routes: Routes, running: RunningMap, knet: KnetLinks | Unknown, ring: Ring | Unknown
 ) -> Findings:

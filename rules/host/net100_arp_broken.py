@@ -45,6 +45,7 @@ If all nodes have permanent neighbour entries, and the other node is off.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.firewall import Firewall
@@ -59,11 +60,12 @@ from hadoctor.model.firewall.ruleset import Action, Chain, Verb
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
 from ._dead_routes import dead_routes
 
 
-@rule("NET100", severity=Severity.ERROR, when=When.NOW, explains=(*CUT_OFF, "NET102"))
+@rule(
+    "NET100", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF, explains=("NET102",)
+)
 def arp_broken(
     routes: Routes,
     running: RunningMap,

@@ -41,6 +41,7 @@ While the router restarts.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import KnetLinks, Ring
@@ -52,11 +53,10 @@ from hadoctor.model.address import parse
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, node
 
-from .._symptoms import CUT_OFF
 from ._dead_routes import dead_routes
 
 
-@rule("NET102", severity=Severity.ERROR, when=When.NOW, explains=CUT_OFF)
+@rule("NET102", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
 def gateway_silent(
     routes: Routes,
     running: RunningMap,

@@ -31,6 +31,7 @@ During such a test, or if filters keep the cluster's packets out of that queue.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
@@ -41,11 +42,16 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
 from ._dead_routes import dead_routes
 
 
-@rule("NET103", severity=Severity.WARNING, when=When.NOW, explains=(*CUT_OFF, "NET102"))
+@rule(
+    "NET103",
+    severity=Severity.WARNING,
+    when=When.NOW,
+    may_cause=Condition.CUT_OFF,
+    explains=("NET102",),
+)
 def traffic_disturbed(
     qdiscs: Qdiscs,
     routes: Routes,

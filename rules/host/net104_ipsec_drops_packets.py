@@ -32,6 +32,7 @@ If the other node is off: its tunnel is then down, too.
 * ip of iproute2 6.1, and the daemons with such policies
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.ipsec import Ipsec, Policy
 from hadoctor.facts.node.links import KnetLinks, Ring
@@ -44,11 +45,10 @@ from hadoctor.model.firewall.words import cidr
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
 from ._dead_routes import dead_routes
 
 
-@rule("NET104", severity=Severity.ERROR, when=When.NOW, explains=CUT_OFF)
+@rule("NET104", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
 def ipsec_drops_packets(
     ipsec: Ipsec,
     routes: Routes,

@@ -48,6 +48,7 @@ totem {
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.place import evidence
@@ -58,7 +59,7 @@ from hadoctor.rule import Findings, rule
 LEAST, MOST = 128, 4096
 
 
-@rule("SEC006", severity=Severity.ERROR, explains=("RUN017",))
+@rule("SEC006", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
 def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
     used = isinstance(corosync, Unknown) or corosync.crypto.on
     state = key.file

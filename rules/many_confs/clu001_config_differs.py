@@ -65,6 +65,7 @@ totem {
 from collections.abc import Iterator
 from itertools import islice
 
+from hadoctor.condition import Condition
 from hadoctor.facts.fleet import Fleet
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
 from hadoctor.model.clusters import Cluster
@@ -78,27 +79,42 @@ MOST = 1000
 """So many differences of one cluster are looked at."""
 FRAMED = 4
 """Of one key that differs for many nodes, so many are shown."""
+SPLITTING = (
+    "transport secauth crypto_cipher crypto_hash key mcastaddr ip_version _addr nodeid nodelist"
+).split()
+"""Endings of the options that nodes must agree on to hear each other."""
+SPLIT = Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT
 
 
-@rule("CLU001", severity=Severity.ERROR)
+@rule("CLU001", severity=Severity.ERROR, clues=("COR", "TOT", "QUO", "SEC011", "RUN003"))
 def config_differs(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
         for found in _by_key(cluster):
             if isinstance(found, Unchecked):
                 yield found
                 continue
-            first, *more = found
-            notes = [Note(first.other_at, "the other file")]
-            for one in more[: FRAMED - 1]:
-                notes += [Note(one.at, "this differs too"), Note(one.other_at, "the other file")]
-            yield Finding(
-                _message(first, len(more)),
-                at=first.at,
-                notes=tuple(dict.fromkeys(notes)),
-                why="all nodes of a cluster need the same configuration",
-                fix=FIX,
-                about=(option(first.option or "nodelist"),),
-            )
+            turned = [
+                one._replace(mine=one.other, other=one.mine, at=one.other_at, other_at=one.at)
+                for one in found
+            ]
+            yield _finding(found)._replace(mirror=_finding(turned))
+
+
+def _finding(found: list[Difference]) -> Finding:
+    first, *more = found
+    notes = [Note(first.other_at, "the other file")]
+    for one in more[: FRAMED - 1]:
+        notes += [Note(one.at, "this differs too"), Note(one.other_at, "the other file")]
+    name = first.option or "nodelist"
+    return Finding(
+        _message(first, len(more)),
+        at=first.at,
+        notes=tuple(dict.fromkeys(notes)),
+        why="all nodes of a cluster need the same configuration",
+        fix=FIX,
+        about=(option(name),),
+        causes=SPLIT if name.endswith(tuple(SPLITTING)) else Condition.NONE,
+    )
 
 
 def _by_key(cluster: Cluster) -> Iterator[list[Difference] | Unchecked]:

@@ -58,7 +58,7 @@ from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.rule import Findings, rule
 
 
-@rule("CLU003", severity=Severity.WARNING)
+@rule("CLU003", severity=Severity.WARNING, clues=("RUN003",))
 def config_version_differs(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
         entries = [file.entry("totem.config_version") for file in cluster.files]

@@ -85,7 +85,7 @@ MOST = 8
 """So many addresses of two clusters are framed."""
 
 
-@rule("CLU014", severity=Severity.WARNING)
+@rule("CLU014", severity=Severity.WARNING, clues=("RUN003",))
 def address_in_two_clusters(fleet: Fleet) -> Findings:
     claims = (
         (c, claim) for c in fleet.clusters for file in c.files for claim in node_addresses(file)

@@ -62,6 +62,7 @@ totem {
 * two daemons with different keys
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY, Authkey
 from hadoctor.facts.peers import Peer, Peers
@@ -79,7 +80,12 @@ FIX = Fix(
 )
 
 
-@rule("CLU002", severity=Severity.ERROR, explains=("RUN028", "RUN029", "RUN010"))
+@rule(
+    "CLU002",
+    severity=Severity.ERROR,
+    causes=Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT,
+    clues=("SEC005", "SEC006", "SEC007"),
+)
 def authkey_differs(peers: Peers) -> Findings:
     for peer in peers.members:
         inline = peer.corosync.entry("totem.key")

@@ -52,6 +52,7 @@ totem {
 * the daemon: exec/totemconfig.c
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, rule
@@ -64,7 +65,12 @@ APART = ("transport", "crypto_cipher", "crypto_hash")
 DEAF = "the nodes do not hear each other"
 
 
-@rule("CLU004", severity=Severity.ERROR, explains=("RUN028", "RUN029", "RUN010"))
+@rule(
+    "CLU004",
+    severity=Severity.ERROR,
+    causes=Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT,
+    clues=("RUN003",),
+)
 def crypto_or_timer_differs(peers: Peers) -> Findings:
     told: set[str] = set()
     for where, of in (("corosync-cmapctl", running), ("corosync.conf", by_file)):

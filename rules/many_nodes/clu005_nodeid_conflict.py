@@ -49,6 +49,7 @@ totem {
 * the daemon: exec/main.c and exec/totemconfig.c, the search for the local node
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peer, Peers
@@ -61,7 +62,11 @@ from ._sides import nodes
 FIX = Fix("give each host the name and the addresses of its own entry", (), Applicability.GUIDED)
 
 
-@rule("CLU005", severity=Severity.ERROR, explains=("RUN028", "RUN029", "RUN010"))
+@rule(
+    "CLU005",
+    severity=Severity.ERROR,
+    causes=Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT,
+)
 def nodeid_conflict(peers: Peers) -> Findings:
     owners: dict[int, list[tuple[Peer, Span]]] = {}
     for peer in peers.members:

@@ -52,6 +52,7 @@ totem {
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
@@ -66,7 +67,8 @@ DAEMONS = ("corosync", "pacemaker")
     "CLU007",
     severity=Severity.WARNING,
     layer="host",
-    explains=("RUN029", "RUN034"),
+    may_cause=Condition.NODE_ABSENT,
+    explains=("RUN034",),
     advice="upgrade the older nodes, one at a time",
 )
 def versions_differ(peers: Peers) -> Findings:

@@ -51,6 +51,7 @@ totem {
 * Pacemaker Administration: probes, the exit code 5 (not installed)
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
@@ -62,7 +63,7 @@ from hadoctor.thing import resources
 from ._sides import nodes
 
 
-@rule("CLU008", severity=Severity.ERROR, layer="resources", explains=("RUN006",))
+@rule("CLU008", severity=Severity.ERROR, layer="resources", causes=Condition.RESOURCE_DOWN)
 def agent_missing_on_node(peers: Peers) -> Findings:
     if peers.configuration is None:
         return

@@ -54,6 +54,7 @@ totem {
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peer, Peers
@@ -68,7 +69,12 @@ MACHINE = "machine-id"
 FIX = Fix("give each host its own", (), Applicability.GUIDED)
 
 
-@rule("CLU009", severity=Severity.ERROR, explains=("RUN028", "RUN029"))
+@rule(
+    "CLU009",
+    severity=Severity.ERROR,
+    causes=Condition.NO_RING | Condition.NODE_ABSENT,
+    clues=("NET013", "NET021"),
+)
 def cloned_identity(peers: Peers) -> Findings:
     owners: dict[tuple[str, str], dict[Peer, Span]] = {}
     for peer in peers.members:

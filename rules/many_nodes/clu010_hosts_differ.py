@@ -68,6 +68,7 @@ nodelist {
 from collections.abc import Iterator
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.names import Answer, Names
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -79,7 +80,13 @@ from ._sides import odd, places, sides, table
 FIX = Fix("write the same lines into the hosts file of all nodes", (), Applicability.GUIDED)
 
 
-@rule("CLU010", severity=Severity.ERROR, layer="names", explains=("RUN028", "RUN029", "RUN010"))
+@rule(
+    "CLU010",
+    severity=Severity.ERROR,
+    layer="names",
+    causes=Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT,
+    clues=("NET010",),
+)
 def hosts_differ(peers: Peers) -> Findings:
     yield from peers.silent(Names)
     members = [member for peer in peers.members for member in peer.corosync.members]

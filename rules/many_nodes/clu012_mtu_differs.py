@@ -50,6 +50,7 @@ totem {
 * ip-link(8); corosync.conf(5): netmtu, knet_pmtud_interval
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -61,7 +62,7 @@ from ._sides import nodes, odd, places, sides, table, tied
 FIX = Fix("give the interfaces and the switch between them one MTU", (), Applicability.GUIDED)
 
 
-@rule("CLU012", severity=Severity.WARNING, layer="network", explains=("CLU023", "NET022", "RUN013"))
+@rule("CLU012", severity=Severity.WARNING, layer="network", causes=Condition.LARGE_PACKETS_LOST)
 def mtu_differs(peers: Peers) -> Findings:
     yield from peers.silent(Interfaces)
     by_link: dict[int, dict[Peer, Interface]] = {}

@@ -68,7 +68,7 @@ OPTIONAL = ("sbd", "corosync-qdevice")
 """Often installed but not used."""
 
 
-@rule("CLU020", severity=Severity.WARNING, layer="host")
+@rule("CLU020", severity=Severity.WARNING, layer="host", clues=("SYS023", "SYS024"))
 def boot_differs(peers: Peers) -> Findings:
     known = peers.each(Services)
     differing: dict[tuple[Side, ...], list[str]] = {}

@@ -63,7 +63,7 @@ FAR = 5.0
 FIX = Fix("let all nodes follow the same time sources", (), Applicability.GUIDED)
 
 
-@rule("CLU021", severity=Severity.WARNING, layer="time")
+@rule("CLU021", severity=Severity.WARNING, layer="time", clues=("TIM001", "TIM003"))
 def clocks_differ(peers: Peers) -> Findings:
     clocks = dict(peers.each(ClockOffset))
     if len(clocks) < 2:

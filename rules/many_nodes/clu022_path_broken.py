@@ -60,6 +60,7 @@ from collections.abc import Iterator
 from itertools import combinations
 from typing import NamedTuple
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import listed
 from hadoctor.facts.peers import Peers
@@ -67,7 +68,6 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
 from ._paths import (
     Break,
     Pair,
@@ -97,7 +97,13 @@ MEMBERS = Clue("corosync-cmapctl", "the nodes list different members")
 
 
 @rule(
-    "CLU022", severity=Severity.ERROR, layer="network", when=When.NOW, explains=(*CUT_OFF, "RUN010")
+    "CLU022",
+    severity=Severity.ERROR,
+    layer="network",
+    when=When.NOW,
+    shows=Condition.LINK_DOWN | Condition.NODE_ABSENT,
+    causes=Condition.CUT_OFF,
+    explains=("RUN010",),
 )
 def path_broken(peers: Peers) -> Findings:
     if not peers.simultaneous:

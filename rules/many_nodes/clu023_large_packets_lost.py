@@ -52,6 +52,7 @@ totem {
 from itertools import combinations
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.peers import Peers
@@ -68,7 +69,8 @@ from ._sides import nodes
     severity=Severity.WARNING,
     layer="network",
     when=When.NOW,
-    explains=("NET022", "RUN013", "RUN036", "RUN076"),
+    shows=Condition.LARGE_PACKETS_LOST,
+    causes=Condition.LARGE_PACKETS_LOST,
 )
 def large_packets_lost(peers: Peers) -> Findings:
     for peer in peers.members:

@@ -57,13 +57,13 @@ totem {
 
 from itertools import combinations
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
 from ._paths import breaks, not_simultaneous, pings, separated, without_ring
 from ._sides import nodes
 
@@ -75,7 +75,13 @@ FIX = Fix(
 
 
 @rule(
-    "CLU024", severity=Severity.ERROR, layer="network", when=When.NOW, explains=(*CUT_OFF, "RUN013")
+    "CLU024",
+    severity=Severity.ERROR,
+    layer="network",
+    when=When.NOW,
+    shows=Condition.NODE_ABSENT,
+    causes=Condition.CUT_OFF,
+    explains=("CLU022", "RUN013"),
 )
 def multicast_lost(peers: Peers) -> Findings:
     running = dict(peers.each(RunningMap))

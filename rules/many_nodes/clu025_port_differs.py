@@ -46,6 +46,7 @@ totem {
 * corosync.conf(5): mcastport
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -53,7 +54,6 @@ from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, option
 
-from .._symptoms import CUT_OFF
 from ._sides import odd, places, sides, table
 
 FIX = Fix(
@@ -63,7 +63,14 @@ FIX = Fix(
 )
 
 
-@rule("CLU025", severity=Severity.ERROR, when=When.NOW, explains=CUT_OFF)
+@rule(
+    "CLU025",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    causes=Condition.CUT_OFF,
+    explains=("CLU001",),
+    clues=("RUN003",),
+)
 def port_differs(peers: Peers) -> Findings:
     for link in peers.links:
         key = f"totem.interface.{link}.mcastport"

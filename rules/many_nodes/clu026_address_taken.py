@@ -60,6 +60,7 @@ totem {
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.peers import Peer, Peers
@@ -67,12 +68,18 @@ from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import address, links
 
-from .._symptoms import CUT_OFF
 from ._paths import knet_states, names, not_simultaneous, separated, without_ring
 from ._sides import nodes
 
 
-@rule("CLU026", severity=Severity.ERROR, layer="network", when=When.NOW, explains=CUT_OFF)
+@rule(
+    "CLU026",
+    severity=Severity.ERROR,
+    layer="network",
+    when=When.NOW,
+    causes=Condition.CUT_OFF,
+    clues=("NET021",),
+)
 def address_taken(peers: Peers) -> Findings:
     if not peers.simultaneous:
         yield not_simultaneous(peers)

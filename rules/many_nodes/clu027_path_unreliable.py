@@ -52,6 +52,7 @@ totem {
 
 from itertools import combinations
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.flapping import flapping, slow_links
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import Log
@@ -70,7 +71,8 @@ from ._sides import nodes
     severity=Severity.WARNING,
     layer="network",
     when=When.NOW,
-    explains=("RUN005", "RUN036"),
+    shows=Condition.LINK_DOWN,
+    explains=("CLU022",),
 )
 def path_unreliable(peers: Peers) -> Findings:
     running = dict(peers.each(RunningMap))

@@ -47,6 +47,7 @@ totem {
 * corosync.conf(5): nodelist
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -56,7 +57,13 @@ from ._paths import names
 from ._sides import nodes
 
 
-@rule("CLU028", severity=Severity.ERROR, when=When.NOW, explains=("RUN002", "RUN029", "RUN031"))
+@rule(
+    "CLU028",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    causes=Condition.NODE_ABSENT | Condition.NODE_UNCLEAN | Condition.NO_QUORUM,
+    explains=("RUN027",),
+)
 def node_not_configured(peers: Peers) -> Findings:
     for peer in peers.unconfigured:
         stack = peer.get(Stack)

@@ -62,11 +62,11 @@ totem {
 * the daemon, started with another key than its peers, which was then replaced by theirs
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 
-from .._symptoms import CUT_OFF
 from ._paths import breaks, names, not_simultaneous, rejecting, rejections, separated
 from ._sides import nodes
 
@@ -76,7 +76,8 @@ from ._sides import nodes
     severity=Severity.ERROR,
     layer="corosync",
     when=When.NOW,
-    explains=(*CUT_OFF, "RUN010"),
+    shows=Condition.PACKETS_REJECTED,
+    causes=Condition.CUT_OFF,
 )
 def running_key_differs(peers: Peers) -> Findings:
     if not peers.simultaneous:

@@ -51,6 +51,7 @@ nodelist {
 * the daemon, started
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
@@ -58,10 +59,8 @@ from hadoctor.model.outline import also
 from hadoctor.model.resolved_addresses import uses
 from hadoctor.rule import Findings, rule
 
-from .._symptoms import CUT_OFF
 
-
-@rule("NET003", severity=Severity.ERROR, explains=(*CUT_OFF, "RUN016"))
+@rule("NET003", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=("RUN016",))
 def loopback_address(corosync: Corosync) -> Findings:
     if len(corosync.nodes) == 1:
         return

@@ -66,6 +66,7 @@ nodelist {
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.defect import WrongHosts
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
@@ -80,14 +81,9 @@ from hadoctor.model.outline import also
 from hadoctor.model.resolved_addresses import uses
 from hadoctor.rule import Findings, rule
 
-from .._symptoms import CUT_OFF
-
 
 @rule(
-    "NET004",
-    severity=Severity.ERROR,
-    layer="names",
-    explains=(*CUT_OFF, "RUN016"),
+    "NET004", severity=Severity.ERROR, layer="names", causes=Condition.CUT_OFF, explains=("RUN016",)
 )
 def name_resolves_to_loopback(
     corosync: Corosync, hosts: Hosts, resolver: Names | Unknown

@@ -44,6 +44,7 @@ nodelist {
 * the daemon, `corosync -t`, and its search for itself
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import Strange
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -57,7 +58,7 @@ from hadoctor.model.outline import also
 from hadoctor.rule import Findings, rule
 
 
-@rule("NET005", severity=Severity.ERROR, explains=("RUN017", "RUN024"))
+@rule("NET005", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN | Condition.COROSYNC_SILENT)
 def local_node_not_in_nodelist(
     corosync: Corosync,
     interfaces: Interfaces | Unknown,

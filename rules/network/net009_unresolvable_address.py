@@ -44,6 +44,7 @@ nodelist {
 * the daemon, `corosync -t`
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
@@ -60,7 +61,12 @@ USE_FILES = Fix(
 )
 
 
-@rule("NET009", severity=Severity.ERROR, layer="names", explains=("RUN017", "RUN024"))
+@rule(
+    "NET009",
+    severity=Severity.ERROR,
+    layer="names",
+    causes=Condition.COROSYNC_DOWN | Condition.COROSYNC_SILENT,
+)
 def unresolvable_address(
     corosync: Corosync, hosts: Hosts | Unknown, resolver: Names | Unknown
 ) -> Findings:

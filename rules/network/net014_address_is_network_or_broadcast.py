@@ -60,16 +60,15 @@ nodelist {
 * RFC 1122, 3.2.1.3
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-from .._symptoms import CUT_OFF
 
-
-@rule("NET014", severity=Severity.ERROR, explains=CUT_OFF)
+@rule("NET014", severity=Severity.ERROR, causes=Condition.CUT_OFF)
 def address_is_network_or_broadcast(corosync: Corosync, interfaces: Interfaces) -> Findings:
     for node in corosync.nodes:
         for entry in node.addresses.values():

@@ -49,6 +49,7 @@ totem {
 * the daemons, with an address on two hosts: the link to the other goes down
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
@@ -60,15 +61,8 @@ from hadoctor.model.nodes import Node
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
 
-
-@rule(
-    "NET021",
-    severity=Severity.ERROR,
-    when=When.NOW,
-    explains=CUT_OFF,
-)
+@rule("NET021", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
 def address_of_another_node(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
 ) -> Findings:

@@ -43,6 +43,7 @@ totem {
 * the daemon with Pacemaker, with a knet_mtu of 8000 on interfaces of 1500
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
@@ -50,13 +51,11 @@ from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-from .._symptoms import CUT_OFF
-
 BLOCK = 16
 """Bytes. A cipher fills its last block: as much less may be sent."""
 
 
-@rule("NET026", severity=Severity.ERROR, explains=(*CUT_OFF, "RUN013"))
+@rule("NET026", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=("RUN013",))
 def knet_mtu_too_large(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
     entry = corosync.entry("totem.knet_mtu")
     if entry is None or not entry.number or corosync.transport != "knet":

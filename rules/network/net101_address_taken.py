@@ -42,6 +42,7 @@ nodelist {
 * ip-address(8): dadfailed
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.address import parse
@@ -49,14 +50,13 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
-
 
 @rule(
     "NET101",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=(*CUT_OFF, "NET019", "RUN017"),
+    causes=Condition.CUT_OFF | Condition.COROSYNC_DOWN,
+    explains=("NET019",),
     advice="remove the address from the other host, then restart the interface here",
 )
 def address_taken(corosync: Corosync, interfaces: Interfaces) -> Findings:

@@ -39,6 +39,7 @@ quorum {
 * the daemon: quorum is 2 without the option, 1 with it
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.proxmox import QDEVICE, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.cmap_edits import with_value
@@ -47,7 +48,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
 
 
-@rule("QUO001", severity=Severity.WARNING)
+@rule("QUO001", severity=Severity.WARNING, causes=Condition.NO_QUORUM)
 def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
     votes, two_node = corosync.votes, corosync.entry("quorum.two_node")
     if not votes.counted or votes.two_node or votes.device or votes.auto_tie_breaker:

@@ -35,6 +35,7 @@ quorum {
 * the daemon, started: `Service engine 'corosync_quorum' failed to load`
 """
 
+from hadoctor.condition import Condition
 from hadoctor.edit import newline, set_value
 from hadoctor.facts.node.proxmox import Proxmox
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
@@ -49,7 +50,7 @@ from hadoctor.source import Span
 USUAL = PROVIDERS[0]
 
 
-@rule("QUO006", severity=Severity.ERROR, explains=("RUN032",))
+@rule("QUO006", severity=Severity.ERROR, causes=Condition.NOT_JOINED)
 def no_quorum_provider(corosync: Corosync, proxmox: Proxmox) -> Findings:
     provider = corosync.entry("quorum.provider")
     if provider is None:

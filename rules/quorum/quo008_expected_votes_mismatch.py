@@ -36,13 +36,14 @@ quorum {
 * the daemon: three nodes with `expected_votes: 1` start with a quorum of 1
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
 
-@rule("QUO008", severity=Severity.ERROR, explains=("RUN002",))
+@rule("QUO008", severity=Severity.ERROR, causes=Condition.NO_QUORUM)
 def expected_votes_mismatch(corosync: Corosync) -> Findings:
     votes, entry = corosync.votes, corosync.entry("quorum.expected_votes")
     if not votes.counted or not votes.nodes or not corosync.absent("nodelist.node.quorum_votes"):

@@ -50,6 +50,7 @@ quorum {
 * corosync-qdevice, started beside corosync with each of these
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.device import off
@@ -63,7 +64,7 @@ ANY_CASE = ("tls", "mode", "keep_active_partition_tie_breaker")
 """corosync-qdevice ignores upper and lower case in these values only."""
 
 
-@rule("QUO015", severity=Severity.ERROR, explains=("RUN021", "RUN030"))
+@rule("QUO015", severity=Severity.ERROR, causes=Condition.QDEVICE_LOST, explains=("RUN021",))
 def qdevice_net_incomplete(corosync: Corosync) -> Findings:
     model = corosync.entry("quorum.device.model")
     sections = corosync.sections("quorum.device")

@@ -53,6 +53,7 @@ quorum {
 * the daemon: a node with 50 of 52 votes is quorate alone
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -60,7 +61,7 @@ from hadoctor.rule import Findings, rule
 ONE_EACH = Fix("give every node one vote", (), Applicability.GUIDED)
 
 
-@rule("QUO017", severity=Severity.WARNING, explains=("RUN002",))
+@rule("QUO017", severity=Severity.WARNING, may_cause=Condition.NO_QUORUM)
 def votes_asymmetric(corosync: Corosync) -> Findings:
     votes, nodes = corosync.votes, corosync.nodes
     if not votes.counted or not nodes or not corosync.absent("nodelist.node.quorum_votes"):

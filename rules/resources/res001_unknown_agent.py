@@ -34,6 +34,7 @@ primitive vip ocf:heartbeat:IPAddr2 params ip=10.0.0.9
 * the agents of resource-agents 3.9 to 4.18, Pacemaker 1.1 to 3.0, fence-agents 4.12
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.agents import InstalledAgents
 from hadoctor.finding import Finding, Severity, Unchecked
@@ -48,7 +49,7 @@ from hadoctor.source import Span
 from hadoctor.thing import resources
 
 
-@rule("RES001", severity=Severity.ERROR, explains=("RUN006", "RUN008"))
+@rule("RES001", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN)
 def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown) -> Findings:
     seen: set[str] = set()
     for resource in pacemaker.primitives:

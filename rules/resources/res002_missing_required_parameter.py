@@ -29,6 +29,7 @@ primitive fs @web params device=/dev/vg/data directory=/srv
 * the meta-data of the agents: resource-agents 3.9 to 4.18, Pacemaker 2.1.5, drbd-utils 9.22
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import parameter_history
 from hadoctor.model.pacemaker.agent_info import dangling
@@ -40,7 +41,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("RES002", severity=Severity.ERROR, explains=("RUN006", "RUN008"))
+@rule("RES002", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN)
 def missing_required_parameter(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return  # A part of a statement that was not understood may have it.

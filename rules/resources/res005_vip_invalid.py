@@ -33,6 +33,7 @@ primitive old IPaddr2 params ip=10.0.0.8 cidr_netmask=255.255.255.0 nic=eth0:web
 import re
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Fix, Severity
 from hadoctor.model.network import network
 from hadoctor.model.pacemaker.agent_info import plain
@@ -53,7 +54,7 @@ MASKED = re.compile(r"[$<{%]|[xX*#?]{1,3}\.|\.[xX*#?]{1,3}\Z|\A\*+\Z")
 USELESS = "no other host can reach it"
 
 
-@rule("RES005", severity=Severity.ERROR, explains=("RUN006",))
+@rule("RES005", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def vip_invalid(pacemaker: Pacemaker) -> Findings:
     for address in addresses(pacemaker):
         if _is_masked(address.text) or _is_masked(plain(address.mask)):

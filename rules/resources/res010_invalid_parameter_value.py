@@ -30,6 +30,7 @@ primitive f stonith:fence_ipmilan params ip=10.0.0.1 privlvl=operator lanplus=1
 * the agents of resource-agents 4.12 (what they refuse) and the choices in the meta-data of fence-agents 4.12
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Fix, Severity
 from hadoctor.model.pacemaker.agent_info import known, parameters
 from hadoctor.model.pacemaker.agents import Agent
@@ -73,7 +74,7 @@ FREE_TEXT = "pass key secret token regex sql opt cmd command desc subject".split
 """Words in the names of parameters whose value may begin or end with a blank."""
 
 
-@rule("RES010", severity=Severity.ERROR, explains=("RUN006",))
+@rule("RES010", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def invalid_parameter_value(pacemaker: Pacemaker) -> Findings:
     for resource, setting in parameters(pacemaker.primitives):
         agent = known(resource)

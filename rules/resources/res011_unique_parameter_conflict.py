@@ -33,6 +33,7 @@ primitive real IPaddr2 params ip=10.0.0.11 cidr_netmask=32 nic=lo lvs_support=tr
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.agent_info import known, passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -52,7 +53,7 @@ LOCAL = frozenset({"reader_attribute", "tomcat_name", "slapd", "services", "name
 Holder = tuple[Resource, Setting]
 
 
-@rule("RES011", severity=Severity.ERROR, explains=("RUN006", "RUN007"))
+@rule("RES011", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN, explains=("RUN007",))
 def unique_parameter_conflict(pacemaker: Pacemaker) -> Findings:
     for agent, name, holders in _conflicts(pacemaker):
         (_, setting), *others = holders

@@ -32,6 +32,7 @@ rsc_defaults failure-timeout=1h
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.alike import EachResource
@@ -50,7 +51,7 @@ DEFAULT = ("default", "#default")
 """Words that Pacemaker 2 reads as the default of any option."""
 
 
-@rule("RES013", severity=Severity.ERROR, explains=("RUN006",))
+@rule("RES013", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def invalid_meta_value(pacemaker: EachResource) -> Findings:
     seen: set[int] = set()
     for owner, place, setting, resource in _settings(pacemaker):

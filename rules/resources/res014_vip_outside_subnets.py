@@ -59,6 +59,7 @@ nodelist {
 * the agent ocf:heartbeat:IPaddr2 and its findif.sh, resource-agents 4.12
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
@@ -81,7 +82,7 @@ FIX = Fix(
 )
 
 
-@rule("RES014", severity=Severity.ERROR, explains=("RUN006",))
+@rule("RES014", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def vip_outside_subnets(
     pacemaker: Pacemaker,
     interfaces: Interfaces,

@@ -69,6 +69,7 @@ property stonith-enabled=false
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.kernel import Sysctls
@@ -91,7 +92,7 @@ from hadoctor.thing import option, resources
 Reason = tuple[str, Span | None]
 
 
-@rule("RES028", severity=Severity.WARNING, explains=("RUN006",))
+@rule("RES028", severity=Severity.WARNING, may_cause=Condition.RESOURCE_DOWN)
 def bind_to_vip(
     binds: ServiceBinds,
     sysctls: Sysctls,

@@ -33,6 +33,7 @@ nodes are off: both sides could then run the same resources.
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.membership import Quorate
 from hadoctor.facts.node.place import evidence
@@ -51,7 +52,7 @@ COMMAND = "corosync-quorumtool -s"
     severity=Severity.ERROR,
     layer="quorum",
     when=When.NOW,
-    explains=("RUN048", "RUN077"),
+    shows=Condition.NO_QUORUM,
     advice="bring the missing nodes back: run 'hadoctor diagnose' on them",
 )
 def not_quorate(

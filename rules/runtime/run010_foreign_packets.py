@@ -38,6 +38,7 @@ Never, while a node is missing. If all nodes are members, another cluster sends 
 * the daemon, started with another key and with another cipher than its peers
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
@@ -45,8 +46,6 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import node
-
-from .._symptoms import CUT_OFF
 
 RECENT = 60.0
 """Seconds. The other node sends several packets a second."""
@@ -57,7 +56,8 @@ RECENT = 60.0
     severity=Severity.ERROR,
     layer="corosync",
     when=When.NOW,
-    explains=(*CUT_OFF, "RUN037"),
+    shows=Condition.PACKETS_REJECTED,
+    causes=Condition.CUT_OFF,
 )
 def foreign_packets(running: RunningMap, log: Log) -> Findings:
     missing = absent(running, None)

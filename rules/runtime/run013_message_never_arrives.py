@@ -39,6 +39,7 @@ Never.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.link_interfaces import own_interfaces
@@ -47,8 +48,6 @@ from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
-
-from .._symptoms import CUT_OFF
 
 LEAST = 10
 """Times in a row. If a third of all packets is lost by chance, that happens once in 60,000 messages."""
@@ -61,7 +60,8 @@ RECENT = 10.0
     severity=Severity.ERROR,
     layer="corosync",
     when=When.NOW,
-    explains=CUT_OFF,
+    shows=Condition.LARGE_PACKETS_LOST,
+    causes=Condition.CUT_OFF,
 )
 def message_never_arrives(
     log: Log, running: RunningMap | Unknown, interfaces: Interfaces | Unknown

@@ -38,13 +38,12 @@ Never. A single bad link of several does no harm like this: RUN005.
 * the daemon, with a third of the packets lost on its only link
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.symptoms import known
 from hadoctor.rule import Findings, When, rule
-
-from .._symptoms import CUT_OFF
 
 RECENT = 120.0
 """Seconds since the ring broke last: about the time that a fenced node needs to come back."""
@@ -55,7 +54,9 @@ RECENT = 120.0
     severity=Severity.ERROR,
     layer="corosync",
     when=When.NOW,
-    explains=(*CUT_OFF, "RUN007"),
+    shows=Condition.RING_UNSTABLE,
+    causes=Condition.CUT_OFF,
+    explains=("RUN007",),
     advice="look for packet loss and overloaded nodes: corosync-cmapctl -m stats",
 )
 def ring_unstable(log: Log) -> Findings:

@@ -39,6 +39,7 @@ Never.
 * the daemon, started with 127.0.1.1 for its name and then reloaded: "Internal value was NOT changed"
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
@@ -53,15 +54,13 @@ from hadoctor.model.nodes import Node
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
-
 
 @rule(
     "RUN016",
     severity=Severity.ERROR,
     layer="corosync",
     when=When.NOW,
-    explains=CUT_OFF,
+    causes=Condition.CUT_OFF,
     advice="correct the address in /etc/hosts or corosync.conf, then restart corosync on this node",
 )
 def runs_with_dead_address(

@@ -33,6 +33,7 @@ If the resource is never probed on this node (`resource-discovery=never`).
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.agents import BrokenAgent, InstalledAgents
 from hadoctor.facts.node.cluster import ClusterState
@@ -42,10 +43,14 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file, resources
 
-from .._symptoms import CANNOT_RUN
 
-
-@rule("RUN100", severity=Severity.ERROR, layer="resources", when=When.NOW, explains=CANNOT_RUN)
+@rule(
+    "RUN100",
+    severity=Severity.ERROR,
+    layer="resources",
+    when=When.NOW,
+    causes=Condition.RESOURCE_DOWN,
+)
 def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknown) -> Findings:
     known = () if isinstance(cluster, Unknown) else cluster.resources
     for one in agents.broken:

@@ -35,6 +35,7 @@ primitive shop systemd:shop op monitor interval=60s timeout=100s
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
@@ -46,10 +47,14 @@ from hadoctor.model.pacemaker.unit import units
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
-from .._symptoms import CANNOT_RUN
 
-
-@rule("RUN101", severity=Severity.ERROR, layer="resources", when=When.NOW, explains=CANNOT_RUN)
+@rule(
+    "RUN101",
+    severity=Severity.ERROR,
+    layer="resources",
+    when=When.NOW,
+    causes=Condition.RESOURCE_DOWN,
+)
 def resource_unit_masked(
     pacemaker: Pacemaker, files: UnitFiles, cluster: ClusterState, running: RunningMap
 ) -> Findings:

@@ -30,14 +30,13 @@ If you have corrected the link and reloaded corosync since, and the other node i
 * corosync 3.1.7, with SCTP on a kernel without it
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
-
-from .._symptoms import CUT_OFF
 
 SCTP = "load the driver on all nodes (modprobe sctp), or use knet_transport: udp; then restart corosync"
 
@@ -47,7 +46,7 @@ SCTP = "load the driver on all nodes (modprobe sctp), or use knet_transport: udp
     severity=Severity.ERROR,
     layer="corosync",
     when=When.NOW,
-    explains=CUT_OFF,
+    causes=Condition.CUT_OFF,
     advice="correct what the message names; then restart corosync on this node",
 )
 def link_not_set_up(running: RunningMap, log: Log) -> Findings:

@@ -35,6 +35,7 @@ clone topologies topology
 * the agents of SAPHanaSR 0.162.5 and SAPHanaSR-angi 1.3.4
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent, plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -49,7 +50,7 @@ TOPOLOGY, FILESYSTEM = "ocf:suse:SAPHanaTopology", "ocf:suse:SAPHanaFilesystem"
 WHY = "the cluster cannot manage the database"
 
 
-@rule("SAP002", severity=Severity.ERROR, explains=("RUN006",))
+@rule("SAP002", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def hana_ids_differ(pacemaker: Pacemaker) -> Findings:
     databases = {_sid(one): one for one in pacemaker.services if is_agent(one, *DATABASES)}
     for agent in (TOPOLOGY, FILESYSTEM):

@@ -32,6 +32,7 @@ primitive ers SAPInstance params InstanceName=EN2_ERS10_ers IS_ERS=true START_PR
 
 import re
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import is_agent, plain
@@ -44,7 +45,7 @@ from ._instances import Instance, enqueue_pairs, instances
 WHY = "the agent manages the wrong instance, or fails to start"
 
 
-@rule("SAP003", severity=Severity.ERROR, explains=("RUN006",))
+@rule("SAP003", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def instance_names_differ(pacemaker: Pacemaker) -> Findings:
     found = {one.resource: one for one in instances(pacemaker)}
     for one in found.values():

@@ -46,6 +46,7 @@ quorum {
 * the daemon, `corosync -t`
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.kinds import AuthkeyFile
 from hadoctor.facts.node.files import Authkey
@@ -54,7 +55,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
 
-@rule("SEC005", severity=Severity.ERROR, explains=("RUN017",))
+@rule("SEC005", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
 def authkey_missing(
     corosync: Corosync, authkey: AuthkeyFile | Unknown, key: Authkey | Unknown
 ) -> Findings:

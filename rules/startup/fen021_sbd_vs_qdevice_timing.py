@@ -64,6 +64,7 @@ SBD_WATCHDOG_TIMEOUT=35
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile, SbdInUse
 from hadoctor.facts.node.place import evidence
@@ -82,11 +83,7 @@ EFFECT = ("refuses to start", "ignores quorum, and resets the node if it loses i
 """Without and with disks."""
 
 
-@rule(
-    "FEN021",
-    severity=Severity.WARNING,
-    explains=("RUN018", "RUN020"),
-)
+@rule("FEN021", severity=Severity.WARNING, may_cause=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN)
 def sbd_vs_qdevice_timing(
     corosync: Corosync,
     sbd: SbdFile | Unknown,

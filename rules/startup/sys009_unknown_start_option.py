@@ -42,6 +42,7 @@ COROSYNC_OPTIONS="-c /srv/corosync.conf"
 import re
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.facts.kinds import DefaultsFile
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
@@ -52,7 +53,7 @@ KNOWN = "ftv"
 """The options without a value."""
 
 
-@rule("SYS009", severity=Severity.ERROR, explains=("RUN017",))
+@rule("SYS009", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)
 def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings:
     found = [*re.finditer(OPTIONS, defaults.source.text)]
     if not found or corosync.target.before("3.0"):

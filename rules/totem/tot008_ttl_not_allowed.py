@@ -36,16 +36,15 @@ totem {
 * the daemon, `corosync -t`
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import links
 
-from .._symptoms import CUT_OFF
 
-
-@rule("TOT008", severity=Severity.ERROR, explains=CUT_OFF)
+@rule("TOT008", severity=Severity.ERROR, causes=Condition.CUT_OFF)
 def ttl_not_allowed(corosync: Corosync) -> Findings:
     for link in corosync.links:
         entry = link.keys.get("ttl")

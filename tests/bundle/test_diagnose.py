@@ -17,7 +17,7 @@ from hadoctor.bundle.logs import events
 from hadoctor.bundle.nodes import read
 from hadoctor.bundle.snapshot import snapshot
 from hadoctor.bundle.tree import File, Tree
-from hadoctor.cli.observe_bundles import run_bundles
+from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.parsed import Options
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.qdevice import QdeviceState
@@ -32,7 +32,7 @@ EXPECTED = {
     "fenced-crmsh5": SPLIT,
     "fenced-pcs": SPLIT,
     "fenced-supportconfig1": SPLIT,
-    "fenced-supportconfig2": "FW001 RUN002 RUN029",
+    "fenced-supportconfig2": "FW001 RUN029 RUN002",
     "fenced-sos1 fenced-sos2": f"FW001 {SPLIT}",
     # CLU022 needs the link statistics of both ends, or of neither.
     "fenced-crmsh5 fenced-sos2 healthy-sos": "FW001 RUN029 RUN029 RUN002",
@@ -56,7 +56,7 @@ def unpacked(name, folder):
 def diagnose(capsys):
     def run(*paths, format_="json"):
         with pytest.raises(SystemExit) as ended:
-            run_bundles(Options(format=format_), list(map(str, paths)))
+            run_diagnose(Options(format=format_), bundles=list(map(str, paths)))
         out, err = capsys.readouterr()
         return ended.value.code, json.loads(out) if out and format_ == "json" else out + err
 

@@ -7,13 +7,14 @@ files only have what differs from it; "-" lists the keys that are missing.
 import json
 from pathlib import Path
 
-from hadoctor.diagnosis.diagnosis import diagnose
-from hadoctor.diagnosis.members import member
+from hadoctor.diagnosis.run import diagnose, explained
+from hadoctor.diagnosis.snapshots import Snapshots, member, this_node
+from hadoctor.engine.outcome import Report
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.unreachable import Failure, Unreachable
-from hadoctor.finding import Severity
 from hadoctor.inputs.saved import load
+from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.target import DEFAULTS
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "clusters"
@@ -39,12 +40,23 @@ def diagnosed(nodes, off=(), origin=""):
         if n not in off
     ]
     absent = [Unreachable(name, Failure.OFF, "no answer") for name in off]
-    found = diagnose(members, absent, chosen(ignore=OLD_TRANSPORT), Settings(), origin)
+    snapshots = Snapshots(tuple(members), tuple(absent), origin)
+    found = diagnose(snapshots, chosen(ignore=OLD_TRANSPORT), Settings())
     assert not found.report.broken
     return found
 
 
 def causes(diagnosis):
     """`["FW001 n2"]`"""
-    found = (r for r in diagnosis.report.findings if r.severity > Severity.INFO)
-    return [" ".join((r.code, *sorted(r.on))) for r in found if not r.follows_from]
+    return [" ".join((r.code, *sorted(r.on))) for r, _ in diagnosis.report.causes]
+
+
+def alone(node, rules=None, targets=DEFAULTS):
+    """The diagnosis of a node that was asked only about itself."""
+    return diagnose(this_node(node, targets), rules or chosen(), Settings())
+
+
+def with_causes(*findings):
+    """The report of a node with these findings."""
+    node = this_node(NodeSnapshot("n1", 0.0, {}, {}), DEFAULTS)
+    return explained(Report("", DEFAULTS, (), findings, (), (), 0, 0, ()), node)

@@ -19,7 +19,7 @@ def text(lines):
 
 
 def board(name, off=()):
-    return text(document(diagnosed(recorded(name), off), "checked in 1.0 s", 80))
+    return text(document(diagnosed(recorded(name), off), 80))
 
 
 def test_only_causes_get_a_cross():

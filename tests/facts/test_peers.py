@@ -20,6 +20,7 @@ from hadoctor.facts.subject import NODE, Subject
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.report import human
+from hadoctor.report.summary import judged_for
 from hadoctor.rule import Findings, rule
 from tests.examples import check, saved
 from tests.rules.test_fleet import conf
@@ -155,9 +156,9 @@ def test_what_a_node_says_of_itself_has_the_name_of_its_file() -> None:
 def test_nodes_are_judged_for_their_own_releases() -> None:
     both = [{"Identity": {"corosync": release}} for release in ("3.1.7", "3.0.1")]
     report = report_on(nodes(SHOP, shop1=both[0], shop2=both[1]))
-    assert human.judged_for(report) == "corosync 3.0.1/3.1.7"
+    assert judged_for(report) == "corosync 3.0.1/3.1.7"
     alike = report_on(nodes(SHOP, shop1=both[1], shop2=both[1]))
-    assert human.judged_for(alike).startswith("corosync 3.0")
+    assert judged_for(alike).startswith("corosync 3.0")
 
 
 def test_sbd_of_a_node() -> None:

@@ -5,10 +5,6 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from hadoctor.cli.observe import Looked
-from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import run
-from hadoctor.facts.subject import Subject
 from hadoctor.inputs.snapshot import (
     ADDRESSES,
     CIB,
@@ -18,13 +14,13 @@ from hadoctor.inputs.snapshot import (
     SBD,
     NodeSnapshot,
     Text,
-    subjects,
 )
 from hadoctor.probe.world import World
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.repair.step import Argv, Repair, Run
 from hadoctor.report.plan import machine
 from hadoctor.target import Targets
+from tests.diagnosis.recorded import alone
 from tests.repair.hostile import check_plan
 
 ORIGINS = {
@@ -58,14 +54,12 @@ def planned(
     }
     given = {name: Text(ORIGINS[name], data) for name, data in texts.items() if data}
     node = NodeSnapshot("node", 0.0, given, {type(fact): fact for fact in facts})
-    found = [one for one in subjects(node, Targets()) if isinstance(one, Subject)]
-    report = run(found, chosen((), ()))
-    assert report.broken == ()
-    looked = Looked(node, found[-1].facts, report, Targets(), 0.0)
-    plans = plan(looked.told, looked.facts, world, looked.targets, lambda _: True)
+    looked = alone(node)
+    assert looked.report.broken == ()
+    plans = plan(looked.report, looked.facts, world, Targets(), lambda _: True)
     assert plans.broken == ()
     assert json.loads(json.dumps(machine(plans))) == machine(plans)
-    check_plan(plans, looked.told, looked.facts, world, looked.targets)
+    check_plan(plans, looked.report, looked.facts, world, Targets())
     return plans
 
 

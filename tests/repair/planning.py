@@ -8,17 +8,13 @@ from collections.abc import Callable, Mapping
 from functools import cache
 from pathlib import Path
 
-from hadoctor.cli.observe import Looked
-from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import run
-from hadoctor.facts import Facts
-from hadoctor.facts.subject import Subject
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.inputs.installed import installed
-from hadoctor.inputs.snapshot import subjects
 from hadoctor.probe import node
 from hadoctor.probe.frozen import Frozen
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.scheduler.simulate import Scheduler
+from tests.diagnosis.recorded import alone
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "nodes"
 CONF = "/etc/corosync/corosync.conf"
@@ -64,13 +60,10 @@ def planned(
     return diagnosed(Frozen(answers))[1]
 
 
-def diagnosed(world: Frozen) -> tuple[Looked, Plan]:
+def diagnosed(world: Frozen) -> tuple[Diagnosis, Plan]:
     asked = node.ask(world).node
     targets = installed(asked)
-    inputs = list(subjects(asked, targets))
-    last = inputs[-1]
-    facts = last.facts if isinstance(last, Subject) else Facts({})
-    looked = Looked(asked, facts, run(inputs, chosen(), targets), targets, 0.0)
-    made = plan(looked.told, facts, world, targets, lambda _: True)
+    looked = alone(asked, targets=targets)
+    made = plan(looked.report, looked.facts, world, targets, lambda _: True)
     assert made.broken == ()
     return looked, made

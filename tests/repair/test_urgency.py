@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.diagnosis.root_cause import causes
 from hadoctor.finding import Finding, Reported, Severity
+from hadoctor.repair import urgency
 from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Procedure, Repair, Turn
-from hadoctor.repair.urgency import by_urgency
 from hadoctor.report.plan import document
 from hadoctor.source import Source
 from hadoctor.thing import Thing
+from tests.diagnosis.recorded import with_causes
 
 DOWN, BLOCKED, WEAK = "RUN017", "FW001", "SEC012"
 PAGE = "hadoctor rule SEC012"
@@ -25,6 +25,10 @@ def reported(code: str, severity: Severity = Severity.ERROR, *about: Thing) -> R
 
 def procedure(found: Reported) -> Procedure:
     return Procedure(f"correct {found.code}", symptoms_of((found,)), "all nodes", ("$ true",))
+
+
+def by_urgency(plan, findings, **options):
+    return urgency.by_urgency(plan, with_causes(*findings), **options)
 
 
 def text(plan: Plan) -> str:
@@ -61,13 +65,13 @@ def test_advice_takes_a_line_while_something_is_broken(severity: Severity) -> No
 
 
 def test_too_many_expected_votes_are_why_there_is_no_quorum() -> None:
-    (cause,) = causes((reported("RUN002"), reported("QUO008")))
+    (cause,) = with_causes(reported("RUN002"), reported("QUO008")).causes
     assert cause.finding.code == "QUO008"
 
 
 def test_a_choice_comes_after_an_oversight() -> None:
     choice, oversight = reported("QUO005"), reported("SYS024", Severity.WARNING)
-    assert [one.finding for one in causes((choice, oversight))] == [oversight, choice]
+    assert [one.finding for one in with_causes(choice, oversight).causes] == [oversight, choice]
     made = Plan((), (procedure(choice),))
     assert "$ true" not in text(by_urgency(made, (oversight, choice)))
     assert "$ true" in text(by_urgency(made, (choice,)))

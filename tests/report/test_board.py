@@ -12,7 +12,6 @@ import pytest
 from hadoctor.cli import main
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.run_check import exit_code
-from hadoctor.diagnosis.root_cause import by_cause
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import Report, Skipped, run
 from hadoctor.facts import Missing, Unknown
@@ -26,13 +25,15 @@ from hadoctor.inputs.snapshot import CIB, CONF, NodeSnapshot, Text, subjects
 from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Repair
-from hadoctor.report.board import COLUMNS, Node, document, render
+from hadoctor.report.board import COLUMNS, Node, document
 from hadoctor.report.json import document as machine
 from hadoctor.report.state import state, unused
+from hadoctor.report.terminal import write
 from hadoctor.report.text import shortened, width
 from hadoctor.report.wrap import wrapped
 from hadoctor.rule import LAYERS
 from hadoctor.target import DEFAULTS
+from tests.diagnosis.recorded import with_causes
 from tests.probe.test_cluster_worlds import FOUND
 from tests.probe.test_cluster_worlds import report as recorded
 
@@ -69,9 +70,14 @@ def judged(snapshot: NodeSnapshot) -> Report:
     return run(subjects(snapshot, DEFAULTS), chosen(("SEC003",)), DEFAULTS)
 
 
+def diagnosed(report: Report) -> Report:
+    found = with_causes(*report.findings)
+    return report._replace(findings=found.findings, causes=found.causes)
+
+
 def lines(report: Report, shown: Node = N1) -> list[str]:
     stream = io.StringIO()
-    render(report, shown, stream)
+    write(document(diagnosed(report), shown, verbose=False), stream, color=False)
     return stream.getvalue().splitlines()
 
 
@@ -159,7 +165,7 @@ def test_a_layer_is_healthy_only_if_its_question_was_answered() -> None:
 @pytest.mark.parametrize("name", FOUND)
 def test_the_board_is_a_line_for_each_layer_at_any_width(name: str) -> None:
     report = recorded(name)
-    report = report._replace(findings=tuple(by_cause(report.findings)))
+    report = diagnosed(report)
     for columns in (60, 80, COLUMNS):
         made = document(report, N1, verbose=False, columns=columns)
         shown = ["".join(text for _, text in line) for line in wrapped(made, columns)]
@@ -169,7 +175,7 @@ def test_the_board_is_a_line_for_each_layer_at_any_width(name: str) -> None:
 
 def test_what_is_wrong_now_comes_first() -> None:
     report = recorded("trouble")
-    report = report._replace(findings=tuple(by_cause(report.findings)))
+    report = diagnosed(report)
     text = "\n".join(lines(report))
     titles = ["probable cause:", "also found:", "in the configuration:", "4 errors, 8 warnings"]
     assert sorted(titles, key=text.index) == titles

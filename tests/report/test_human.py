@@ -13,7 +13,8 @@ from hadoctor.facts.node.place import evidence
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Reported, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.report.human import finding, render
+from hadoctor.report.entry import finding
+from hadoctor.report.human import render
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Source, Span
 from tests.examples import check

@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.diagnosis.root_cause import layer_of
+from hadoctor.diagnosis.ranking import layer_of
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import LinkDowns, Log, Symptom
 from hadoctor.facts.node.running import RunningMap

@@ -11,12 +11,16 @@ from __future__ import annotations
 import time
 from typing import TextIO
 
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine.outcome import Report
 from hadoctor.report.html.clusters import clusters
 from hadoctor.report.html.document import document
 
 
-def render(report: Report, stream: TextIO, *, selected: bool = False) -> None:
+def render(
+    report: Report, stream: TextIO, diagnosis: Diagnosis | None = None, *, selected: bool = False
+) -> None:
     verdicts = {one.path: one for one in report.verdicts or ()}
     found = [one._replace(verdict=verdicts.get(one.path)) for one in clusters(report.subjects)]
-    stream.write(document(report, found, time.strftime("%Y-%m-%d %H:%M %Z"), selected=selected))
+    written = time.strftime("%Y-%m-%d %H:%M %Z")
+    stream.write(document(report, found, written, diagnosis, selected=selected))

@@ -7,9 +7,11 @@ from base64 import b64encode
 from collections.abc import Iterator, Sequence
 from hashlib import sha256
 
+from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
 from hadoctor.report.baseline import baseline_lines
+from hadoctor.report.bundles import caveats, stamp, used
 from hadoctor.report.html import findings
 from hadoctor.report.html.clusters import Cluster
 from hadoctor.report.html.headline import statements
@@ -22,16 +24,24 @@ from hadoctor.report.unseen import by_node
 from hadoctor.util.package_data import read_text
 
 
-def document(report: Report, clusters: Sequence[Cluster], written: str, *, selected: bool) -> str:
+def document(
+    report: Report,
+    clusters: Sequence[Cluster],
+    written: str,
+    diagnosis: Diagnosis | None = None,
+    *,
+    selected: bool,
+) -> str:
     """In ASCII, so that no locale can damage it. `selected`: whether only some rules ran."""
     parts = findings.sections(report, live=any(one.witnesses for one in clusters))
     clusters = [one._replace(troubled=bool(parts.get(findings.NOW))) for one in clusters]
-    gaps = list(_gaps(report))
+    gaps = list(_gaps(report, diagnosis))
     incomplete = bool(gaps) or not report.inputs
     (tone, headline), *others = statements(
         parts, clusters, incomplete=incomplete, selected=selected
     )
-    collected = max((one["collected"] for one in _origins(report)), default="")
+    origins = used(diagnosis) if diagnosis else []
+    collected = max((stamp(one.taken, one.zone) for one in origins), default="")
     when = f"collected {collected}" if collected else f"page written {written}"
     about = (f"hadoctor {report.version}", judged_for(report), when)
     header = tag(
@@ -44,7 +54,7 @@ def document(report: Report, clusters: Sequence[Cluster], written: str, *, selec
         tag("a", "Skip to the findings", href="#findings", class_="skip"),
     )
     pictures = [picture(one, _flagged(report, one)) for one in clusters]
-    cards = tag("h2", "Findings"), findings.cards(parts), *_background(report)
+    cards = tag("h2", "Findings"), findings.cards(parts), *_background(report, diagnosis)
     columns = [
         tag("div", *pictures, id="pictures") if any(pictures) else "",
         tag("section", *cards, id="findings"),
@@ -89,27 +99,23 @@ def _flagged(report: Report, cluster: Cluster) -> dict[str, Severity]:
     }
 
 
-def _gaps(report: Report) -> Iterator[str]:
+def _gaps(report: Report, diagnosis: Diagnosis | None) -> Iterator[str]:
     yield from (f"{one.path}: not checked: {one.error}" for one in report.unreadable)
     yield from by_node(report.unseen)
-    yield from report.caveats
+    yield from caveats(diagnosis) if diagnosis else ()
     for one in report.broken:
         yield f"{one.code} failed on {one.input}, which is a bug in hadoctor: {one.error}"
 
 
-def _origins(report: Report) -> list[dict[str, str]]:
-    found = (report.bundles or {}).get("bundles")
-    return [one for one in found if one["used"]] if isinstance(found, list) else []
-
-
-def _background(report: Report) -> Iterator[Html]:
-    bundles = report.bundles or {}
-    if isinstance(events := bundles.get("timeline"), list):
-        lines = (join(tag("time", one["time"]), " ", one["message"]) for one in events)
-        yield folded("What happened, according to the logs", bullets(lines))
+def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
     inputs = [one.path for one in report.inputs if not one.error]
-    if used := _origins(report):
-        inputs = ["{path}: {tool} of {node}, collected {collected}".format(**one) for one in used]
+    if diagnosis and used(diagnosis):
+        lines = (join(tag("time", stamp(one.time)), " ", one.text) for one in diagnosis.timeline)
+        yield folded("What happened, according to the logs", bullets(lines))
+        inputs = [
+            f"{one.path}: {one.tool} of {one.node}, collected {stamp(one.taken, one.zone)}"
+            for one in used(diagnosis)
+        ]
     yield folded("Inputs", bullets([*inputs, *unread(report.unread, verbose=True)]))
     _, *reasons = [styled(line) for line in skipped(report) if line] or [Html()]
     yield folded(plural(len(report.skipped), "skipped check"), bullets(reasons))

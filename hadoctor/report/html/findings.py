@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from hadoctor.diagnosis.root_cause import by_cause, current, when
-from hadoctor.engine.outcome import Report
+from hadoctor.diagnosis.ranking import current, when
+from hadoctor.engine.outcome import Cause, Report
 from hadoctor.finding import Reported, Severity
-from hadoctor.report import entry
-from hadoctor.report.board import Cause, causes_of
+from hadoctor.report import board, entry
+from hadoctor.report.board import Folded
 from hadoctor.report.fold import fold
 from hadoctor.report.frame import frame
 from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
@@ -21,34 +21,24 @@ NOW, CONFIGURATION, LOGS = "Current problems", "In the configuration", "In the l
 COLUMNS = 64
 FRAMED = 10
 """Later findings of the same rule have no code frame, to keep the page small."""
-Sections = dict[str, list[Cause]]
+Sections = dict[str, list[Folded]]
 
 
 def sections(report: Report, *, live: bool) -> Sections:
     """`live`: whether the state of a node is known, and not only files."""
     if not live:
-        found = [Cause(one, ()) for one in fold(report.findings)]
+        found = [Folded(one, ()) for one in fold(report.findings)]
         found.sort(key=lambda c: (not c.findings[0].finding.blocks, -c.findings[0].severity))
         return {"": found}
-    if not any(one.follows_from or one.on for one in report.findings):
-        report = report._replace(findings=tuple(_by_node(report)))
+    known = {id(one) for cause in report.causes for one in cause.findings}
+    # `check` may have been given files besides the saved nodes.
+    files = [Cause(r) for r in report.findings if r.severity > Severity.INFO and id(r) not in known]
     infos = fold(one for one in report.findings if one.severity is Severity.INFO)
     parts: Sections = {NOW: [], CONFIGURATION: [], LOGS: []}
-    for cause in causes_of(report):
+    for cause in board.folded((*report.causes, *files)):
         past = when(cause.shown.reported) is When.PAST
         parts[NOW if current(cause.findings) else LOGS if past else CONFIGURATION].append(cause)
-    return parts | {"For information": [Cause(one, ()) for one in infos]}
-
-
-def _by_node(report: Report) -> Iterator[Reported]:
-    """`check` does not look for causes, and its nodes may have nothing to do with each other."""
-    prefixes = sorted({one.prefix for one in report.subjects}, key=len, reverse=True)
-    nodes: dict[str, list[Reported]] = {}
-    for one in report.findings:
-        owner = next(filter(one.finding.at.source.name.startswith, prefixes), "")
-        nodes.setdefault(owner, []).append(one)
-    for found in nodes.values():
-        yield from by_cause(found)
+    return parts | {"For information": [Folded(one, ()) for one in infos]}
 
 
 def resources(*findings: Reported) -> list[str]:
@@ -86,7 +76,7 @@ def cards(parts: Sections) -> Html:
     )
 
 
-def _by_rule(causes: Sequence[Cause], numbers: Counter[str]) -> Iterator[Html]:
+def _by_rule(causes: Sequence[Folded], numbers: Counter[str]) -> Iterator[Html]:
     rules: dict[tuple[str, Severity], list[Html]] = {}
     for cause in causes:
         one = cause.shown.reported
@@ -98,7 +88,7 @@ def _by_rule(causes: Sequence[Cause], numbers: Counter[str]) -> Iterator[Html]:
         yield folded(f"{len(found) - shown} more of {code}", *found[shown:])
 
 
-def _card(cause: Cause, number: int) -> Html:
+def _card(cause: Folded, number: int) -> Html:
     one, found = cause.shown.reported, cause.shown.reported.finding
     anchor = f"{one.code}-{number}"
     place = found.at.source.name + (f":{found.at.line}" if entry.has_lines(found.at) else "")

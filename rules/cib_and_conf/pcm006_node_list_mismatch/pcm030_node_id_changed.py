@@ -58,6 +58,7 @@ nodelist {
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.node_lists import nodeid
@@ -70,7 +71,12 @@ from . import comparable
 WHY = "for Pacemaker these are two nodes, and one of them is lost forever"
 
 
-@rule("PCM030", severity=Severity.ERROR, explains=("FEN009", "RUN004", "RUN008"))
+@rule(
+    "PCM030",
+    severity=Severity.ERROR,
+    causes=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
+    explains=("FEN009",),
+)
 def node_id_changed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     once: dict[str, Node] = {}
     for node in pacemaker.members:

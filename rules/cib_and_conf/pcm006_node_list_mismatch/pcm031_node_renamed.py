@@ -59,6 +59,7 @@ nodelist {
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -67,7 +68,12 @@ from hadoctor.rule import Findings, rule
 from . import comparable
 
 
-@rule("PCM031", severity=Severity.ERROR, explains=("FEN009", "RUN004", "RUN008"))
+@rule(
+    "PCM031",
+    severity=Severity.ERROR,
+    causes=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
+    explains=("FEN009",),
+)
 def node_renamed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     found = comparable(corosync, pacemaker)
     if found is None:

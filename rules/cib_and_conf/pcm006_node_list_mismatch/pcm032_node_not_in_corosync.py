@@ -63,6 +63,7 @@ nodelist {
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.defect import ForgottenNode
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
@@ -73,7 +74,12 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM032", severity=Severity.ERROR, explains=("FEN009", "RUN004", "RUN008"))
+@rule(
+    "PCM032",
+    severity=Severity.ERROR,
+    causes=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
+    explains=("FEN009",),
+)
 def node_not_in_corosync(
     corosync: Corosync, pacemaker: Pacemaker, identity: Identity | Unknown
 ) -> Findings:

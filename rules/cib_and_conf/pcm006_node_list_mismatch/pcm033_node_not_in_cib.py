@@ -58,6 +58,7 @@ nodelist {
 * Pacemaker Explained, "Cluster Nodes"
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -66,7 +67,12 @@ from hadoctor.rule import Findings, rule
 from . import comparable
 
 
-@rule("PCM033", severity=Severity.WARNING, explains=("FEN009", "RUN004", "RUN008"))
+@rule(
+    "PCM033",
+    severity=Severity.WARNING,
+    may_cause=Condition.MEMBER_LOST | Condition.FENCING_BROKEN,
+    explains=("FEN009",),
+)
 def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
     found = comparable(corosync, pacemaker)
     if found is None or not pacemaker.whole:

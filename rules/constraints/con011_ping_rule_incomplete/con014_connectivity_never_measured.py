@@ -40,6 +40,7 @@ property stonith-enabled=true
 * crm_simulate of 2.1.5: a comparison with an attribute that is not set is false
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.connectivity import placed_by, readers, writers
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -47,7 +48,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("CON014", severity=Severity.WARNING, explains=("RUN006",))
+@rule("CON014", severity=Severity.WARNING, may_cause=Condition.RESOURCE_DOWN)
 def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
@@ -70,4 +71,5 @@ def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
             if stops
             else "the attribute is never defined, so the rule is never true",
             about=resources(*(one.name for one in moved)),
+            causes=Condition.RESOURCE_STOPPED if stops else Condition.NONE,
         )

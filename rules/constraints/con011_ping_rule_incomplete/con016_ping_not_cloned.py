@@ -38,6 +38,7 @@ property stonith-enabled=true
 * Pacemaker Explained, "Moving Resources Due to Connectivity Changes"
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.connectivity import placed_by, readers, writers
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -45,7 +46,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 
-@rule("CON016", severity=Severity.WARNING, explains=("RUN006",))
+@rule("CON016", severity=Severity.WARNING, may_cause=Condition.RESOURCE_DOWN)
 def ping_not_cloned(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return

@@ -36,6 +36,7 @@ property stonith-enabled=true have-watchdog=true
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
@@ -50,7 +51,7 @@ from . import sbd_devices
 @rule(
     "FEN035",
     severity=Severity.ERROR,
-    explains=("RUN018", "RUN020", "RUN032"),
+    causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN | Condition.NOT_JOINED,
     advice="enable sbd, then restart the cluster services on this node",
 )
 def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findings:

@@ -41,6 +41,7 @@ property have-watchdog=true stonith-watchdog-timeout=10s cluster-infrastructure=
 * sbd(8); the watchdog drivers of Linux: /sys/class/watchdog
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.place import evidence
@@ -49,13 +50,13 @@ from hadoctor.facts.node.watchdogs import Watchdogs
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
 
-from . import FOLDER, STOPPED, disabled, starts
+from . import FOLDER, disabled, starts
 
 
 @rule(
     "FEN030",
     severity=Severity.ERROR,
-    explains=STOPPED,
+    causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
     advice="load the watchdog driver of this machine, now and at boot",
 )
 def watchdog_missing(

@@ -48,6 +48,7 @@ SBD_WATCHDOG_TIMEOUT=15
 * sbd(8); the watchdog drivers of Linux: /sys/class/watchdog
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.place import evidence
@@ -57,13 +58,13 @@ from hadoctor.facts.node.watchdogs import Watchdogs
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
 
-from . import FOLDER, STOPPED, disabled, starts
+from . import FOLDER, disabled, starts
 
 
 @rule(
     "FEN034",
     severity=Severity.ERROR,
-    explains=STOPPED,
+    causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
     advice="lower the timeout to one that the watchdog supports",
 )
 def watchdog_time_too_long(

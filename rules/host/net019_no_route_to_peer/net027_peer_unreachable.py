@@ -32,6 +32,7 @@ If the link is not in use yet.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.place import evidence
@@ -42,10 +43,8 @@ from hadoctor.model.network import BITS
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from ..._symptoms import CUT_OFF
 
-
-@rule("NET027", severity=Severity.ERROR, when=When.NOW, explains=CUT_OFF)
+@rule("NET027", severity=Severity.ERROR, when=When.NOW, causes=Condition.CUT_OFF)
 def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findings:
     for route in routes.routes:
         if route.why:

@@ -33,6 +33,7 @@ If the routes are intended.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.place import evidence
@@ -42,10 +43,8 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from ..._symptoms import CUT_OFF
 
-
-@rule("NET028", severity=Severity.WARNING, when=When.NOW, explains=CUT_OFF)
+@rule("NET028", severity=Severity.WARNING, when=When.NOW, may_cause=Condition.CUT_OFF)
 def wrong_interface(
     routes: Routes, sysctls: Sysctls | Unknown, running: RunningMap | Unknown
 ) -> Findings:

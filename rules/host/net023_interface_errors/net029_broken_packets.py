@@ -35,6 +35,7 @@ While someone is working on the network.
 * Documentation/networking/statistics.rst of the kernel
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.carriers import Carrier, Carriers
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
@@ -47,7 +48,7 @@ TOTALS = {"rx_errors": "received", "tx_errors": "sent"}
     "NET029",
     severity=Severity.WARNING,
     when=When.NOW,
-    explains=("RUN005", "RUN036"),
+    may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
     advice="check the cable and the switch port; to see the kinds of errors: ip -s -s link",
 )
 def broken_packets(carriers: Carriers) -> Findings:

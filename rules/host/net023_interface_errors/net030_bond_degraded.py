@@ -31,6 +31,7 @@ While someone is working on the network.
 * Documentation/networking/bonding.rst of the kernel
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.carriers import Carriers
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
@@ -42,7 +43,7 @@ from hadoctor.rule import Findings, When, rule
     "NET030",
     severity=Severity.WARNING,
     when=When.NOW,
-    explains=("RUN005", "RUN036"),
+    may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
     advice="check the cable and the switch port; for details: cat /proc/net/bonding/*",
 )
 def bond_degraded(carriers: Carriers) -> Findings:

@@ -33,6 +33,7 @@ If the file system is small on purpose, and you monitor it.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.facts.node.wording import amount, percent
@@ -40,7 +41,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
-from . import DAEMONS, MIB, NEEDED
+from . import MIB, NEEDED
 
 EFFECTS = (
     ("/var/lib/", "the cluster cannot store its configuration, and the daemons cannot write logs"),
@@ -56,7 +57,11 @@ EFFECTS = (
     "SYS010",
     severity=Severity.WARNING,
     when=When.NOW,
-    explains=(*DAEMONS, "RUN006", "RUN024", "RUN025", "RUN038"),
+    may_cause=Condition.COROSYNC_DOWN
+    | Condition.COROSYNC_SILENT
+    | Condition.PACEMAKER_DOWN
+    | Condition.PACEMAKER_FAILING
+    | Condition.RESOURCE_DOWN,
     advice="delete or move files there, but none of the cluster's in /var/lib and no /dev/shm/qb-*",
 )
 def file_system_full(storage: Storage) -> Findings:

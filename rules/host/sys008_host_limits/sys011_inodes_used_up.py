@@ -35,20 +35,24 @@ If the number of files does not change.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
-from . import DAEMONS, NEEDED
+from . import NEEDED
 
 
 @rule(
     "SYS011",
     severity=Severity.WARNING,
     when=When.NOW,
-    explains=(*DAEMONS, "RUN006", "RUN038"),
+    may_cause=Condition.COROSYNC_DOWN
+    | Condition.PACEMAKER_DOWN
+    | Condition.PACEMAKER_FAILING
+    | Condition.RESOURCE_DOWN,
     advice="find the folders with the most files (du --inodes -x), and delete those you don't need",
 )
 def inodes_used_up(storage: Storage) -> Findings:

@@ -31,20 +31,24 @@ Never.
 * the daemons, on a read-only file system
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
-from . import DAEMONS, NEEDED
+from . import NEEDED
 
 
 @rule(
     "SYS012",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=(*DAEMONS, "RUN006", "RUN038"),
+    causes=Condition.COROSYNC_DOWN
+    | Condition.PACEMAKER_DOWN
+    | Condition.PACEMAKER_FAILING
+    | Condition.RESOURCE_DOWN,
     advice="look for disk errors before you remount it: journalctl -k -p err",
 )
 def file_system_read_only(storage: Storage) -> Findings:

@@ -27,6 +27,7 @@ If a cache uses the memory and is not counted as available.
 * proc_meminfo(5)
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Memory
 from hadoctor.facts.node.wording import amount
@@ -38,7 +39,7 @@ from hadoctor.rule import Findings, When, rule
     "SYS013",
     severity=Severity.WARNING,
     when=When.NOW,
-    explains=("RUN006", "RUN040"),
+    may_cause=Condition.RESOURCE_DOWN | Condition.DAEMON_KILLED,
     advice="find out what uses it: ps -eo rss,pid,comm --sort=-rss | head",
 )
 def memory_short(memory: Memory) -> Findings:

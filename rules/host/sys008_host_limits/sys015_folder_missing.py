@@ -29,6 +29,7 @@ Never.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
@@ -36,14 +37,15 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
-from . import DAEMONS
-
 
 @rule(
     "SYS015",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=(*DAEMONS, "RUN006", "RUN038"),
+    causes=Condition.COROSYNC_DOWN
+    | Condition.PACEMAKER_DOWN
+    | Condition.PACEMAKER_FAILING
+    | Condition.RESOURCE_DOWN,
     advice="create it with the owner and mode of the package",
 )
 def folder_missing(files: ClusterFiles) -> Findings:

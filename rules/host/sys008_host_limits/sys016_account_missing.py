@@ -32,6 +32,7 @@ Never.
 * the daemons, without their account
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
@@ -44,7 +45,8 @@ from . import PACEMAKER
     "SYS016",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=("RUN018", "RUN019", "SYS017", "SYS019"),
+    causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING,
+    explains=("SYS017", "SYS019"),
     advice="create them as Pacemaker's package does; for the commands: hadoctor diagnose --fix",
 )
 def account_missing(files: ClusterFiles) -> Findings:

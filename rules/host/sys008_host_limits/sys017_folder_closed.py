@@ -31,6 +31,7 @@ Never.
 * the packages: owners and modes of the folders
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -44,7 +45,7 @@ LOGS = "/var/log/pacemaker"
     "SYS017",
     severity=Severity.WARNING,
     when=When.NOW,
-    explains=("RUN018", "RUN019", "RUN006", "RUN038"),
+    may_cause=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING | Condition.RESOURCE_DOWN,
 )
 def folder_closed(files: ClusterFiles) -> Findings:
     owner = "hacluster:haclient"

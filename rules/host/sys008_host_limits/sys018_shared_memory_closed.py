@@ -32,6 +32,7 @@ Never.
 * the daemons, with /dev/shm closed
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -39,7 +40,12 @@ from hadoctor.rule import Findings, When, rule
 from . import refuses, writes
 
 
-@rule("SYS018", severity=Severity.ERROR, when=When.NOW, explains=("RUN018", "RUN019", "RUN025"))
+@rule(
+    "SYS018",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING,
+)
 def shared_memory_closed(files: ClusterFiles) -> Findings:
     if files.shared is not None and not writes(files.shared):
         why = "Pacemaker's daemons run as hacluster, and no program can connect to those that start now"

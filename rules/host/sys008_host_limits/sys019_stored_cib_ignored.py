@@ -32,6 +32,7 @@ Never.
 * the daemons, with the file of another user
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -41,7 +42,12 @@ from . import PACEMAKER, refuses
 STORED = (f"{PACEMAKER}/cib/cib.xml", f"{PACEMAKER}/cib/cib.xml.sig")
 
 
-@rule("SYS019", severity=Severity.ERROR, when=When.NOW, explains=("RUN018", "RUN019", "RUN006"))
+@rule(
+    "SYS019",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    causes=Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING | Condition.RESOURCE_DOWN,
+)
 def stored_cib_ignored(files: ClusterFiles) -> Findings:
     for state in files.files:
         gone = state.owner.isdecimal() and "user hacluster" not in files.users

@@ -8,10 +8,6 @@ from hadoctor.facts.node.here import Here
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
 
-from ..._symptoms import CUT_OFF
-
-FOLLOW = (*CUT_OFF, "RUN016", "NET019", "NET021", "NET102", "RES014")
-
 
 def this_node(corosync: Corosync, here: Here) -> Node | None:
     """The node of the nodelist that this host is."""

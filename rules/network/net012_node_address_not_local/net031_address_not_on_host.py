@@ -47,6 +47,7 @@ totem {
 * the daemon, started: its search for itself
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces, Local
@@ -63,12 +64,18 @@ from hadoctor.model.outline import also
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from . import FOLLOW, shown, this_node
+from . import shown, this_node
 
 NO_IPV6 = "net.ipv6.conf.all.disable_ipv6"
 
 
-@rule("NET031", severity=Severity.ERROR, when=When.NOW, explains=FOLLOW)
+@rule(
+    "NET031",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    causes=Condition.CUT_OFF,
+    explains=("RUN016", "NET019", "NET021", "NET102", "RES014"),
+)
 def address_not_on_host(
     corosync: Corosync,
     interfaces: Interfaces,

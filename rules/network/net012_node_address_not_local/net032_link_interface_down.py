@@ -47,6 +47,7 @@ totem {
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
@@ -57,10 +58,16 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import Kind, Thing, links
 
-from . import FOLLOW, shown, this_node
+from . import shown, this_node
 
 
-@rule("NET032", severity=Severity.ERROR, when=When.NOW, explains=(*FOLLOW, "TIM007"))
+@rule(
+    "NET032",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    causes=Condition.CUT_OFF,
+    explains=("RUN016", "NET019", "NET021", "NET102", "RES014", "TIM007"),
+)
 def link_interface_down(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
 ) -> Findings:

@@ -48,6 +48,7 @@ quorum {
 * corosync and corosync-qdevice, started
 """
 
+from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -55,7 +56,7 @@ from hadoctor.rule import Findings, rule
 from . import device, one_vote
 
 
-@rule("QUO023", severity=Severity.ERROR, explains=("RUN021", "RUN030"))
+@rule("QUO023", severity=Severity.ERROR, causes=Condition.QDEVICE_LOST, explains=("RUN021",))
 def ffsplit_device_votes(corosync: Corosync) -> Findings:
     found = device(corosync)
     if found is None or not found.lets_start or found.algorithm != "ffsplit":

@@ -17,18 +17,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.device import off
 from hadoctor.thing import daemon
 
-WITHOUT_COROSYNC = (
-    "RUN002",
-    "RUN003",
-    "RUN004",
-    "RUN005",
-    "RUN006",
-    "RUN008",
-    "RUN035",
-    "RUN036",
-)
-"""What follows where corosync is down or silent."""
-WITHOUT_PACEMAKER = ("RUN031", "RUN032", "RUN033", "RUN006", "RUN008")
 STATUS = {
     200: ", 200: its working directory does not exist",
     203: ", 203: systemd cannot execute its program",

@@ -40,6 +40,7 @@ On a node that was taken out of the cluster on purpose.
 
 from collections.abc import Iterator
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
@@ -51,10 +52,16 @@ from hadoctor.model.symptoms import known
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon, file
 
-from . import WITHOUT_COROSYNC, not_running
+from . import not_running
 
 
-@rule("RUN017", severity=Severity.ERROR, layer="corosync", when=When.NOW, explains=WITHOUT_COROSYNC)
+@rule(
+    "RUN017",
+    severity=Severity.ERROR,
+    layer="corosync",
+    when=When.NOW,
+    shows=Condition.COROSYNC_DOWN,
+)
 def corosync_down(stack: Stack, services: Services | Unknown, log: Log | Unknown) -> Findings:
     if stack.corosync is None and stack.configured:
         yield not_running(

@@ -28,6 +28,7 @@ On a node that only provides a vote. Where Pacemaker has never run, nothing is r
 * the daemon, killed
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import DAEMONS, Stack
@@ -35,10 +36,16 @@ from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon
 
-from . import WITHOUT_PACEMAKER, not_running, stopped_by_pacemaker
+from . import not_running, stopped_by_pacemaker
 
 
-@rule("RUN018", severity=Severity.ERROR, when=When.NOW, explains=("RUN017", *WITHOUT_PACEMAKER))
+@rule(
+    "RUN018",
+    severity=Severity.ERROR,
+    when=When.NOW,
+    shows=Condition.PACEMAKER_DOWN,
+    explains=("RUN017",),
+)
 def pacemaker_down(stack: Stack, services: Services | Unknown) -> Findings:
     units = Services() if isinstance(services, Unknown) else services
     own, sbd = units.get("pacemaker"), units.get("sbd")

@@ -38,20 +38,19 @@ In the seconds after Pacemaker was started.
 * the subdaemons, killed one by one
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon
 
-from . import WITHOUT_PACEMAKER
-
 
 @rule(
     "RUN019",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=WITHOUT_PACEMAKER,
+    shows=Condition.PACEMAKER_FAILING,
     advice="find out why they ended: journalctl -u pacemaker -n 50",
 )
 def pacemaker_incomplete(stack: Stack) -> Findings:

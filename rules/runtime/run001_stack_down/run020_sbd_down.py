@@ -39,6 +39,7 @@ Never, while SBD is enabled.
 * the daemon, killed
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.services import Services
@@ -49,13 +50,7 @@ from hadoctor.rule import Findings, When, rule
 from . import not_running
 
 
-@rule(
-    "RUN020",
-    severity=Severity.ERROR,
-    layer="fencing",
-    when=When.NOW,
-    explains=("RUN018", "RUN008"),
-)
+@rule("RUN020", severity=Severity.ERROR, layer="fencing", when=When.NOW, shows=Condition.SBD_DOWN)
 def sbd_down(stack: Stack, services: Services, disks: SbdDisks | Unknown) -> Findings:
     unit = services.get("sbd")
     if not stack.configured or stack.corosync is None or stack.sbd is not None or unit is None:

@@ -66,6 +66,7 @@ quorum {
 * the daemon, killed
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
@@ -81,7 +82,7 @@ from . import lacks_certificates, not_running
     severity=Severity.ERROR,
     layer="quorum",
     when=When.NOW,
-    explains=("RUN002", "RUN030"),
+    causes=Condition.QDEVICE_LOST | Condition.NO_QUORUM,
 )
 def qdevice_down(stack: Stack, corosync: Corosync, services: Services | Unknown) -> Findings:
     if not stack.configured or stack.corosync is None or corosync.votes.device != "net":

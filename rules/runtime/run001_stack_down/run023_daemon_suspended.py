@@ -30,18 +30,21 @@ While you debug it.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import OTHERS, Stack
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon
 
-from . import WITHOUT_COROSYNC
-
 LAYER = {"sbd": "fencing", "corosync-qdevice": "quorum", "corosync-qnetd": "quorum"}
+EFFECTS = {
+    "corosync": Condition.COROSYNC_HANGS,
+    "corosync-qdevice": Condition.QDEVICE_LOST | Condition.NO_QUORUM,
+}
 
 
-@rule("RUN023", severity=Severity.ERROR, layer="corosync", when=When.NOW, explains=WITHOUT_COROSYNC)
+@rule("RUN023", severity=Severity.ERROR, layer="corosync", when=When.NOW)
 def daemon_suspended(stack: Stack) -> Findings:
     suspended: dict[str, list[int]] = {}  # a daemon may be several processes
     for process in stack.processes if stack.configured else ():
@@ -62,4 +65,5 @@ def daemon_suspended(stack: Stack) -> Findings:
             ),
             about=(daemon(name),),
             layer="pacemaker" if name.startswith("pacemaker") else LAYER.get(name, ""),
+            causes=EFFECTS.get(name, Condition.PACEMAKER_HANGS),
         )

@@ -37,6 +37,7 @@ In the first seconds after it was started.
 
 import re
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
@@ -46,8 +47,6 @@ from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon
 
-from . import WITHOUT_COROSYNC
-
 ISOLATED = re.compile(r"PrivateNetwork=(yes|true|on|1)")
 
 
@@ -56,7 +55,8 @@ ISOLATED = re.compile(r"PrivateNetwork=(yes|true|on|1)")
     severity=Severity.ERROR,
     layer="corosync",
     when=When.NOW,
-    explains=WITHOUT_COROSYNC,
+    shows=Condition.COROSYNC_SILENT,
+    causes=Condition.COROSYNC_HANGS,
     advice="read its last messages: journalctl -u corosync -n 50",
 )
 def corosync_silent(

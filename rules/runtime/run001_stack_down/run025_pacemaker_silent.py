@@ -40,6 +40,7 @@ In the first seconds after Pacemaker was started.
 * the subdaemons, suspended
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
@@ -53,6 +54,7 @@ from hadoctor.thing import daemon
     "RUN025",
     severity=Severity.ERROR,
     when=When.NOW,
+    shows=Condition.PACEMAKER_FAILING,
     advice="read their last messages: journalctl -u pacemaker -n 50",
 )
 def pacemaker_silent(stack: Stack, cluster: ClusterState | Unknown) -> Findings:

@@ -33,6 +33,7 @@ While you test something.
 * corosync(8)
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.drift import differences
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
@@ -41,14 +42,13 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-from ..._symptoms import CUT_OFF
-
 
 @rule(
     "RUN060",
     severity=Severity.WARNING,
     layer="corosync",
-    explains=("RUN010", *CUT_OFF),
+    shows=Condition.STALE_SETTINGS,
+    may_cause=Condition.CUT_OFF | Condition.PACKETS_REJECTED,
     advice="find the option that names the other file: systemctl cat corosync, and its EnvironmentFile",
 )
 def another_file_in_use(corosync: Corosync, running: RunningMap, stack: Stack) -> Findings:

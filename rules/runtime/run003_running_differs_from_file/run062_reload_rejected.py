@@ -29,6 +29,7 @@ Never.
 * the daemon, with a file that it rejects
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import RefusedReload
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
@@ -40,7 +41,7 @@ from . import MAP
 READING = "config.totemconfig_reload_in_progress"
 
 
-@rule("RUN062", severity=Severity.WARNING, layer="corosync")
+@rule("RUN062", severity=Severity.WARNING, layer="corosync", shows=Condition.STALE_SETTINGS)
 def reload_rejected(running: RunningMap) -> Findings:
     # 3.1.7 leaves this mark if it cannot read the file. During a reload it is set for some milliseconds only.
     if (

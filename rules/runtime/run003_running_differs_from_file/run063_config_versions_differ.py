@@ -33,6 +33,7 @@ While you roll out a change.
 * the daemon, with different files
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -41,7 +42,7 @@ from hadoctor.rule import Findings, rule
 from . import MAP
 
 
-@rule("RUN063", severity=Severity.WARNING, layer="corosync")
+@rule("RUN063", severity=Severity.WARNING, layer="corosync", shows=Condition.STALE_SETTINGS)
 def config_versions_differ(running: RunningMap) -> Findings:
     members = [member for member in running.members if member.status == "joined"]
     if len({member.config_version for member in members}) > 1:

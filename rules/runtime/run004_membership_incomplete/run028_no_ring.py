@@ -35,6 +35,7 @@ In the first seconds after corosync was started.
 * the daemon, behind a firewall
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.links import Ring
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
@@ -42,19 +43,12 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
-from . import WITHOUT_NODE
 from ._leads import COMPARE, Lead, multicast
 
 STATS = "corosync-cmapctl -m stats"
 
 
-@rule(
-    "RUN028",
-    severity=Severity.ERROR,
-    layer="corosync",
-    when=When.NOW,
-    explains=("RUN002", "RUN004", "RUN036", *WITHOUT_NODE),
-)
+@rule("RUN028", severity=Severity.ERROR, layer="corosync", when=When.NOW, shows=Condition.NO_RING)
 def no_ring(running: RunningMap, ring: Ring) -> Findings:
     first = multicast(running) or Lead(
         "packets of this node, or of another one, are lost or arrive too late",

@@ -41,6 +41,7 @@ While a node is down on purpose.
 * the daemons, with nodes cut off, stopped and killed
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
 from hadoctor.facts.node.fencing import FenceHistory
@@ -53,7 +54,6 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, node
 
-from . import WITHOUT_NODE
 from ._leads import fenced, forming, lead
 
 
@@ -62,7 +62,8 @@ from ._leads import fenced, forming, lead
     severity=Severity.ERROR,
     layer="corosync",
     when=When.NOW,
-    explains=("RUN002", "RUN031", "RUN036", "RUN102", *WITHOUT_NODE),
+    shows=Condition.NODE_ABSENT,
+    explains=("RUN102",),
 )
 def node_missing(
     membership: Membership,

@@ -35,6 +35,7 @@ While the server of the quorum device is being restarted.
 * the daemon, without its server
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
@@ -51,7 +52,8 @@ from hadoctor.thing import daemon, node, port
     severity=Severity.WARNING,
     layer="quorum",
     when=When.NOW,
-    explains=("RUN002",),
+    shows=Condition.QDEVICE_LOST,
+    causes=Condition.NO_QUORUM,
     advice="on the server, check its firewall and: systemctl status corosync-qnetd",
 )
 def qdevice_unreachable(

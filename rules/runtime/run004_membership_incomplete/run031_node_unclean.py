@@ -39,19 +39,20 @@ Never. While fencing is under way it passes by itself.
 * the daemons, killed
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import node
 
-from . import WITHOUT_NODE, shown
+from . import shown
 
 
 @rule(
     "RUN031",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=WITHOUT_NODE,
+    shows=Condition.NODE_UNCLEAN,
     advice="see whether fencing makes progress: stonith_admin --history '*'",
 )
 def node_unclean(cluster: ClusterState) -> Findings:

@@ -43,6 +43,7 @@ In the first half minute after the node was started.
 * the daemons, stopped and killed
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -52,7 +53,7 @@ from hadoctor.thing import node
 from . import shown
 
 
-@rule("RUN032", severity=Severity.ERROR, when=When.NOW, explains=("RUN048",))
+@rule("RUN032", severity=Severity.ERROR, when=When.NOW, shows=Condition.NOT_JOINED)
 def not_joined(running: RunningMap, cluster: ClusterState) -> Findings:
     ring = {str(nodeid) for nodeid in running.joined}
     for one in cluster.nodes if not cluster.starting else ():

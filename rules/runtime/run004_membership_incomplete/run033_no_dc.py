@@ -29,11 +29,12 @@ elects one. That is only a warning.
 * the daemons, started
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
-from . import WITHOUT_NODE, shown
+from . import shown
 
 LINE = '<current_dc present="false"/>'
 
@@ -42,7 +43,7 @@ LINE = '<current_dc present="false"/>'
     "RUN033",
     severity=Severity.ERROR,
     when=When.NOW,
-    explains=WITHOUT_NODE,
+    shows=Condition.NO_DC,
     advice="if the election takes more than a minute: journalctl -u pacemaker -n 50",
 )
 def no_dc(cluster: ClusterState) -> Findings:

@@ -35,6 +35,7 @@ While somebody works on the network.
 * the daemon, with interfaces taken down
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Note, Severity
@@ -49,7 +50,7 @@ from . import STATS, own
     severity=Severity.WARNING,
     layer="corosync",
     when=When.NOW,
-    explains=("RUN036",),
+    shows=Condition.LINK_DOWN,
     advice="check the cables and switch of that link, and run 'hadoctor diagnose' on the other node",
 )
 def link_down(health: LinkHealth) -> Findings:

@@ -38,6 +38,7 @@ While somebody works on the network.
 * the daemon, with packets lost in a switch
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.carriers import Carriers
@@ -60,7 +61,7 @@ from . import own
     severity=Severity.WARNING,
     layer="corosync",
     when=When.NOW,
-    explains=("RUN036",),
+    shows=Condition.LINK_DOWN,
     advice="check the cables and switch of that link; to see errors: ip -s link",
 )
 def link_flapping(

@@ -35,6 +35,7 @@ Never. Raise `totem.token`, or use a faster network.
 * the daemon, with packets delayed in a switch
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.flapping import slow_links
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.place import evidence
@@ -51,7 +52,7 @@ from . import STATS
     severity=Severity.WARNING,
     layer="corosync",
     when=When.NOW,
-    explains=("RUN036",),
+    shows=Condition.LINK_DOWN,
     advice="move other traffic off that link, or raise the token timeout",
 )
 def link_slow(running: RunningMap, knet: KnetLinks) -> Findings:

@@ -29,6 +29,7 @@ A few repeated messages are normal when a node joins.
 * the daemon, with packets lost in a switch
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.links import Ring
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
@@ -45,7 +46,7 @@ LEAST = 2
     severity=Severity.WARNING,
     layer="corosync",
     when=When.NOW,
-    explains=("RUN036",),
+    shows=Condition.PACKETS_LOST,
     advice="look for dropped packets on all nodes: ip -s link",
 )
 def messages_resent(ring: Ring) -> Findings:

@@ -36,6 +36,7 @@ Never.
 * crm_mon of 2.1.5, with an agent that cannot stop
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.codes import meaning
@@ -46,7 +47,13 @@ from hadoctor.rule import Findings, When, rule
 from .._trouble import State, troubles, with_agent_error
 
 
-@rule("RUN042", severity=Severity.ERROR, layer="resources", when=When.NOW)
+@rule(
+    "RUN042",
+    severity=Severity.ERROR,
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
+)
 def resource_blocked(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for one in troubles(cluster, State.BLOCKED):
         cause = meaning(one.failures[0]) if one.failures else ""

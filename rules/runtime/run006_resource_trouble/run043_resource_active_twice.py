@@ -32,6 +32,7 @@ Never.
 * Pacemaker Explained: multiple-active
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -44,6 +45,7 @@ from .._trouble import State, troubles
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
     advice="stop the copy that the cluster did not start, and disable its start at boot; then: crm_resource --refresh",
 )
 def resource_active_twice(cluster: ClusterState) -> Findings:

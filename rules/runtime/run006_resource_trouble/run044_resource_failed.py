@@ -35,6 +35,7 @@ Never. After correcting the cause, clean up the failure of this one resource.
 * crm_mon of 2.1.5, with agents that fail
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
@@ -44,7 +45,13 @@ from hadoctor.rule import Findings, When, rule
 from .._trouble import State, troubles, with_agent_error
 
 
-@rule("RUN044", severity=Severity.ERROR, layer="resources", when=When.NOW)
+@rule(
+    "RUN044",
+    severity=Severity.ERROR,
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
+)
 def resource_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for one in troubles(cluster, State.FAILED, State.STOPPED):
         banned = ", ".join(count.node for count in one.copies.banned)

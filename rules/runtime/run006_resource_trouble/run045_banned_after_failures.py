@@ -34,6 +34,7 @@ Until the cause on that node is corrected.
 * Pacemaker Explained: migration-threshold, failure-timeout
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import INFINITY
@@ -44,7 +45,13 @@ from hadoctor.rule import Findings, When, rule
 from .._trouble import State, troubles, with_agent_error
 
 
-@rule("RUN045", severity=Severity.WARNING, layer="resources", when=When.NOW)
+@rule(
+    "RUN045",
+    severity=Severity.WARNING,
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
+)
 def banned_after_failures(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for one in troubles(cluster, State.BANNED):
         banned = one.copies.banned

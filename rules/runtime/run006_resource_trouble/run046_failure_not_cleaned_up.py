@@ -33,6 +33,7 @@ If the failure expires by itself (`failure-timeout`).
 * Pacemaker Explained: migration-threshold, failure-timeout
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -40,7 +41,13 @@ from hadoctor.rule import Findings, When, rule
 from .._trouble import State, troubles
 
 
-@rule("RUN046", severity=Severity.INFO, layer="resources", when=When.PAST)
+@rule(
+    "RUN046",
+    severity=Severity.INFO,
+    layer="resources",
+    when=When.PAST,
+    shows=Condition.RESOURCE_FAULTY,
+)
 def failure_not_cleaned_up(cluster: ClusterState) -> Findings:
     for one in troubles(cluster, State.RECOVERED):
         yield one.finding(

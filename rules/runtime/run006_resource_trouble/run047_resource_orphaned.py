@@ -34,6 +34,7 @@ While you replace the configuration of running services.
 
 from itertools import chain
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -46,6 +47,7 @@ from .._trouble import State, troubles
     severity=Severity.WARNING,
     layer="resources",
     when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
     advice="configure the resource again, or stop it by hand",
 )
 def resource_orphaned(cluster: ClusterState) -> Findings:

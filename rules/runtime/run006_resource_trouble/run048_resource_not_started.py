@@ -43,6 +43,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * crm_mon and crm_simulate of 2.1.5
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -67,6 +68,7 @@ from ._standing_still import Still, standing_still
     layer="resources",
     when=When.NOW,
     noted=True,
+    shows=Condition.RESOURCE_STOPPED,
     advice="see what keeps it from running: crm_simulate --live-check --show-scores",
 )
 def resource_not_started(

@@ -49,6 +49,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * crm_mon of 2.1.5, with a program removed on one node
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.codes import meaning
 from hadoctor.facts.node.codes import said as told
@@ -67,6 +68,7 @@ from .._trouble import shown
     severity=Severity.WARNING,
     layer="resources",
     when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
     advice="fix the cause on that node, then: crm_resource --cleanup",
 )
 def cannot_fail_over(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:

@@ -61,6 +61,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource, plain
@@ -79,6 +80,7 @@ from hadoctor.thing import resources
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
     advice="find out what removed the address, then restart the resource",
 )
 def floating_address_missing(

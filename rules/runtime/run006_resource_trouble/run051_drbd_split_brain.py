@@ -35,6 +35,7 @@ If you have disconnected it yourself, for example before an upgrade.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.drbd import Drbd
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
@@ -46,6 +47,7 @@ from hadoctor.rule import Findings, When, rule
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
     advice="look for a split brain before you reconnect: journalctl -k | grep -i drbd",
 )
 def drbd_split_brain(drbd: Drbd) -> Findings:

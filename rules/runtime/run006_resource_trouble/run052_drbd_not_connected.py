@@ -34,6 +34,7 @@ While the other node is down on purpose.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.drbd import Drbd
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
@@ -47,6 +48,7 @@ NOT_CONNECTED = ("Connecting", "WFConnection", "Timeout", "BrokenPipe")
     severity=Severity.WARNING,
     layer="resources",
     when=When.NOW,
+    shows=Condition.DIVERGING | Condition.RESOURCE_FAULTY,
     advice="check the replication link, and on the peer: drbdadm status",
 )
 def drbd_not_connected(drbd: Drbd) -> Findings:

@@ -33,6 +33,7 @@ While you replace the disk.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.drbd import Drbd
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
@@ -51,6 +52,7 @@ BAD = {
     severity=Severity.WARNING,
     layer="resources",
     when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
     advice="look for disk errors: drbdadm status; journalctl -k -p err",
 )
 def drbd_disk_unusable(drbd: Drbd) -> Findings:

@@ -39,6 +39,7 @@ While fencing is in progress.
 * the daemons, killed on a node whose fence device fails
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.node.wording import listed
@@ -54,6 +55,7 @@ from .._trouble import shown
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
+    shows=Condition.RESOURCE_STOPPED,
     advice="see whether fencing makes progress: stonith_admin --history '*'",
 )
 def waits_for_fencing(cluster: ClusterState) -> Findings:

@@ -41,6 +41,7 @@ clone dbs db meta promotable=true
 * crm_mon and crm_simulate of 2.1.5
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import Instances, by_resource
@@ -62,8 +63,9 @@ from ._standing_still import without_excuse
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,
-    explains=("RUN048",),
     noted=True,
+    shows=Condition.RESOURCE_FAULTY,
+    causes=Condition.RESOURCE_STOPPED,
     advice="check the replication, and the scores: crm_simulate --live-check --show-scores | grep promotion",
 )
 def nothing_promoted(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:

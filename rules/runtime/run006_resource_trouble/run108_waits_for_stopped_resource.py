@@ -44,6 +44,7 @@ order data-first Optional: data web
 * crm_mon of 2.1.5, with such constraints
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.stopped import Explanation
@@ -56,7 +57,13 @@ from hadoctor.thing import resources
 from .._trouble import shown
 
 
-@rule("RUN108", severity=Severity.WARNING, layer="resources", when=When.NOW)
+@rule(
+    "RUN108",
+    severity=Severity.WARNING,
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.RESOURCE_FAULTY,
+)
 def waits_for_stopped_resource(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
     down = {copies.id: copies for copies in by_resource(cluster) if not copies.nodes}
     if cluster.at_work or not any(copies.stopped for copies in down.values()):

@@ -34,6 +34,7 @@ Never.
 * the fencer of 2.1.5, with a device that fails
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
@@ -46,7 +47,13 @@ from . import reason
 FAILED = (State.BLOCKED, State.FAILED, State.STOPPED, State.BANNED, State.RECOVERED)
 
 
-@rule("RUN054", severity=Severity.ERROR, layer="fencing", when=When.NOW, explains=("RUN056",))
+@rule(
+    "RUN054",
+    severity=Severity.ERROR,
+    layer="fencing",
+    when=When.NOW,
+    shows=Condition.FENCE_DEVICE_FAILED | Condition.RESOURCE_FAULTY,
+)
 def fence_device_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
     for one in troubles(cluster, *FAILED, fencing=True):
         works = one.state in (State.BANNED, State.RECOVERED)

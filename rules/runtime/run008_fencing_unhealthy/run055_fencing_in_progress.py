@@ -30,6 +30,7 @@ Never, but it is over soon. Run `hadoctor diagnose` again.
 * stonith_admin(8)
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
@@ -43,6 +44,7 @@ from . import by_target, shown
     severity=Severity.WARNING,
     layer="fencing",
     when=When.NOW,
+    shows=Condition.FENCING_PENDING,
     advice="wait until it has finished: stonith_admin --history '*'",
 )
 def fencing_in_progress(history: FenceHistory) -> Findings:

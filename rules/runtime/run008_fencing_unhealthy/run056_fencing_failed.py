@@ -35,6 +35,7 @@ After the cause is corrected and tested: `stonith_admin --cleanup --history NODE
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -54,8 +55,8 @@ from . import by_target, reason, shown
     severity=Severity.WARNING,
     layer="fencing",
     when=When.NOW,
-    # As long as that fails, a lost node stays lost.
-    explains=("RUN029", "RUN031", "RUN048", "RUN077"),
+    shows=Condition.FENCING_FAILED,
+    explains=("RUN029", "CLU022"),
 )
 def fencing_failed(
     history: FenceHistory,

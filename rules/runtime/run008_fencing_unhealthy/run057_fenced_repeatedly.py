@@ -39,6 +39,7 @@ While you test fencing.
 from collections.abc import Iterator
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
@@ -57,13 +58,7 @@ WITHIN = 3600
 """Seconds."""
 
 
-@rule(
-    "RUN057",
-    severity=Severity.WARNING,
-    layer="fencing",
-    when=When.NOW,
-    explains=("RUN029", "RUN031", "RUN032", "RUN036", "RUN048", "RUN052", "RUN055", "RUN077"),
-)
+@rule("RUN057", severity=Severity.WARNING, layer="fencing", when=When.NOW, shows=Condition.FENCED)
 def fenced_repeatedly(
     history: FenceHistory, cluster: ClusterState | Unknown, log: Log | Unknown
 ) -> Findings:

@@ -41,6 +41,7 @@ property stonith-enabled=true cluster-infrastructure=corosync
 * the fencer of 2.1.5
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.place import evidence
@@ -56,6 +57,7 @@ from hadoctor.thing import resources
     severity=Severity.WARNING,
     layer="fencing",
     when=When.NOW,
+    shows=Condition.FENCE_DEVICE_FAILED,
     advice="find out why: journalctl -u pacemaker | grep pacemaker-fenced",
 )
 def fence_device_not_registered(

@@ -46,6 +46,7 @@ property stonith-enabled=true cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.place import evidence
@@ -62,6 +63,7 @@ from hadoctor.thing import node
     severity=Severity.ERROR,
     layer="fencing",
     when=When.NOW,
+    shows=Condition.NO_FENCE_DEVICE,
     advice="add the node to the pcmk_host_list or pcmk_host_map of a fence device, or create a new device",
 )
 def node_without_fence_device(

@@ -30,6 +30,7 @@ When corosync was stopped on purpose.
 * the messages of Pacemaker
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -42,6 +43,7 @@ from . import logged
     severity=Severity.WARNING,
     layer="corosync",
     when=When.PAST,
+    shows=Condition.COROSYNC_LOST,
     advice="find out why corosync ended: journalctl -u corosync -n 50",
 )
 def corosync_lost_logged(log: Log) -> Findings:

@@ -31,6 +31,7 @@ When the cause is known and gone.
 * the messages of corosync, libknet and sbd
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -43,6 +44,7 @@ from . import logged
     severity=Severity.WARNING,
     layer="corosync",
     when=When.PAST,
+    shows=Condition.PACKETS_LOST,
     advice="look for packet loss and overloaded nodes: corosync-cmapctl -m stats",
 )
 def packets_lost_logged(log: Log) -> Findings:

@@ -30,6 +30,7 @@ When the cause is known and gone.
 * the messages of corosync and libknet
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -42,6 +43,7 @@ from . import logged
     severity=Severity.WARNING,
     layer="corosync",
     when=When.PAST,
+    shows=Condition.PACKETS_REJECTED,
     advice="compare the key and the crypto settings of all nodes, and look for another cluster on this port",
 )
 def packets_rejected_logged(log: Log) -> Findings:

@@ -30,6 +30,7 @@ When the cause is known and gone.
 * the messages of Pacemaker
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -42,6 +43,7 @@ from . import logged
     severity=Severity.WARNING,
     layer="corosync",
     when=When.PAST,
+    shows=Condition.PACEMAKER_FAILING,
     advice="check space and permissions: df /var/lib/pacemaker/cib; ls -la /var/lib/pacemaker/cib",
 )
 def cib_not_stored_logged(log: Log) -> Findings:

@@ -32,6 +32,7 @@ When the cause is known and gone.
 * the messages of the kernel
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Findings, When, rule
@@ -44,6 +45,7 @@ from . import logged
     severity=Severity.WARNING,
     layer="corosync",
     when=When.PAST,
+    shows=Condition.DAEMON_KILLED,
     advice="find out what used the memory: journalctl -k | grep -i -A 40 oom-killer",
 )
 def daemon_killed_logged(log: Log) -> Findings:

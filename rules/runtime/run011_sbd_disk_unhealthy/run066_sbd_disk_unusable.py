@@ -28,6 +28,7 @@ While somebody works on the storage.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.finding import Finding, Severity
@@ -39,7 +40,7 @@ from hadoctor.rule import Findings, When, rule
     severity=Severity.ERROR,
     layer="fencing",
     when=When.NOW,
-    explains=("RUN018", "RUN020", "RUN008"),
+    causes=Condition.FENCING_BROKEN | Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
     advice="check that it is the right disk and that this node can read it: lsblk --fs",
 )
 def sbd_disk_unusable(disks: SbdDisks) -> Findings:

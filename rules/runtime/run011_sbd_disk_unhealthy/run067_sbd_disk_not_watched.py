@@ -42,6 +42,7 @@ While you replace a disk.
 from collections.abc import Iterator
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.cluster import ClusterState
@@ -61,7 +62,7 @@ from . import listed, own_name, watches
     severity=Severity.ERROR,
     layer="fencing",
     when=When.NOW,
-    explains=("RUN008",),
+    causes=Condition.FENCING_BROKEN,
 )
 def sbd_disk_not_watched(
     disks: SbdDisks,

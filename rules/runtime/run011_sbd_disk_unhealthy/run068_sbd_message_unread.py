@@ -38,6 +38,7 @@ Never.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
@@ -54,7 +55,7 @@ from . import listed, own_name, watches
     severity=Severity.ERROR,
     layer="fencing",
     when=When.NOW,
-    explains=("RUN008",),
+    causes=Condition.FENCING_BROKEN,
     advice="find out why sbd does not read the disk: journalctl -u sbd -n 50",
 )
 def sbd_message_unread(

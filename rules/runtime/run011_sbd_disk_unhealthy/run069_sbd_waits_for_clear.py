@@ -58,6 +58,7 @@ SBD_STARTMODE=always
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.sbd_disks import LEFT, SbdDisks
@@ -73,7 +74,7 @@ from . import listed, own_name
     severity=Severity.ERROR,
     layer="fencing",
     when=When.NOW,
-    explains=("RUN018", "RUN020"),
+    causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
 )
 def sbd_waits_for_clear(
     disks: SbdDisks, stack: Stack, identity: Identity, settings: SbdFile

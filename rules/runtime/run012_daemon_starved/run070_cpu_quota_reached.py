@@ -33,6 +33,7 @@ Never: remove the quota from corosync.service and the slices around it.
 """
 
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -44,7 +45,7 @@ from hadoctor.rule import Findings, When, rule
     severity=Severity.WARNING,
     layer="host",
     when=When.NOW,
-    explains=("RUN005", "RUN036"),
+    may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
     advice="remove the CPU limit of that container or control group",
 )
 def cpu_quota_reached(cpu: CpuTime) -> Findings:

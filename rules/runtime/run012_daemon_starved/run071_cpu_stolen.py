@@ -35,6 +35,7 @@ Never. It is only reported if corosync has logged that it was paused in the last
 * the daemon, on an overloaded host
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
@@ -49,7 +50,11 @@ STOLEN = 0.1
 
 
 @rule(
-    "RUN071", severity=Severity.WARNING, layer="host", when=When.NOW, explains=("RUN005", "RUN036")
+    "RUN071",
+    severity=Severity.WARNING,
+    layer="host",
+    when=When.NOW,
+    may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
 )
 def cpu_stolen(cpu: CpuTime, log: Log) -> Findings:
     if cpu.stolen >= STOLEN and paused(log):

@@ -35,6 +35,7 @@ With `system.sched_rr: no` in corosync.conf, nothing is reported.
 * the daemon, which logs `Could not set SCHED_RR` if it may not
 """
 
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.log import Log
@@ -53,7 +54,7 @@ REALTIME = ("SCHED_RR", "SCHED_FIFO")
     "RUN072",
     severity=Severity.WARNING,
     layer="host",
-    explains=("RUN005", "RUN036"),
+    may_cause=Condition.LINK_DOWN | Condition.PACKETS_LOST,
     advice="find out why it has no real-time priority: journalctl -u corosync | grep -i sched",
 )
 def not_realtime(cpu: CpuTime, log: Log, corosync: Corosync | Unknown) -> Findings:

@@ -36,6 +36,7 @@ While somebody works on the node.
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.defect import SetAside
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
@@ -50,7 +51,9 @@ from hadoctor.rule import Findings, When, rule
 from . import remaining
 
 
-@rule("RUN064", severity=Severity.WARNING, layer="resources", when=When.NOW, explains=("RUN048",))
+@rule(
+    "RUN064", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
+)
 def standby_until_restart(
     cluster: ClusterState, pacemaker: Pacemaker | Unknown, identity: Identity | Unknown
 ) -> Findings:

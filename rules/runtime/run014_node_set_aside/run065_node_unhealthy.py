@@ -47,6 +47,7 @@ property node-health-strategy=only-green cluster-infrastructure=corosync
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -56,7 +57,9 @@ from hadoctor.rule import Findings, When, rule
 from . import remaining, strategy, unhealthy
 
 
-@rule("RUN065", severity=Severity.WARNING, layer="resources", when=When.NOW, explains=("RUN048",))
+@rule(
+    "RUN065", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
+)
 def node_unhealthy(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
     ill = unhealthy(cluster, pacemaker)
     left, in_words = remaining(cluster, pacemaker)

@@ -36,6 +36,7 @@ Until the cause on that node is corrected.
 
 from hadoctor import thing
 from hadoctor.command import sh
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.codes import said as told
@@ -48,7 +49,9 @@ from .._trouble import shown
 from . import remaining
 
 
-@rule("RUN110", severity=Severity.WARNING, layer="resources", when=When.NOW, explains=("RUN048",))
+@rule(
+    "RUN110", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
+)
 def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
     left, in_words = remaining(cluster, pacemaker)
     for node in cluster.nodes:

@@ -45,6 +45,7 @@ SBD_DELAY_START=120
 """
 
 from hadoctor import thing
+from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.place import evidence
@@ -57,7 +58,7 @@ from hadoctor.rule import Findings, rule
 @rule(
     "FEN053",
     severity=Severity.ERROR,
-    explains=("RUN018", "RUN020"),
+    causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
     advice="raise TimeoutStartSec above the delay: systemctl edit sbd",
 )
 def sbd_delay_exceeds_start_timeout(

@@ -1,0 +1,104 @@
+"""From the snapshots of the nodes to the diagnosis of their cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.diagnosis.advice import advised
+from hadoctor.diagnosis.causes import by_cause
+from hadoctor.diagnosis.located import compares, key
+from hadoctor.diagnosis.ranking import layer
+from hadoctor.diagnosis.snapshots import Member, Roster, Snapshots
+from hadoctor.engine.outcome import Report, Skipped
+from hadoctor.engine.registry import RuleSet, rule_of
+from hadoctor.engine.run import run
+from hadoctor.engine.settings import Settings
+from hadoctor.facts import Facts
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.log import timeline_of
+from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.peers import cib_version
+from hadoctor.facts.subject import Input, Subject
+
+if TYPE_CHECKING:
+    from hadoctor.logs.timeline import Entry
+
+OUTDATED = "this copy of the CIB is outdated, and will be replaced when the node joins"
+
+
+class Diagnosis(NamedTuple):
+    report: Report
+    """With the tree of causes."""
+    snapshots: Snapshots
+    timeline: Sequence[Entry] = ()
+    """What happened, according to the logs in bundles."""
+
+    @property
+    def facts(self) -> Facts:
+        """Those of the first node."""
+        return self.snapshots.members[0].facts
+
+
+def diagnose(snapshots: Snapshots, rules: RuleSet, settings: Settings) -> Diagnosis:
+    """An unreachable node is an input that could not be read."""
+    members = snapshots.members
+    inputs = [one for node in members for one in node.inputs]
+    inputs += (Input(one.name, "node", one.why) for one in snapshots.unreachable)
+    report = run(inputs, rules, members[0].targets, settings, per_node=True)
+    report = explained(without_outdated(report, members), snapshots)
+    report = report._replace(
+        inputs=(*report.inputs, *snapshots.unreadable),
+        skipped=(*report.skipped, *_undecided(report, members)),
+        subjects=tuple(one for one in inputs if isinstance(one, Subject)),
+    )
+    logs = [(one.node, one.log) for one in snapshots.origins if one.used and one.log]
+    return Diagnosis(report, snapshots, timeline_of(logs) if logs else ())
+
+
+def explained(report: Report, snapshots: Snapshots) -> Report:
+    """A report on these nodes, with its causes."""
+    roster = Roster(snapshots.members, [one.name for one in snapshots.unreachable])
+    causes, infos = by_cause(report.findings, roster)
+    if not snapshots.alone:
+        causes = [advised(one, snapshots) for one in causes]
+    findings = (*(one for cause in causes for one in cause.findings), *infos)
+    return report._replace(findings=findings, causes=tuple(causes))
+
+
+def without_outdated(report: Report, members: Sequence[Member]) -> Report:
+    """A stopped node's CIB may have defects that the cluster has corrected since."""
+    versions = [
+        (node, cib_version(file))
+        for node in members
+        if isinstance(file := node.facts.get(PacemakerFile), PacemakerFile)
+    ]
+    newest = max((version for _, version in versions), default=())
+    paths = {
+        one.input.path
+        for node, version in versions
+        if version < newest and not isinstance(node.facts.get(ClusterState), ClusterState)
+        for one in node.inputs
+        if isinstance(one, Subject) and one.input.kind == "cib"
+    }
+    if not paths:
+        return report
+    valid = {
+        key(r) for r in report.findings if r.finding.at.source.name not in paths or compares(r.code)
+    }
+    skipped = (
+        Skipped(r.code, r.name, OUTDATED, r.finding.at.source.name, r.finding.at)
+        for r in report.findings
+        if key(r) not in valid
+    )
+    kept = tuple(r for r in report.findings if key(r) in valid)
+    return report._replace(findings=kept, skipped=(*report.skipped, *skipped))
+
+
+def _undecided(report: Report, members: Sequence[Member]) -> Iterator[Skipped]:
+    silent = sorted(report.checked - {one.code for one in report.findings})
+    for one in members:
+        for code in silent if one.undecided else ():
+            why = one.undecided.get(layer(code)) or one.undecided.get(code)
+            if why and (rule := rule_of(code)):
+                yield Skipped(code, rule.name, why, one.subject.input.path)
