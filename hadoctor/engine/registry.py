@@ -166,7 +166,7 @@ class RuleSet:
 
     def load(self) -> None:
         """Loads the rules for a node ahead of time."""
-        for scope in ("corosync", "pacemaker", "pair", "node"):
+        for scope in ("corosync", "pacemaker", "pair", "node", "peers"):
             self.of(scope)
 
     def without_site(self) -> RuleSet:

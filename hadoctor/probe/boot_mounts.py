@@ -29,7 +29,7 @@ def _units(world: World) -> Iterator[str]:
     folders = world.names(UNITS)
     if isinstance(folders, Unknown):
         return
-    for names in world.each(world.names, (f"{UNITS}/{f}" for f in folders if f.endswith(_WANTED))):
+    for names in world.listings([f"{UNITS}/{f}" for f in folders if f.endswith(_WANTED)]):
         for name in () if isinstance(names, Unknown) else names:
             # The unit of / begins with a dash, like an option.
             if name.endswith(_KINDS) and not name.startswith("-"):

@@ -52,7 +52,7 @@ def steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...]:
 
 
 def _below(world: World, folders: Sequence[str], ending: str) -> Iterator[str]:
-    for folder, names in zip(folders, world.each(world.names, folders), strict=True):
+    for folder, names in zip(folders, world.listings(folders), strict=True):
         if not isinstance(names, Unknown):
             fits = [n for n in names if n.endswith(ending) and n[0] != "."]
             yield from (f"{folder}/{name}" for name in fits[:FILES_MAX])

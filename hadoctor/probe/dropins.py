@@ -13,7 +13,7 @@ FOLDERS = ("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
 def files(world: World, folder: str) -> tuple[str, ...]:
     """The effective files in `folder` (`systemd/logind.conf.d`, `modules-load.d`), in reading order."""
     found: dict[str, str] = {}
-    listed = world.each(world.names, (f"{top}/{folder}" for top in FOLDERS))
+    listed = world.listings([f"{top}/{folder}" for top in FOLDERS])
     for top, names in zip(FOLDERS, listed, strict=True):
         for name in () if isinstance(names, Unknown) else names:
             if name.endswith(".conf"):

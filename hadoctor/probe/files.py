@@ -57,11 +57,11 @@ def cluster_files(world: World) -> ClusterFiles:
     found: list[FileState] = []
     paths = [*FOLDERS, *PLAIN, *log_folders(world)]
     gone = []
-    for folder, names in zip(BELOW, world.each(optional(world).names, BELOW), strict=True):
+    for folder, names in zip(BELOW, optional(world).listings(BELOW), strict=True):
         paths += [f"{folder}/{n}" for n in (() if isinstance(names, Unknown) else names)][:MOST]
     paths = list(dict.fromkeys(paths))
     asked = list({*paths, SHARED, *WANTED, *(path for some in WANTED.values() for path in some)})
-    stats = dict(zip(asked, world.each(optional(world).stat, asked), strict=True))
+    stats = dict(zip(asked, optional(world).stats(asked), strict=True))
     lacking = {
         path
         for path, said in stats.items()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import partial
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.service_configs import ServiceConfig, ServiceConfigs
@@ -21,7 +20,8 @@ MOST = 200
 
 def service_configs(world: World) -> ServiceConfigs | Unknown:
     places = sorted({path for paths in FILES.values() for path in paths.split()})
-    paths = [path for some in world.each(partial(_paths, world), places) for path in some]
+    # A file that does not exist gets no digest.
+    paths = [path for place in places for path in _paths(world, place)]
     found = world.on_node(digests, paths[:MOST], SIZE_MAX, tuple(_own(world)))
     if isinstance(found, Unknown):
         return found
@@ -30,7 +30,7 @@ def service_configs(world: World) -> ServiceConfigs | Unknown:
 
 def _paths(world: World, place: str) -> list[str]:
     if not place.endswith("/"):
-        return [] if isinstance(world.stat(place), Unknown) else [place]
+        return [place]
     names = world.names(place.rstrip("/"))
     if isinstance(names, Unknown):
         return []

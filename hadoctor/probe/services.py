@@ -58,9 +58,8 @@ def _unread(world: World, service: Service) -> bool:
         return False  # systemd reports no drop-ins for a masked unit.
     known = {path.rpartition("/")[2] for path in service.drop_ins}
     seen: dict[str, bool] = {}
-    for folder in UNIT_FOLDERS:
-        path = f"{folder}/{service.name}.service.d"
-        names = world.names(path)
+    paths = [f"{folder}/{service.name}.service.d" for folder in UNIT_FOLDERS]
+    for path, names in zip(paths, world.listings(paths), strict=True):
         for name in () if isinstance(names, Unknown) else names:
             if name.endswith(".conf") and name not in seen:
                 # An empty drop-in, or a link to /dev/null, disables all others with its name.
@@ -124,7 +123,7 @@ def _sysv(world: World) -> Services | Unknown:
     if not known:
         return Unknown("neither systemd nor init scripts found: unknown what starts services")
     found = []
-    scripts = world.each(world.stat, (f"/etc/init.d/{name}" for name in NAMES))
+    scripts = world.stats([f"/etc/init.d/{name}" for name in NAMES])
     for name, script in zip(NAMES, scripts, strict=True):
         if name in links:
             found.append(Service(name, True, origin=links[name]))

@@ -55,15 +55,14 @@ class Watched:
     def __getattr__(self, name: str) -> Any:
         if name in ("read", "tail", "stat", "names", "space", "processes", "measure"):
             return partial(self._ask, name)
+        if name in ("reads", "stats", "listings"):
+            return lambda *arguments: tuple(map(self.note, getattr(self._world, name)(*arguments)))
         return getattr(object.__getattribute__(self, "_world"), name)
 
     def run(self, *command: str, limit: float = LIMIT) -> Any:
         if not allowed(line := " ".join(command)):
             raise ValueError(f"no READS declares '{line}'")
         return self._ask("run", *command, limit=limit)
-
-    def reads(self, paths: list[str], size: int) -> tuple[Any, ...]:
-        return tuple(map(self.note, self._world.reads(paths, size)))
 
     def on_node(self, task: Callable[..., Any], *arguments: Any) -> Any:
         if isinstance(self._world, Direct):

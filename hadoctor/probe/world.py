@@ -144,6 +144,11 @@ class World(Protocol):
     def reads(self, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
         """Many small files in one request."""
 
+    def stats(self, paths: Sequence[str]) -> tuple[FileStat | Unknown, ...]: ...
+
+    def listings(self, folders: Sequence[str]) -> tuple[tuple[str, ...] | Unknown, ...]:
+        """The `names` of many folders in one request."""
+
     def each(self, function: Callable[[Item], T], items: Iterable[Item]) -> list[T]:
         """Like `map`, for independent questions: a remote node gets them all at once."""
 
@@ -152,12 +157,18 @@ class World(Protocol):
 
 
 class Direct:
-    """The last three methods of `World`, for all worlds without a network in between."""
+    """The last methods of `World`, for all worlds without a network in between."""
 
     instant = False
 
     def reads(self: Any, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
         return tuple(self.read(path, size) for path in paths)
+
+    def stats(self: Any, paths: Sequence[str]) -> tuple[FileStat | Unknown, ...]:
+        return tuple(map(self.stat, paths))
+
+    def listings(self: Any, folders: Sequence[str]) -> tuple[tuple[str, ...] | Unknown, ...]:
+        return tuple(map(self.names, folders))
 
     def each(self, function: Callable[[Item], T], items: Iterable[Item]) -> list[T]:
         return [function(item) for item in items]

@@ -61,12 +61,14 @@ class Remote:
         return self.reads([path], size)[0]
 
     def reads(self, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
-        found = self._ask(tuple[bytes | Unknown, ...], "reads", paths, size) if paths else ()
-        if not isinstance(found, Unknown) and len(found) != len(paths):
-            found = self._reject()
-        if isinstance(found, Unknown):
-            return (found,) * len(paths)
+        found = self._many(tuple[bytes | Unknown, ...], "reads", paths, size)
         return tuple(self._limited(one, size) for one in found)
+
+    def stats(self, paths: Sequence[str]) -> tuple[FileStat | Unknown, ...]:
+        return self._many(tuple[FileStat | Unknown, ...], "stats", paths)
+
+    def listings(self, folders: Sequence[str]) -> tuple[tuple[str, ...] | Unknown, ...]:
+        return self._many(tuple[tuple[str, ...] | Unknown, ...], "listings", folders)
 
     def tail(self, path: str, size: int) -> bytes | Unknown:
         return self._limited(self._ask(bytes, "tail", path, size), size)
@@ -138,6 +140,15 @@ class Remote:
             return Unknown(str(error), Missing.NO_ANSWER)
         except (LostError, AgentError) as error:
             return Unknown(str(error))
+
+    def _many(
+        self, kind: type[tuple[T, ...]], name: str, paths: Sequence[str], *arguments: Any
+    ) -> tuple[T | Unknown, ...]:
+        """An answer for each path."""
+        found = self._ask(kind, name, paths, *arguments) if paths else ()
+        if not isinstance(found, Unknown) and len(found) != len(paths):
+            found = self._reject()
+        return (found,) * len(paths) if isinstance(found, Unknown) else found
 
     def _needed(self, found: T | Unknown) -> T:
         if isinstance(found, Unknown):

@@ -54,6 +54,8 @@ def test_files_and_commands(far, tmp_path):
             world.reads(paths, 9),
             [world.tail(path, 300) for path in paths],
             [world.on_node(tasks.key_summary, path) for path in paths],
+            world.stats(paths),
+            world.listings([str(tmp_path), *paths]),
             world.on_node(tasks.digests, paths, 999, [b"n1"]),
             world.on_node(tasks.excerpts, paths, 999, b"abc"),
             world.on_node(tasks.timed_resolve, "localhost")[0],

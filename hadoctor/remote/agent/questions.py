@@ -125,6 +125,8 @@ QUESTIONS = {
     "task": _node.task,
     "measure": measure,
     "stat": _node.system.stat,
+    "stats": _node.system.stats,
+    "listings": _node.system.listings,
     "real": _node.system.real,
     "names": _node.system.names,
     "space": _node.system.space,
