@@ -3,9 +3,9 @@ look like those that a repair adds. One file for all nodes."""
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator
 
-from hadoctor.command import sh
 from hadoctor.generate.description import Description
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.managers import Keeper
@@ -135,7 +135,7 @@ def _ufw(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
             f" comment '{TAG}'"
         )
         for one in _openings(gate, "ufw"):
-            yield f'rule "{shown}" ' + sh("{}", one.do[1:])
+            yield f'rule "{shown}" {shlex.join(one.do[1:])}'
     yield "if LC_ALL=C ufw status | grep -q '^Status: active'; then exit 0; fi"
     yield '[ -z "$check" ] || exit 1'
     yield "ufw --force enable"
@@ -162,5 +162,5 @@ def _firewalld(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
         yield f"zone=$(zone_to {gate.peer})"
         for one in _openings(gate, "firewalld"):
             scope = " --permanent" if one.lasts else ""
-            words = sh("{}", f"rich-rule={one.rule[0]}")
+            words = shlex.quote(f"rich-rule={one.rule[0]}")
             yield f'rule {words}{scope} --zone="$zone"'

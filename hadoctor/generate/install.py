@@ -3,9 +3,9 @@ install.sh, which is always the same."""
 
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 
-from hadoctor.command import sh
 from hadoctor.generate.description import Description, Node
 from hadoctor.model.distributions import (
     BOOT_FILES,
@@ -58,7 +58,7 @@ def install(cluster: Description, node: Node) -> str:
         f"# Node {node.name} of cluster {cluster.name}: sh install-{node.name}.sh --help",
         "set -eu",
         "",
-        *(sh("{}={}", name, value) for name, value in facts.items()),
+        *(f"{name}={shlex.quote(value)}" for name, value in facts.items()),
     ]
     return "\n".join(head) + "\n" + read_text(str(SCRIPT))
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator
 
-from hadoctor.command import sh
 from hadoctor.generate.cib import (
     Ban,
     Clone,
@@ -41,7 +41,7 @@ def pcs_commands(cluster: Description) -> str:
         "set -eu",
         *(_AT_ONCE if cluster.workload else ()),
     ]
-    lines = [sh('pcs "$@" {}', words) for words in commands(cluster)]
+    lines = [f'pcs "$@" {shlex.join(words)}' for words in commands(cluster)]
     return "\n".join([*head, *lines, ""])
 
 
