@@ -46,15 +46,17 @@ totem {
 
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.drift import differences
+from hadoctor.facts.node.drift import Difference, differences
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.proxmox import CONF as SHARED
 from hadoctor.facts.node.proxmox import PAUSE_HA, Proxmox
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.sockets import Sockets
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
+from hadoctor.source import Span
 
 from . import MAP
 
@@ -63,14 +65,18 @@ MOST = 20
 
 @rule("RUN061", severity=Severity.WARNING, layer="corosync")
 def settings_not_applied(
-    corosync: Corosync, running: RunningMap, stack: Stack | Unknown, proxmox: Proxmox
+    corosync: Corosync,
+    running: RunningMap,
+    stack: Stack | Unknown,
+    proxmox: Proxmox,
+    sockets: Sockets | Unknown,
 ) -> Findings:
     process = None if isinstance(stack, Unknown) else stack.corosync
     if process and process.configuration not in ("", CONF):
         return
-    found = differences(corosync, running)
+    found = differences(corosync, running, sockets)
     if found:
-        places = [d.entry.span if d.entry else evidence(MAP, running.line(d.key)) for d in found]
+        places = [_place(d, running) for d in found]
         more = f" (and {len(found) - 1} more)" if len(found) > 1 else ""
         yield Finding(
             f"corosync does not run with the settings in this file: {found[0]}{more}",
@@ -84,6 +90,14 @@ def settings_not_applied(
             ),
             data=Drift(),
         )
+
+
+def _place(difference: Difference, running: RunningMap) -> Span:
+    if difference.entry:
+        return difference.entry.span
+    if running.keys.get(difference.key) == difference.running:
+        return evidence(MAP, running.line(difference.key))
+    return evidence("ss -a -u -n -p", f"corosync: port {difference.running}")
 
 
 def _remedy(reloadable: bool, proxmox: Proxmox) -> str:
