@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.located import OBSERVED, role
 from hadoctor.diagnosis.snapshots import Snapshots
@@ -47,7 +48,10 @@ def _with_ssh(reported: Reported, snapshots: Snapshots) -> Reported:
     off = [one for one in unreachable if one.name in reported.on and one.kind is Failure.OFF]
     if not off:
         return reported
-    notes = (*reported.finding.notes, *(Note(evidence(f"ssh {one.name}"), one.why) for one in off))
+    notes = (
+        *reported.finding.notes,
+        *(Note(evidence(sh("ssh -- {}", one.name)), one.why) for one in off),
+    )
     title = f"check the power, console and network of {', '.join(one.name for one in off)}"
     if [one.name for one in snapshots.members] == [origin] and len(off) == len(unreachable):
         own = f"check the cables and switch ports of {origin}, which reaches no other node"

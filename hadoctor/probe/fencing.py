@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
 from hadoctor.probe.gather import Probe
@@ -53,7 +54,7 @@ def _ask(world: World, *arguments: str) -> Element | Unknown:
     ran = world.run(*command, limit=6.0)
     if isinstance(ran, Unknown):
         return ran
-    root = reply(" ".join(command), ran.out)
+    root = reply(sh("{}", command), ran.out)
     if root is None:
         why = ran.err.strip().splitlines() or ["no XML"]
         return refused(world, command, why[-1])

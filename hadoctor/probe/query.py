@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.watched import missed
 from hadoctor.probe.world import LIMIT, Ran, World
@@ -34,7 +35,7 @@ def ask(
 def refused(world: World, command: tuple[str, ...], why: str) -> Unknown:
     """The daemons reject other users in many ways, and rarely mention missing permissions."""
     rights = "" if world.root else " (not asked as root)"
-    found = Unknown(f"{' '.join(command)}: {why}{rights}", _kind(why, root=world.root))
+    found = Unknown(f"{sh('{}', command)}: {why}{rights}", _kind(why, root=world.root))
     return missed(world, found)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.upgrades import Upgrades
 from hadoctor.model.distributions import (
@@ -117,12 +118,12 @@ def _dnf(world: World, timer: str) -> Upgrades:
 
                 patterns = re.split(r"[\s,]+", names[1])
                 excluded += [p for p in PACKAGES if any(fnmatch(p, x) for x in patterns)]
-    origin = DNF_AUTOMATIC.conf if line else f"systemctl show {timer}"
+    origin = DNF_AUTOMATIC.conf if line else sh("systemctl show {}", timer)
     return Upgrades(DNF_AUTOMATIC.program, timer, origin, line, tuple(excluded))
 
 
 def _os_update(world: World, timer: str) -> Upgrades:
-    origin = f"systemctl is-enabled {timer}"
+    origin = sh("systemctl is-enabled {}", timer)
     return Upgrades(OS_UPDATE.program, timer, origin, "enabled", _locked(world))
 
 

@@ -30,6 +30,7 @@ If the table is filled by short connections that get no reply: the kernel evicts
 * Documentation/networking/nf_conntrack-sysctl.rst of the kernel
 """
 
+from hadoctor.command import sh
 from hadoctor.facts.node.conntrack import Conntrack
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Severity
@@ -45,8 +46,10 @@ def conntrack_table_full(table: Conntrack) -> Findings:
             at=evidence("/proc/sys/net/netfilter/nf_conntrack_count", str(table.entries)),
             why="when it is full, the kernel drops new connections, also those of monitors and fence agents",
             fix=Fix(
-                f"raise the limit: sysctl -w net.netfilter.nf_conntrack_max={2 * table.limit},"
-                " and keep it in /etc/sysctl.d",
+                sh(
+                    "raise the limit: sysctl -w net.netfilter.nf_conntrack_max={}, and keep it in /etc/sysctl.d",
+                    2 * table.limit,
+                ),
                 (),
                 Applicability.GUIDED,
             ),

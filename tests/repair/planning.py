@@ -15,6 +15,7 @@ from hadoctor.probe.frozen import Frozen
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.scheduler.simulate import Scheduler
 from tests.diagnosis.recorded import alone
+from tests.repair.hostile import check_plan
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "nodes"
 CONF = "/etc/corosync/corosync.conf"
@@ -66,4 +67,5 @@ def diagnosed(world: Frozen) -> tuple[Diagnosis, Plan]:
     looked = alone(asked, targets=targets)
     made = plan(looked.report, looked.facts, world, targets, lambda _: True)
     assert made.broken == ()
+    check_plan(made, looked.report, looked.facts, world, targets)
     return looked, made

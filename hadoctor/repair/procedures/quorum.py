@@ -107,7 +107,9 @@ def _network(way: Route, corosync: Corosync) -> Iterator[str]:
     yield sh("$ ping -c 3 -M do -s 1400 -- {}", way.peer)
     if not way.gateway and ":" not in way.own:
         yield sh("$ arping -D -c 3 -I {} -- {}", device, way.own)
-    yield sh("$ timeout 5 tcpdump -c 10 -n -i {} host {} and udp port {}", device, way.peer, port)
+    yield sh(
+        "$ timeout 5 tcpdump -c 10 -n -i {} -- host {} and udp port {}", device, way.peer, port
+    )
 
 
 def _silent(

@@ -43,6 +43,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * crm_mon and crm_simulate of 2.1.5
 """
 
+from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
@@ -127,7 +128,7 @@ def _stopped(
         ),
         why=why,
         fix=Fix(
-            f"correct that; then: crm_resource --refresh --resource={copies.id}",
+            sh("correct that; then: crm_resource --refresh --resource={}", copies.id),
             (),
             Applicability.GUIDED,
         )
