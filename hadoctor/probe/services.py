@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.probe.gather import Probe
@@ -97,7 +98,7 @@ def read_service(name: str, properties: dict[str, str]) -> Service:
         read_span(text("TimeoutStopUSec")),
         read_span(text("TimeoutStartUSec")),
         int(text("MemoryMax")) if text("MemoryMax").isdecimal() else None,
-        f"systemctl show {name}.service",
+        sh("systemctl show {}.service", name),
         refused,
     )
 
