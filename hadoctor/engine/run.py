@@ -19,6 +19,7 @@ from hadoctor.facts.groups import Group, groups
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject
 from hadoctor.finding import Applicability, Finding, Fix, Reported, Unchecked
+from hadoctor.inputs.language import CONF, NOTATIONS
 from hadoctor.rule import Rule
 from hadoctor.target import DEFAULTS, Target, Targets
 
@@ -94,9 +95,8 @@ def _unsuppressed(
 
 
 def _releases(subjects: tuple[Subject, ...], targets: Targets) -> Iterator[tuple[str, Target]]:
-    programs = {"crm": ("pacemaker", "crmsh"), "cib": ("pacemaker",)}
     for subject in subjects:
-        for program in programs.get(subject.input.kind, ("corosync",)):
+        for program in NOTATIONS.get(subject.input.kind, NOTATIONS[CONF]).programs:
             yield program, getattr(subject.targets or targets, program)
 
 

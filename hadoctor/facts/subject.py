@@ -76,7 +76,7 @@ class Subject(NamedTuple):
     @property
     def whole(self) -> bool:
         """Whether it is a program's configuration (not a file in uidgid.d)."""
-        return self.input.kind in ("corosync.conf", "crm", "cib")
+        return self.language != NODE and self.input.kind != "uidgid.d"
 
 
 def once_each(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[Subject | Input]:

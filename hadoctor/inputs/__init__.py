@@ -3,7 +3,7 @@
 * `files` is the entry point for files and standard input; `folders` chooses the files of a folder.
 * `reading` gets the bytes, `packed` (with `archive` and `compression`) unpacks them, and `limits` refuses
   too much.
-* `language` identifies an input by its content; `foreign` recognises what was passed by mistake.
+* `language` has the table of notations and identifies an input; `foreign` recognises wrong inputs.
 * `restore` and `altered` undo what copying has done to a text.
 * `corosync`, `cib` and `sbd` give the facts of a configuration; `companions` finds the files next to it.
 * `snapshot` is everything known about one node, `saved` a node as a file, `installed` its releases.

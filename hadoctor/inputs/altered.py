@@ -8,7 +8,7 @@ from hadoctor.facts.kinds import AlteredConf
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject, never
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
-from hadoctor.inputs.language import CIB, CONF, CRM
+from hadoctor.inputs.language import CIB, CONF, NOTATIONS
 from hadoctor.inputs.restore import Alteration, restore
 from hadoctor.inputs.typography import SOFT_HYPHEN, Typeset, invisible_in_value
 from hadoctor.model.corosync import Corosync, CorosyncFile
@@ -20,7 +20,7 @@ from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.element import TooLargeError
 from hadoctor.target import Target, Targets
 
-_WHY = {CONF: REJECTED, CRM: "the crm shell rejects the whole file", CIB: "it is not valid XML"}
+_WHY = {CONF: REJECTED, CIB: "it is not valid XML"}
 _AROUND = {Alteration.PROMPT, Alteration.FENCE}
 _BY_HAND = {
     *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED, Alteration.HOST, Alteration.HOSTS),
@@ -62,10 +62,11 @@ def with_cause(
         title = _TITLES.get(harmful[0]) if len(harmful) == 1 else None
         edit = Edit(file.whole, text.data.decode("latin-1").lstrip("\r\n"))
         fix = Fix(title or "restore the plain text", (edit,))
+    why = _WHY.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
     finding = Finding(
         "; ".join(filter(None, (*(one.value for one in harmful), characters))),
         _first_difference(file, text, shown=Alteration.PROMPT in harmful[:1]),
-        why=f"{_WHY[kind]}; the other findings are about the restored text",
+        why=f"{why}; the other findings are about the restored text",
         # How much Pacemaker reads of invalid XML depends on its release.
         blocks=None if kind == CIB else Blocks.LOAD,
         severity=Severity.ERROR,

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from importlib import import_module
 
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject
 from hadoctor.finding import Edit
+from hadoctor.inputs.language import NOTATIONS
 from hadoctor.model.pacemaker.cib_release import for_cib, for_crm
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.ties import has_properties
@@ -17,15 +19,32 @@ from hadoctor.syntax.element import Element, TooLargeError
 from hadoctor.syntax.remarks import MARK, Remark
 from hadoctor.target import Targets
 
+Read = tuple[PacemakerFile, Pacemaker | None, Iterable[Remark]]
+"""What the reader of a notation returns, unless it returns why the text is something else."""
+
 
 def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
+    module, function = NOTATIONS[kind].reader.split(".")
+    reader = getattr(import_module(f"hadoctor.inputs.{module}"), function)
     try:
-        return _crm(source, targets) if kind == "crm" else _cib(source, targets)
+        read: Read | str = reader(source, targets)
     except TooLargeError as error:
         return Input(source.name, kind, str(error))
+    if isinstance(read, str):
+        return Input(source.name, "unknown", read)
+    file, pacemaker, remarks = read
+    return Subject(
+        Input(source.name, kind),
+        Facts({PacemakerFile: file} | ({Pacemaker: pacemaker} if pacemaker else {})),
+        language=PACEMAKER,
+        source=file.source,
+        remarks=tuple(remarks),
+        targets=file.targets,
+        allows=_changes_words if file.session or source.data.startswith(b"#!") else None,
+    )
 
 
-def _crm(source: Source, targets: Targets) -> Subject:
+def from_crm(source: Source, targets: Targets) -> Read:
     from hadoctor.model.crm.load import load
 
     targets = for_crm(source.data, targets)
@@ -61,15 +80,7 @@ def _crm(source: Source, targets: Targets) -> Subject:
             for comment in statement.comments:
                 at = loaded.source.span(comment.start, comment.end)
                 remarks.append(Remark(comment.text.lstrip("#").strip(), at, first, last))
-    return Subject(
-        Input(source.name, "crm"),
-        Facts({PacemakerFile: file, Pacemaker: pacemaker}),
-        language=PACEMAKER,
-        source=loaded.source,
-        remarks=tuple(remarks),
-        targets=targets,
-        allows=_changes_words if loaded.session or source.data.startswith(b"#!") else None,
-    )
+    return file, pacemaker, remarks
 
 
 def _changes_words(edit: Edit) -> bool:
@@ -86,7 +97,7 @@ def _fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
     emptied = {
         one.span
         for one in configuration.walk()
-        if file.notation == "crm"
+        if NOTATIONS[file.notation].commands
         and one.tag in ("group", "clone", "master")
         and not any(one.all("primitive", "group"))
     }
@@ -102,7 +113,7 @@ def _is_partial(configuration: Element) -> bool:
     return not has_properties(configuration) or not filled & {"nodes", "resources"}
 
 
-def _cib(source: Source, given: Targets) -> Subject | Input:
+def from_xml(source: Source, given: Targets) -> Read | str:
     from hadoctor.model.cib.load import load, schema_name
     from hadoctor.model.cib.schemas import translated
 
@@ -112,31 +123,24 @@ def _cib(source: Source, given: Targets) -> Subject | Input:
         del loaded  # Two trees of a large CIB would double the memory.
         loaded = load(source, targets)
     if loaded.foreign:
-        return Input(source.name, "unknown", loaded.foreign)
+        return loaded.foreign
     file = PacemakerFile(
         source, "cib", loaded.refusals, targets, accepted=loaded.accepted, cib=loaded.cib
     )
     if loaded.fragment and loaded.configuration is not None:
         file = _fragment(file, loaded.configuration)
-    known: dict[type, object] = {PacemakerFile: file}
-    if loaded.configuration is not None:
-        known[Pacemaker] = Pacemaker(
-            loaded.configuration,
-            targets.pacemaker,
-            notation="cib",
-            partial=not loaded.complete or _is_partial(loaded.configuration),
-            sure=loaded.complete,
-            translated=loaded.cib is not None and translated(loaded.cib.get("validate-with")),
-        )
-    remarks = tuple(_remarks(loaded.root)) if MARK in source.data and loaded.root else ()
-    return Subject(
-        Input(source.name, "cib"),
-        Facts(known),
-        language=PACEMAKER,
-        source=source,
-        remarks=remarks,
-        targets=targets,
+    remarks = _remarks(loaded.root) if MARK in source.data and loaded.root else ()
+    if loaded.configuration is None:
+        return file, None, remarks
+    pacemaker = Pacemaker(
+        loaded.configuration,
+        targets.pacemaker,
+        notation="cib",
+        partial=not loaded.complete or _is_partial(loaded.configuration),
+        sure=loaded.complete,
+        translated=loaded.cib is not None and translated(loaded.cib.get("validate-with")),
     )
+    return file, pacemaker, remarks
 
 
 LONGEST = 5000

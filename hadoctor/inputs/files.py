@@ -15,10 +15,9 @@ from hadoctor.facts.subject import Input, Subject, never
 from hadoctor.inputs.foreign import COMPANIONS
 from hadoctor.inputs.language import (
     BACKUP,
-    CIB,
     CONF,
-    CRM,
     FACTS,
+    NOTATIONS,
     TEMPLATES,
     Recognised,
     may_be_typeset,
@@ -106,14 +105,13 @@ def from_bytes(
 ) -> Subject | Input:
     """One configuration from memory. `beside`: the folder with the other files that belong to it;
     `kind`: its language, if already known."""
-    found = recognise(name, data, kind)
-    return _configuration(name, found, targets, beside)
+    return _configuration(name, recognise(name, data, kind), targets, beside)
 
 
 def _configuration(
     name: str, found: Recognised, targets: Targets, beside: str | None
 ) -> Subject | Input:
-    if found.kind not in (CONF, CRM, CIB):
+    if found.kind not in NOTATIONS:
         return Input(name, found.kind or "unknown", found.why or "not a single configuration")
     tag = template_tag(name, found.restored, found.kind)
     if tag and tag[1]:
@@ -165,18 +163,17 @@ def _subject(source: Source, kind: str, targets: Targets, beside: str | None) ->
 
 def _file(path: str, targets: Targets) -> Iterator[Subject | Input]:
     data = read_bytes(path)
-    if isinstance(data, Input):
-        yield data
-    else:
-        yield from at_path(path, data, targets)
+    yield from [data] if isinstance(data, Input) else at_path(path, data, targets)
 
 
 def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Input]:
     """What a file contains, or would contain if `data` were saved to it."""
     folder = os.path.dirname(path)
     if os.path.basename(folder) == "uidgid.d":
+        from hadoctor.inputs.corosync import uidgid
+
         why = too_large(CONF, data)
-        yield Input(path, "uidgid.d", why) if why else _uidgid(path, data, targets)
+        yield Input(path, "uidgid.d", why) if why else uidgid(Source(path, data), targets.corosync)
     else:
         yield from given(path, data, targets, folder)
 
@@ -227,9 +224,3 @@ def _sifted(
             unread.append(Unread(file, why))
         elif why is not None:
             yield from _file(file, targets)
-
-
-def _uidgid(path: str, data: bytes, targets: Targets) -> Subject:
-    from hadoctor.inputs import corosync
-
-    return corosync.uidgid(Source(path, data), targets.corosync)

@@ -9,17 +9,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts.subject import Input
-from hadoctor.inputs import foreign
-from hadoctor.inputs.language import (
-    CONF,
-    CRM,
-    CRM_NAMES,
-    TEMPLATES,
-    clearly,
-    misnamed,
-    recognise,
-    template_tag,
-)
+from hadoctor.inputs import foreign, language
+from hadoctor.inputs.language import CONF, TEMPLATES
 from hadoctor.inputs.reading import reason
 
 _HEAD = 65536
@@ -106,7 +97,7 @@ def left_out(file: str) -> str | None:
         return "part of a support bundle; run: hadoctor diagnose FOLDER"
     if os.path.basename(folder) == "uidgid.d":
         return TEMPLATE if name.endswith(TEMPLATES) else ""
-    named = CONF if name == CONF else CRM if name.endswith(CRM_NAMES) else ""
+    named = "" if name.startswith(CONF) and name != CONF else language.by_name(name)
     likely = not named and _LIKELY.search(name) is not None
     if likely and _HISTORY.match(name):
         return "an earlier state of the cluster"
@@ -128,28 +119,29 @@ def left_out(file: str) -> str | None:
         return _not_as_named(file, named, head)
     if likely and foreign.is_packed(head):
         return "compressed; give it by name to check it"
-    kind = clearly(name, head) if usual else ""
-    # Scripts and notes only count if they contain crm shell commands.
-    if kind and (kind == CRM or not name.lower().endswith(".sh")):
+    kind = language.clearly(name, head) if usual else ""
+    if kind:
         return TEMPLATE if _has_tags(file, kind, head) else ""
     if name.endswith(".txt") and (output := foreign.printed(head.decode("latin-1"))):
         return output
     found = _resembled(name, head)
-    return found or (recognise("", head).why or "not clearly a configuration" if likely else None)
+    return found or (
+        language.recognise("", head).why or "not clearly a configuration" if likely else None
+    )
 
 
 def _not_as_named(file: str, kind: str, head: bytes) -> str:
     """Why a file is not what its name says. The daemon reads its own file whatever it contains."""
     if os.path.realpath(file) in (f"/etc/corosync/{CONF}", f"/etc/pve/{CONF}"):
         return ""
-    if misnamed(kind, head):
+    if language.misnamed(kind, head):
         return "only named like a configuration; give it by name to check it"
     return TEMPLATE if _has_tags(file, kind, head) else ""
 
 
 def _has_tags(file: str, kind: str, head: bytes) -> bool:
     """In crm text and XML, braces can also be part of a value."""
-    tag = template_tag(file, head, kind)
+    tag = language.template_tag(file, head, kind)
     return tag is not None and (tag[1] or kind == CONF)
 
 
@@ -157,15 +149,13 @@ def _resembled(name: str, head: bytes) -> str:
     """Why a file that has something of a configuration is not read; empty for all others."""
     if not any(sign in head for sign in _SIGNS) or b"\0" in head or foreign.is_packed(head):
         return ""
-    kind = recognise("", head).kind
+    kind = language.recognise("", head).kind
     if kind and (name.endswith(TEMPLATES) or _has_tags(name, kind, head)):
         return TEMPLATE
-    text = head.decode("latin-1")
     if kind:
-        return (
-            foreign.around(name, text, kind)
-            or "may be a configuration; give it by name to check it"
-        )
+        why = language.recognise(name, head).why
+        return why or "may be a configuration; give it by name to check it"
+    text = head.decode("latin-1")
     return foreign.pcs(text) or (foreign.playbook(text) if _CONFIGURES.search(text) else "")
 
 

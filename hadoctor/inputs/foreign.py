@@ -196,18 +196,15 @@ def pcs(text: str) -> str:
     )
 
 
-def around(base: str, text: str, kind: str) -> str:
-    """Programs, web pages and playbooks, which may contain a configuration."""
-    suffixes = SOURCES if kind == "crm" else (*SOURCES, *_PAGES)
-    if not kind or not (
-        base.lower().endswith(suffixes) or (kind != "crm" and text.startswith("#!"))
-    ):
+def around(base: str, text: str, *, commands: bool = False) -> str:
+    """Programs, web pages and playbooks, which may contain a configuration. `commands` are read from
+    all of them but programs."""
+    embedded = base.lower().endswith(SOURCES if commands else (*SOURCES, *_PAGES))
+    if not embedded and (commands or not text.startswith("#!")):
         return ""
-    bare = without_comments(text).strip()
-    if kind != "crm" and re.match(r"\w+\s*\{\s+[\w.]+\s*[:{]", bare) and bare.endswith("}"):
-        return ""
-    what = "crm text" if kind == "crm" else "a corosync.conf"
-    return f"{what} embedded in another file; check the configuration generated from it"
+    if re.fullmatch(r"(?s)\w+\s*\{\s+[\w.]+\s*[:{].*\}", without_comments(text).strip()):
+        return ""  # a corosync.conf and nothing else
+    return "a configuration embedded in another file; check the file that is generated from it"
 
 
 def surrounded(text: str) -> str:

@@ -1,12 +1,10 @@
-"""Detects the language of an input by its content, or by its name if the content is ambiguous.
-
-Anything that is not clearly a corosync.conf, crm text, CIB XML or saved facts is foreign: it is
-neither checked nor changed.
-"""
+"""The table of notations, and which one an input is in: by its content, or by its name if the content
+is ambiguous. Anything else but saved facts is foreign, and is neither checked nor changed."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from hadoctor.inputs import foreign
@@ -25,7 +23,6 @@ SIZE_MAX = 64 * 1024 * 1024
 """Larger files are rejected: no configuration is that large, and input may be hostile."""
 SAVED = "hadoctor-facts"
 """The beginning of the format name of saved facts."""
-CRM_NAMES = (".crm", "cib.txt", "configure_show.txt", "crm_configure_show")
 
 _HEAD = 65536
 _ENDS = 512 * 1024
@@ -68,6 +65,23 @@ TEMPLATES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
 _TAG = rb"(\{\{|\{%|<%)"
 
 
+class Notation(NamedTuple):
+    """A way to write a configuration. `NOTATIONS`, at the end of this file, has a row for each."""
+
+    detect: Callable[[str], object]
+    """Whether a text has something that no other notation has."""
+    programs: tuple[str, ...]
+    """The programs whose releases decide what the text means."""
+    rejects: str
+    """How a report begins for a file with a blocking finding."""
+    reader: str = ""
+    """For a Pacemaker configuration: `module.function` in this package, imported on first use."""
+    names: tuple[str, ...] = ()
+    """The endings of file names that only this notation has."""
+    commands: bool = False
+    """Whether it is also read from scripts and documents."""
+
+
 class Recognised(NamedTuple):
     """`kind` is one of the above or empty; if it is empty, `why` says what the input is and what to
     do."""
@@ -99,8 +113,7 @@ def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
 
 
 def _unpacked(name: str, data: bytes, kind: str) -> Recognised:
-    why = foreign.binary(data) or too_large("", data)
-    if why:
+    if why := foreign.binary(data) or too_large("", data):
         return Recognised("", why)
     found = Recognised(kind, "", data, data)
     if _may_be_altered(data):
@@ -166,16 +179,21 @@ def template_tag(name: str, data: bytes, kind: str) -> tuple[int, bool] | None:
     return at, first(rb"(?:passw\w*|secret)=[\"'].*?[\"']|(\{\{ ?\w[^{}\n]*\}\}|<%=)") is not None
 
 
+def by_name(base: str) -> str:
+    """The notation that a file name stands for, if any."""
+    kinds = (kind for kind, notation in NOTATIONS.items() if base.endswith(notation.names))
+    return CONF if base.startswith(CONF) else next(kinds, "")
+
+
 def _identify(name: str, text: str) -> Recognised:
     if is_saved(text):
         return Recognised(FACTS)
     base = name.rpartition("/")[2]
-    named = CONF if base.startswith(CONF) else CRM if base.endswith(CRM_NAMES) else ""
+    named = by_name(base)
     if _is_xml(text) and not (named == CONF and re.search(_SECTION, text)):
         other = foreign.xml(text)
         return Recognised("" if other else CIB, other)
-    other = _foreign(text, named)
-    if other:
+    if other := _foreign(text, named):
         return Recognised("", other)
     kind = named or _language(text.replace("\xc2\xa0", " "))
     # The content counts more than the name, where it leaves no doubt.
@@ -183,19 +201,18 @@ def _identify(name: str, text: str) -> Recognised:
         kind = CONF
     elif named == CONF and "{" not in text and _is_crm(text[:_ENDS]):
         kind = CRM
-    elif kind == CONF and foreign.around(base, text, CONF) and _runs_crm(text):
+    elif kind == CONF and foreign.around(base, text) and _runs_crm(text):
         kind = CRM  # a script that also writes a corosync.conf
-    other = "" if named else foreign.around(base, text, kind)
-    if kind and not other:
-        return Recognised(kind)
-    return Recognised("", other or foreign.other_file(base, text))
+    if not kind:
+        return Recognised("", foreign.other_file(base, text))
+    other = "" if named else foreign.around(base, text, commands=NOTATIONS[kind].commands)
+    return Recognised("" if other else kind, other)
 
 
 def _foreign(text: str, named: str) -> str:
     """What a text is if it is clearly something else. If its name is that of a configuration, the
     content has to be even clearer."""
-    other = foreign.structured(text)
-    if other:
+    if other := foreign.structured(text):
         return other
     other = foreign.printed(text)
     if other and not re.search(_SECTION, text) and not _runs_crm(text):
@@ -232,20 +249,24 @@ def clearly(name: str, head: bytes) -> str:
         return ""
     text = _text(_unpacked(name, head, CIB).restored)
     if _is_xml(text):
-        return CIB if re.search(r"<(?:cib|crm_config)[\s/>]", text) else ""
+        return CIB if _is_cib(text) else ""
     # If the keys are sorted, the format comes last.
     if re.match(rf'\s*\{{\s*"(?:format"\s*:\s*"{SAVED}|facts"\s*:\s*\{{)', text):
         return FACTS
     if foreign.structured(text) or foreign.printed(text):
         return ""
     if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
-        return CONF if not foreign.around(name, text, CONF) else CRM if _runs_crm(text) else ""
-    return CRM if _is_crm(text) else ""
+        return CONF if not foreign.around(name, text) else CRM if _runs_crm(text) else ""
+    return next((kind for kind, one in NOTATIONS.items() if one.commands and one.detect(text)), "")
 
 
 def _is_xml(text: str) -> bool:
     head = text[:_HEAD].lstrip()
     return head.startswith("<") and bool(re.match("<[?!A-Za-z_]", head))
+
+
+def _is_cib(text: str) -> bool:
+    return _is_xml(text) and bool(re.search(r"<(?:cib|crm_config)[\s/>]", text))
 
 
 def is_saved(text: str) -> bool:
@@ -260,13 +281,8 @@ def _text(data: bytes) -> str:
 
 def _language(text: str) -> str:
     text = text if len(text) < 2 * _ENDS else f"{text[:_ENDS]}\n{text[-_ENDS:]}"
-    if re.search(_SECTION, text):
-        return CONF
-    if _is_crm(text):
-        return CRM
-    if _is_damaged_conf(text):
-        return CONF
-    return CRM if _has_statements(text) else ""
+    kind = next((kind for kind, notation in NOTATIONS.items() if notation.detect(text)), "")
+    return kind or (CONF if _is_damaged_conf(text) else CRM if _has_statements(text) else "")
 
 
 def _is_crm(text: str) -> bool:
@@ -308,3 +324,12 @@ def _has_statements(text: str) -> bool:
     lines = [line for line in lines if line.strip() and not line.lstrip().startswith("#")]
     lines = [line for line in lines if line.strip() not in ("configure", "verify", "commit")]
     return bool(lines) and 2 * sum(bool(re.match(_STATEMENT, line)) for line in lines) >= len(lines)
+
+
+_CRM_NAMES = (".crm", "cib.txt", "configure_show.txt", "crm_configure_show")
+_SHELL = ("pacemaker", "crmsh")
+NOTATIONS = {
+    CONF: Notation(re.compile(_SECTION).search, ("corosync",), "corosync will not start with"),
+    CRM: Notation(_is_crm, _SHELL, "the crm shell rejects", "cib.from_crm", _CRM_NAMES, True),
+    CIB: Notation(_is_cib, ("pacemaker",), "Pacemaker rejects", "cib.from_xml"),
+}

@@ -20,7 +20,7 @@ Count = tuple[str, int, int]
 
 def exceeded(kind: str, data: bytes) -> str:
     """The first limit that a text exceeds, for the user. Without a `kind`: the limit for all texts."""
-    for what, count, limit in _COUNTS[kind](data):
+    for what, count, limit in _COUNTS.get(kind, _any)(data):
         if count > limit:
             return f"too large: {count:,} {what}; the limit is {limit:,}"
     return ""
@@ -61,4 +61,4 @@ def _facts(data: bytes) -> Iterator[Count]:
     yield "JSON values", sum(map(data.count, (b",", b"[", b"{"))), scaled(1_000_000, len(data))
 
 
-_COUNTS = {"": _any, "corosync.conf": _corosync, "crm": _crm, "cib": _cib, "facts": _facts}
+_COUNTS = {"corosync.conf": _corosync, "crm": _crm, "cib": _cib, "facts": _facts}

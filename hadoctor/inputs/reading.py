@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import stat
 import sys
 
 from hadoctor.facts.subject import Input
@@ -13,7 +14,7 @@ from hadoctor.source import Source
 
 def read_bytes(path: str) -> bytes | Input:
     try:
-        if os.path.exists(path) and not os.path.isfile(path) and not _is_pipe(path):
+        if stat.S_IFMT(os.stat(path).st_mode) not in (stat.S_IFREG, stat.S_IFIFO):
             return Input(path, "unknown", "not a regular file")
         with open(path, "rb") as stream:
             data = stream.read(SIZE_MAX + 1)
@@ -55,9 +56,3 @@ def read(path: str, stdin_name: str = "<stdin>") -> tuple[Source, str, list[str]
         return "a backup; unpack it, as only one configuration can be converted"
     undone = [one.value for one in found.alterations if one.harms(found.kind)]
     return (Source(name, found.restored), found.kind, undone) if found.kind else found.why
-
-
-def _is_pipe(path: str) -> bool:
-    import stat
-
-    return stat.S_ISFIFO(os.stat(path).st_mode)

@@ -57,7 +57,7 @@ def completions(document: Document, offset: int) -> list[Json]:
 
 
 def _slot(document: Document, offset: int) -> Slot | None:
-    if not document.language or too_large(document.language, document.data):
+    if document.language not in _FINDERS or too_large(document.language, document.data):
         return None
     setup, _ = setup_of(document)
     return _FINDERS[document.language](document.source, offset, setup.targets)

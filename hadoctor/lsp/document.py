@@ -8,7 +8,7 @@ from bisect import bisect_right
 from functools import cached_property
 from urllib.parse import unquote, urlsplit
 
-from hadoctor.inputs.language import CIB, CONF, CRM, CRM_NAMES, recognise
+from hadoctor.inputs.language import CIB, NOTATIONS, by_name, recognise
 from hadoctor.lsp.rpc import Json, field
 from hadoctor.source import Source, Span
 
@@ -28,13 +28,8 @@ class Document:
     def language(self) -> str:
         """Empty for other files. The name decides while there is too little text."""
         kind, name = recognise(self.path, self.data).kind, os.path.basename(self.path)
-        if kind in (CONF, CRM, CIB):
-            return kind
-        if name.startswith(CONF):
-            return CONF
-        if name.endswith(CRM_NAMES):
-            return CRM
-        return CIB if name.endswith("cib.xml") else ""
+        named = by_name(name) or (CIB if name.endswith("cib.xml") else "")
+        return kind if kind in NOTATIONS else named
 
     @cached_property
     def _starts(self) -> list[int]:

@@ -9,6 +9,7 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.finding import Severity
+from hadoctor.inputs.language import CONF, NOTATIONS
 from hadoctor.report.entry import has_lines, line_numbers, on_a_line
 from hadoctor.report.fold import FOR_COROSYNC_2, Shown, fold
 from hadoctor.report.frame import HANG, Piece
@@ -29,7 +30,6 @@ BLOCKING = 3
 """So many findings that block are shown in full, even if there is not enough room."""
 REJECTED = 5
 """So many files that a program rejects are named at the beginning."""
-_REJECTS = {"crm": "the crm shell rejects", "cib": "Pacemaker rejects"}
 
 
 class View(NamedTuple):
@@ -150,7 +150,7 @@ def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
     more = len(lines) - REJECTED
     named = REJECTED if more > 1 else len(lines)
     for name, numbers in list(lines.items())[:named]:
-        said = _REJECTS.get(kinds.get(name, ""), "corosync will not start with")
+        said = NOTATIONS.get(kinds.get(name, ""), NOTATIONS[CONF]).rejects
         file = "this file" if len(kinds) == 1 else printable(name)
         yield [HANG, ("error", f"{said} {file}"), ("plain", f": {line_numbers(numbers)}")]
     if more > 1:

@@ -9,6 +9,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.pairs import pairs
 from hadoctor.facts.subject import PACEMAKER, Subject
+from hadoctor.inputs.language import NOTATIONS
 from hadoctor.model.cib.schemas import SHIPPED, newest
 from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import Corosync
@@ -47,8 +48,7 @@ def _configuration(subject: Subject, partner: Subject | None) -> Configuration |
     if file.session is not None:
         return Verdict(path, unchecked="this is a pasted session, not a configuration")
     if not file.accepted:
-        who = "the crm shell rejects it" if file.notation == "crm" else "Pacemaker rejects it"
-        return Verdict(path, unchecked=who)
+        return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejects} it")
     if not pacemaker.whole:
         return Verdict(path, unchecked="this is only a part of a configuration")
     corosync = partner.facts.get(Corosync) if partner is not None else None
