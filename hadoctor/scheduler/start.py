@@ -31,6 +31,8 @@ HOLDS = ("fail-count-", "last-failure-", "shutdown", "terminate", "standby", "pr
 """Prefixes of attributes that report a current problem."""
 REPLICAS_MAX = 100
 Attributes = dict[str, str]
+_ESCAPES = {ord(character): f"&#{ord(character)};" for character in '&<>"\t\n\r'}
+"""Instead of xml.sax.saxutils, whose imports take as long as a run of the scheduler."""
 
 
 class Start(NamedTuple):
@@ -232,9 +234,7 @@ def _tickets(names: Iterable[str]) -> str:
 
 
 def _tag(tag: str, *, closed: bool = True, **attributes: str) -> str:
-    from xml.sax.saxutils import quoteattr
-
-    inside = "".join(f" {name}={quoteattr(value)}" for name, value in attributes.items())
+    inside = "".join(f' {name}="{value.translate(_ESCAPES)}"' for name, value in attributes.items())
     return f"<{tag}{inside}{'/' if closed else ''}>\n"
 
 
