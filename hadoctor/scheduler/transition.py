@@ -52,7 +52,8 @@ def read(out: bytes, cib: bytes, *, finished: bool) -> Transition:
         raise ValueError("crm_simulate did not print the final state")
     fencing = (one for part in root.all("transition") for one in part.all("fencing_action"))
     fenced = [one.get("target") or "?" for one in fencing]
-    actions, blocked = [Action("fence", "", node) for node in fenced], {}
+    actions = [Action("fence", "", node) for node in fenced]
+    blocked: dict[str, str] = {}
     for one in (one for part in root.all("actions") for one in part.children):
         action = _action(one)
         if one.get("blocked") == "true":
