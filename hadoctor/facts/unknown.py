@@ -24,7 +24,7 @@ def dump_unknown(unknown: Unknown) -> dict[str, str]:
 def load_unknown(data: Any) -> Unknown | None:
     """None for data that `dump_unknown` did not write. A kind from a newer release is read as
     OTHER."""
-    if not isinstance(data, dict) or "unknown" not in data:
+    if not isinstance(data, dict) or not isinstance(data.get("unknown"), str):
         return None
     why = str(data["unknown"])
     if "kind" not in data:
