@@ -168,8 +168,11 @@ class Procedure(NamedTuple):
 
 def for_file(check: Argv, path: str) -> Command:
     """The check of a file as a command to print, with the path in place of FILE."""
-    words = (word.partition(FILE) for word in check)
-    return sh("{}", [sh("{}{}", a or [], path) if file else a for a, file, _ in words])
+    words = []
+    for word in check:
+        before, found, after = word.partition(FILE)
+        words.append(sh("{}{}{}", before or [], path, after or []) if found else word)
+    return sh("{}", words)
 
 
 def conditional(lines: Iterable[str]) -> list[str]:
