@@ -62,7 +62,7 @@ class Typeset:
         """The text with plain quotes around values, and plain characters between them."""
         forms = [comment, rf"\"[^\"\n]*\"(?={after_value})"]
         forms += (
-            rf"({plain}|{odd})((?:(?!=(?:{odd})).){{0,4000}}?)({plain}|{odd})(?={after_value})"
+            rf"({plain}|{odd})((?:(?!{plain}|{odd}).)*)({plain}|{odd})(?={after_value})"
             for plain, odd in (('"', _DOUBLE), ("'", _SINGLE))
         )
         forms += r"\"[^\"\n]*\"|'[^'\n]*'", _CHARACTER

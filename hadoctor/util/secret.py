@@ -26,7 +26,7 @@ _PIECE = 4096
 _REACH = 2048
 """How far the beginning of a statement or a tag is searched for."""
 _LETTERS = bytes(
-    one if re.match(rb"[a-z_.-]", bytes([one])) else 32 for one in bytes(range(256)).lower()
+    one if one in b"abcdefghijklmnopqrstuvwxyz_.-" else 32 for one in bytes(range(256)).lower()
 )
 _QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
 _WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
@@ -204,12 +204,10 @@ def _in_damaged_tag(name: re.Match[bytes], label: int) -> list[tuple[int, int]]:
     """`label`: where the attribute with the name begins."""
     text, near = name.string, max(0, name.start() - _REACH)
     begin = max(near, text.rfind(b"/>", near, label), text.rfind(b"<nvpair", near, label))
-    following = re.compile(rb"<nvpair|</\w|\n\s{0,99}<").search(
-        text, name.end(), label + 8 * _REACH
-    )
-    end = following.start() if following else min(len(text), label + 8 * _REACH)
-    if not re.compile(rb"nvpair|value=").search(text, begin, end):
+    if all(text.find(word, begin, name.end() + 200) < 0 for word in (b"nvpair", b"value=")):
         return []
+    following = re.compile(rb"<nvpair|</\w|\n\s{0,99}<").search(text, name.end())
+    end = following.start() if following else len(text)
     after = _past(rb"\W{0,99}value=?[\"']?|[\"']", text, name.end())
     earlier = re.compile(rb"value=?[\"']?|\bv[^=]{0,7}=").search(text, begin, label)
     return [*([(earlier.end(), label)] if earlier else []), (after, end)]
@@ -223,7 +221,10 @@ def _statement(name: re.Match[bytes]) -> bytes:
 
 def _in_parameters(name: re.Match[bytes]) -> bool:
     """Whether a name is among the parameters of a resource in crm text."""
-    return bool(re.search(rb"\bparams\s|\bstonith:|\bprimitive +\S{1,99} +\S", _statement(name)))
+    before = _statement(name)
+    return any(
+        re.search(one, before) for one in (rb"params\s", b"stonith:", rb"primitive +\S{1,99} +\S")
+    )
 
 
 def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:

@@ -8,6 +8,9 @@ Corosync silently uses the last of several equal keys, while people tend to read
 `logger_subsys` and `logging_daemon` the first one applies, except for `subsys` and `name`. This rule does not
 report keys that may be repeated: `memberaddr`, `uid` and `gid`.
 
+Different values in a `node` or `interface` may be two sections whose braces were lost. Removing a line is an
+unsafe fix there, and for keys that corosync does not know.
+
 ## When to ignore it
 
 Never: one of the two lines has no effect.

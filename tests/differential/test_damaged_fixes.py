@@ -106,7 +106,9 @@ def test_corosync_reads_what_was_meant():
     with Pool(hosts=HOSTS) as pool:
         answers = pool.start_many([(text, ("10.0.0.1",)) for text in texts], effective=True)
     read = {text: one.cmap for text, one in zip(texts, answers, strict=True) if one.started}
-    loaded = [(old, new) for old, new in pairs if old in read or new in read]
+    # corosync accepts a comment after a name as a part of it, so no safe fix may remove that one.
+    repaired = {new for _, new in pairs if new in read and not re.search(rb"name: .* #", new)}
+    loaded = [(old, new) for old, new in pairs if old in read or new in repaired]
     meant = read[CONF.encode()]
     assert [old for old, new in loaded if read.get(new) != read.get(old, meant)] == []
     assert len(loaded) > 20
