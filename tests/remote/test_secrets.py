@@ -29,7 +29,10 @@ FILES = {
     "/var/lib/pacemaker/cib/cib.xml": CIB.format("$it's&amp;HUSH"),
     "/var/lib/pacemaker/cib/cib-1.raw": CIB.format("older-HUSH"),
     "/var/lib/pacemaker/cib/cib.auto.abcdef": CIB.format("cut-HUSH!").partition("!")[0],
-    "/var/log/pacemaker/pacemaker.log": "ipmitool -P $it's&HUSH\nipmitool -Polder-HUSH\n",
+    "/var/log/pacemaker/pacemaker.log": "".join(
+        f"pacemaker-execd [62] (log_op_output) info: f_start_0[348] error output [ ipmitool {one} ]\n"
+        for one in ("-P $it's&HUSH", "-Polder-HUSH")
+    ),
     "/usr/local/bin/qemu-ga": "#!/bin/sh\nwhile kill -0 $1; do sleep 0.2; done\n",
 }
 
