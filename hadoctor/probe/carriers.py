@@ -8,6 +8,7 @@ from hadoctor.probe.configuration import lines
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.netsetup import cluster_interfaces
 from hadoctor.probe.sample import grown, twice
+from hadoctor.probe.watched import optional
 from hadoctor.probe.world import World
 
 NET = "/sys/class/net"
@@ -26,16 +27,23 @@ COUNTED = (
     "tx_dropped",
 )
 """Documentation/networking/statistics.rst of the kernel."""
+FEW = 12
+"""Up to so many interfaces, the counters of all are read."""
 DEPTH = 3
 """Maximum number of interfaces built on each other, e.g. a VLAN on a bridge on a bond."""
 
 
 def carriers(world: World) -> Carriers | Unknown:
-    used = cluster_interfaces(world)
+    # Finding the cluster's interfaces would delay the first reading, and so the whole diagnosis.
+    listed = world.names(NET)
+    counted = _used(world) if isinstance(listed, Unknown) or len(listed) > FEW else listed
+    if isinstance(counted, Unknown):
+        return counted
+    before, after, seconds = twice(world, lambda: _counters(optional(world), counted))
+    used = _used(world)
     if isinstance(used, Unknown):
         return used
-    names = [one.name for one in used]
-    before, after, seconds = twice(world, lambda: {name: _counters(world, name) for name in names})
+    names = [name for name in used if name in counted]
     found = tuple(
         Carrier(
             name,
@@ -54,10 +62,19 @@ def carriers(world: World) -> Carriers | Unknown:
     )
 
 
-def _counters(world: World, name: str) -> dict[str, int]:
-    files = world.reads([f"{NET}/{name}/statistics/{kind}" for kind in COUNTED], 64)
-    found = dict(zip(COUNTED, map(_number, files), strict=True))
-    return {kind: count for kind, count in found.items() if count is not None}
+def _used(world: World) -> tuple[str, ...] | Unknown:
+    used = cluster_interfaces(world)
+    return used if isinstance(used, Unknown) else tuple(one.name for one in used)
+
+
+def _counters(world: World, names: tuple[str, ...]) -> dict[str, dict[str, int]]:
+    wanted = [(name, kind) for name in names for kind in COUNTED]
+    files = world.reads([f"{NET}/{name}/statistics/{kind}" for name, kind in wanted], 64)
+    found: dict[str, dict[str, int]] = {name: {} for name in names}
+    for (name, kind), count in zip(wanted, map(_number, files), strict=True):
+        if count is not None:
+            found[name][kind] = count
+    return found
 
 
 def _number(data: bytes | Unknown) -> int | None:

@@ -17,6 +17,10 @@ def corosync(world: World) -> Corosync | Unknown:
     data = world.read(CONF_PATH)
     if isinstance(data, Unknown):
         return data
+    return parsed(data)
+
+
+def parsed(data: bytes) -> Corosync | Unknown:
     # A dozen probes on each node ask at the same moment.
     with _READING:
         return _read(data)

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple, TypeVar
 from hadoctor.facts.node.offset import ClockOffset
 from hadoctor.facts.unreachable import Failure, Unreachable
 from hadoctor.inputs.snapshot import NodeSnapshot
+from hadoctor.probe.configuration import parsed
 from hadoctor.probe.node import ask
 from hadoctor.remote.failure import LostError, last_line
 from hadoctor.remote.nodelist import NODES_MAX, Entry, Host, entries, host
@@ -87,6 +88,9 @@ class _Surveyor:
         try:
             for route in self._given:
                 self._start(route.host or os.uname().nodename, partial(self._first, route))
+            parsed(
+                b"totem {\n}\n"
+            )  # Builds the parser for the nodelist while the first agent starts.
             while self._ended < self._started and not self._entries:
                 self._calls.get()()
             meanwhile()
