@@ -64,7 +64,7 @@ class Looker:
         from hadoctor.diagnosis.snapshots import Snapshots, member
         from hadoctor.inputs.installed import installed
 
-        found = ask_all(on)
+        found = ask_all(on, self.rules.load)
         members = tuple(
             member(one.name, one.node, parse(self.options.target, installed(one.node)))
             for one in found.visits

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import io
 import json
 from functools import cache
 from pathlib import Path
@@ -20,6 +19,7 @@ from hadoctor.probe import node
 from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.watched import Watched
 from hadoctor.report import board
+from hadoctor.report.unseen import sentences
 from hadoctor.target import DEFAULTS
 
 SOUND = Path(__file__).parents[2] / "fixtures" / "worlds" / "healthy-with-firewalld.json"
@@ -104,10 +104,10 @@ def test_a_slow_firewall_cmd_gets_no_tick():
     world = with_answer("run", "firewall-cmd\0--list-all-zones", FAILURES["late"])
     snapshot = saved.load(saved.dump(node.ask(world).node).encode())
     assert snapshot.facts[Gaps] == Gaps({"FirewallUnits": LATE})
-    out = io.StringIO()
-    board.render(judged(snapshot), board.Node("n1"), out)
-    assert f"– firewall   not certain: {LATE.why}" in out.getvalue()
-    assert f"not checked: parts of the host ({LATE.why})" in out.getvalue()
+    report = judged(snapshot)
+    assert board.unknown(report, "firewall") == f"not certain: {LATE.why}"
+    assert board.unknown(report, "time") == ""
+    assert list(sentences(report.unseen)) == [f"not checked: parts of the host ({LATE.why})"]
 
 
 def test_a_command_runs_once_unless_a_probe_repeats_it():
