@@ -59,6 +59,11 @@ class Fix(NamedTuple):
     applicability: Applicability = Applicability.SAFE
 
 
+def guided(title: str) -> Fix:
+    """A fix without edits: the title tells a human what to do."""
+    return Fix(title, (), Applicability.GUIDED)
+
+
 class Note(NamedTuple):
     """Another place that belongs to the finding, with an explanation."""
 

@@ -10,7 +10,7 @@ from hadoctor.engine.outcome import Cause
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.facts.unreachable import Failure
-from hadoctor.finding import Applicability, Fix, Note, Reported
+from hadoctor.finding import Note, Reported, guided
 
 ADVICE = {
     Condition.PACKETS_REJECTED: "give all nodes the same authkey and crypto settings",
@@ -38,7 +38,7 @@ def _observed(reported: Reported) -> Condition:
 
 
 def _with_fix(reported: Reported, title: str) -> Reported:
-    fix = Fix(title, (), Applicability.GUIDED) if title else None
+    fix = guided(title) if title else None
     return reported._replace(finding=reported.finding._replace(fix=fix))
 
 

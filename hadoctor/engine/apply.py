@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from hadoctor.facts import OF_NODES, Facts, Unknown
-from hadoctor.finding import Applicability, Finding, Fix, Unchecked
+from hadoctor.finding import Finding, Unchecked, guided
 from hadoctor.rule import Rule
 from hadoctor.util.memory import exhausted
 from hadoctor.util.record import NamedTuple
@@ -77,7 +77,7 @@ def _shortened(text: str) -> str:
 def _advised(finding: Finding, rule: Rule) -> Finding:
     if finding.fix or not rule.advice:
         return finding
-    return finding._replace(fix=Fix(rule.advice, (), Applicability.GUIDED))
+    return finding._replace(fix=guided(rule.advice))
 
 
 def _named(finding: Finding, arguments: dict[str, Any]) -> Finding:

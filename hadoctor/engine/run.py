@@ -18,7 +18,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group, groups
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject
-from hadoctor.finding import Applicability, Finding, Fix, Reported, Unchecked
+from hadoctor.finding import Finding, Reported, Unchecked, guided
 from hadoctor.inputs.language import CONF, NOTATIONS
 from hadoctor.rule import Rule
 from hadoctor.target import DEFAULTS, Target, Targets
@@ -197,7 +197,7 @@ class _Judge:
     def _reported(self, rule: Rule, finding: Finding) -> Reported:
         fix, allows = finding.fix, self.allows.get(finding.at.source.name)
         if fix and allows and not all(map(allows, fix.edits)):
-            finding = finding._replace(fix=Fix(fix.title, (), Applicability.GUIDED))
+            finding = finding._replace(fix=guided(fix.title))
         if finding.mirror:
             finding = finding._replace(mirror=discreet(finding.mirror))
         severity = finding.severity or rule.severity

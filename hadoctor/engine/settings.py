@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from hadoctor.finding import Applicability, Fix, Reported, Severity
+from hadoctor.finding import Reported, Severity, guided
 from hadoctor.thing import Kind
 from hadoctor.util.record import NamedTuple
 
@@ -69,5 +69,5 @@ class Settings(NamedTuple):
         found = reported.finding
         allowed = reported.within(self.fixable or ("",)) and not reported.within(self.unfixable)
         if found.fix and not allowed:
-            found = found._replace(fix=Fix(found.fix.title, (), Applicability.GUIDED))
+            found = found._replace(fix=guided(found.fix.title))
         return reported._replace(severity=self.severity_of(reported), finding=found)

@@ -7,7 +7,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import AlteredConf
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject, never
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Edit, Finding, Fix, Severity, guided
 from hadoctor.inputs.language import CIB, CONF, NOTATIONS
 from hadoctor.inputs.restore import Alteration, restore
 from hadoctor.inputs.typography import SOFT_HYPHEN, Typeset, invisible_in_value
@@ -55,9 +55,9 @@ def with_cause(
     if not harmful and not characters:
         return subject._replace(allows=never)
     if _BY_HAND.intersection(harmful) or subject.allows is not None:
-        fix = Fix("use the original file, or restore its plain text", (), Applicability.GUIDED)
+        fix = guided("use the original file, or restore its plain text")
     elif doubt := _doubt(file, text, harmful, characters):
-        fix = Fix(doubt, (), Applicability.GUIDED)
+        fix = guided(doubt)
     else:
         title = _TITLES.get(harmful[0]) if len(harmful) == 1 else None
         edit = Edit(file.whole, text.data.decode("latin-1").lstrip("\r\n"))

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from hadoctor.engine.registry import rule_of
-from hadoctor.finding import Applicability, Fix, Reported
+from hadoctor.finding import Reported, guided
 from hadoctor.repair.step import Procedure, Repair, Turn
 from hadoctor.report.text import plural
 
@@ -39,7 +39,7 @@ def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
     offered: list[Repair | Procedure] = [*plan.repairs, *plan.procedures] if plan else []
     planned = (f"{one.title}: {COMMAND}" for one in offered if _cures(one, (reported,)))
     general = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
-    step = Fix(next(planned, general), (), Applicability.GUIDED)
+    step = guided(next(planned, general))
     return reported._replace(finding=reported.finding._replace(fix=step))
 
 

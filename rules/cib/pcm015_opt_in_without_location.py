@@ -45,7 +45,7 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.condition import Condition
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import Location
@@ -79,9 +79,7 @@ def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
             ),
             why="without one, a resource never starts",
             about=resources(*(one.id for resource in found for one in resource.walk())),
-            fix=Fix(
-                "add a location constraint for each node that may run it", (), Applicability.GUIDED
-            ),
+            fix=guided("add a location constraint for each node that may run it"),
         )
 
 

@@ -40,7 +40,7 @@ ref: refs/heads/main
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SecretsFile
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
@@ -69,9 +69,5 @@ def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings
         first.name_at,
         tuple(Note(one.name_at, "this one, too") for _, one in found[1:4]),
         why="anyone with a copy of the repository has it",
-        fix=Fix(
-            "change it, remove it from the history, and add the file to .gitignore",
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided("change it, remove it from the history, and add the file to .gitignore"),
     )

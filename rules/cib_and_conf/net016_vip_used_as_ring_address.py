@@ -59,7 +59,7 @@ nodelist {
 * the agents' meta-data
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Member
@@ -95,5 +95,5 @@ def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findin
                 setting.at,
                 notes=(Note(entry.span, "the node's address"),),
                 why="after a failover the node has lost its cluster address",
-                fix=Fix("give the resource another address", (), Applicability.GUIDED),
+                fix=guided("give the resource another address"),
             )

@@ -69,7 +69,7 @@ quorum {
 * Pacemaker Explained, "Fencing"
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
@@ -87,5 +87,5 @@ def two_node_without_fencing(corosync: Corosync, pacemaker: Pacemaker) -> Findin
             switch.at,
             notes=(Note(entry.span, "two_node is on"),),
             why="after a network split both nodes keep quorum and run all resources",
-            fix=Fix("set up a fence device and turn fencing on", (), Applicability.GUIDED),
+            fix=guided("set up a fence device and turn fencing on"),
         )

@@ -46,7 +46,7 @@ primitive fence stonith:fence_azure_arm params msi=true
 * the role sap_ha_pacemaker_cluster in sap-linuxlab/community.sap_install
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.platforms import Platform
 from hadoctor.rule import Findings, rule
@@ -65,7 +65,5 @@ def token_too_low_for_platform(corosync: Corosync, platform: Platform) -> Findin
             f"the token timeout is {token} ms, but {platform.title} needs {platform.token} ms",
             entry.span if entry else corosync.place("totem"),
             why="a node that pauses during maintenance of its host is fenced",
-            fix=Fix(
-                f"set token: {platform.token}{consensus} on all nodes", (), Applicability.GUIDED
-            ),
+            fix=guided(f"set token: {platform.token}{consensus} on all nodes"),
         )

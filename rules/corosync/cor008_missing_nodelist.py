@@ -42,7 +42,7 @@ totem {
 * the daemon, `corosync -t`, and started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
+from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
@@ -73,9 +73,7 @@ def missing_nodelist(corosync: Corosync) -> Findings:
         notes=(Note(bind.span, "this does not replace it"),) if bind else (),
         why=why,
         blocks=blocks,
-        fix=Fix(
-            "add a nodelist: name, nodeid and ring0_addr of every node", (), Applicability.GUIDED
-        ),
+        fix=guided("add a nodelist: name, nodeid and ring0_addr of every node"),
     )
 
 

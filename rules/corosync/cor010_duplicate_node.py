@@ -54,7 +54,7 @@ nodelist {
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -80,7 +80,7 @@ def duplicate_node(corosync: Corosync) -> Findings:
                 at=entry.span,
                 notes=tuple(notes),
                 why="each host uses the first node that matches, so two hosts may start as the same node",
-                fix=Fix("give each node its own name and addresses", (), Applicability.GUIDED),
+                fix=guided("give each node its own name and addresses"),
             )
 
 

@@ -37,7 +37,7 @@ from hadoctor.defect import Obsolete
 from hadoctor.edit import delete
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import ServiceFiles
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
 from hadoctor.rule import Findings, rule
@@ -67,7 +67,7 @@ def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> 
                     f"obsolete file: section service{_plugin(node)} has no effect since corosync 2",
                     at=node.head_span,
                     why=WHY,
-                    fix=Fix("remove the file", (), Applicability.GUIDED),
+                    fix=guided("remove the file"),
                 )
                 break
 

@@ -53,7 +53,7 @@ nodelist {
 * the daemon, started: the map after such a file
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Section
@@ -70,7 +70,7 @@ def second_nodelist(corosync: Corosync) -> Findings:
             at=later.head_span,
             notes=(Note(lists[0].head_span, "the first nodelist"),),
             why="corosync counts the nodes of every nodelist from 0, so their keys overwrite each other",
-            fix=Fix("merge them into one nodelist", (), Applicability.GUIDED),
+            fix=guided("merge them into one nodelist"),
         )
 
 

@@ -35,7 +35,7 @@ totem {
 """
 
 from hadoctor.edit import prepend, set_value
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
@@ -72,5 +72,5 @@ def missing_totem_version(corosync: Corosync) -> Findings:
         blocks=Blocks.LOAD,
         fix=Fix("add version: 2", (prepend(found[0], "version: 2"),))
         if found
-        else Fix("add section totem with version: 2", (), Applicability.GUIDED),
+        else guided("add section totem with version: 2"),
     )

@@ -43,14 +43,14 @@ totem {
 * the daemon, `corosync -t`, and started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 
-FIX = Fix("add the missing addresses", (), Applicability.GUIDED)
+FIX = guided("add the missing addresses")
 
 
 @rule("COR022", severity=Severity.ERROR)

@@ -50,7 +50,7 @@ from collections.abc import Iterator
 from itertools import count
 
 from hadoctor.condition import Condition
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
+from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
@@ -60,7 +60,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 MAX = 65535
-FIX = Fix("number the nodes 1, 2, 3, … identically on all nodes", (), Applicability.GUIDED)
+FIX = guided("number the nodes 1, 2, 3, … identically on all nodes")
 
 
 @rule("COR023", severity=Severity.ERROR, causes=Condition.STALE_SETTINGS, explains=("PCM006",))

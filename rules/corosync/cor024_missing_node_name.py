@@ -57,7 +57,7 @@ nodelist {
 
 from hadoctor.edit import append
 from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
@@ -100,5 +100,5 @@ def missing_node_name(corosync: Corosync, proxmox: Proxmox) -> Findings:
         about=(option("nodelist.node.name"),),
         fix=Fix("use the host names", tuple(edits), Applicability.UNSAFE)
         if all_known
-        else Fix(f"set the name that each node has in {manager}", (), Applicability.GUIDED),
+        else guided(f"set the name that each node has in {manager}"),
     )

@@ -44,7 +44,7 @@ from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.logging import logfiles
 from hadoctor.model.stray_text import bare
@@ -83,7 +83,7 @@ def logfile_dir_missing(corosync: Corosync, files: ClusterFiles | Unknown) -> Fi
                 at=entry.span,
                 why="corosync cannot open its log file and does not start",
                 blocks=Blocks.LOAD,
-                fix=Fix(sh("mkdir -- {}", folder), (), Applicability.GUIDED),
+                fix=guided(sh("mkdir -- {}", folder)),
                 about=(file(folder),),
             )
         elif isinstance(files, ClusterFiles) and files.get(folder):

@@ -38,7 +38,7 @@ totem {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -61,5 +61,5 @@ def cluster_name(corosync: Corosync) -> Findings:
             at=entry.span if entry else corosync.place("totem"),
             why="corosync derives the address from the name, and rejects the whole file without it",
             blocks=Blocks.LOAD,
-            fix=Fix("set cluster_name", (), Applicability.GUIDED),
+            fix=guided("set cluster_name"),
         )

@@ -50,7 +50,7 @@ totem {
 * Launchpad bug 1874719: the node `node1` in the CIB
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -66,9 +66,5 @@ def packaged_stub_config(corosync: Corosync) -> Findings:
             "unchanged example from the package: the only node is 'node1' at 127.0.0.1",
             at=node.span,
             why="this host forms a cluster of its own",
-            fix=Fix(
-                "write the configuration of your cluster, e.g. with hadoctor generate",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided("write the configuration of your cluster, e.g. with hadoctor generate"),
         )

@@ -35,7 +35,7 @@ logging {
 """
 
 from hadoctor.edit import delete
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.logging import logfiles
 from hadoctor.rule import Findings, rule
@@ -54,7 +54,7 @@ def empty_logfile(corosync: Corosync) -> Findings:
                 at=entry.pair.span,
                 why="corosync cannot open its log file and does not start",
                 blocks=Blocks.LOAD,
-                fix=Fix("set a path", (), Applicability.GUIDED)
+                fix=guided("set a path")
                 if wanted
                 else Fix("remove logfile", (delete(entry.pair),)),
             )

@@ -39,7 +39,7 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing"; dlm_controld(8)
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.agent_info import has_data, is_agent
 from hadoctor.model.pacemaker.fence_device import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -66,12 +66,10 @@ def fencing_disabled(pacemaker: Pacemaker) -> Findings:
         tuple(Note(device.resource.id_at, "unused fence device") for device in devices[:4]),
         why="a node that only seems dead keeps running, and its resources are started a second time",
         severity=severity,
-        fix=Fix(
+        fix=guided(
             f"test the existing fence devices, then set {switch.name}=true"
             if devices
-            else f"add a fence device for every node, test them, then set {switch.name}=true",
-            (),
-            Applicability.GUIDED,
+            else f"add a fence device for every node, test them, then set {switch.name}=true"
         ),
     )
 

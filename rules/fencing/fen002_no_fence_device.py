@@ -36,7 +36,7 @@ property stonith-enabled=true
 """
 
 from hadoctor.condition import Condition
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog import watchdog_timeout
@@ -70,11 +70,9 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
         why="a lost node cannot be fenced, so its resources are never started elsewhere"
         if watched
         else "the cluster does not start any resource",
-        fix=Fix(
+        fix=guided(
             f"add a fence device, or set {timeout} to twice SBD_WATCHDOG_TIMEOUT (not with two_node)"
             if watched
-            else "add a fence device for every node",
-            (),
-            Applicability.GUIDED,
+            else "add a fence device for every node"
         ),
     )

@@ -38,7 +38,7 @@ property stonith-enabled=true
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Fix, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import add_pair, fix
 from hadoctor.model.pacemaker.fence_device import (
@@ -82,7 +82,7 @@ def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
 def _fix(devices: list[FenceDevice]) -> Fix:
     if len(devices) > 1:
         title = "add pcmk_delay_base=10s to the device that fences the more important node"
-        return Fix(title, (), Applicability.GUIDED)
+        return guided(title)
     sets = [s for s in devices[0].resource.own_params.sets if s.first("rule") is None]
     return fix(
         "add pcmk_delay_max=15s, a random delay",

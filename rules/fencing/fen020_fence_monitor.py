@@ -29,7 +29,7 @@ primitive sbd stonith:external/sbd
 * Pacemaker Explained, "Fencing"; Clusters from Scratch, "Configure Fencing"
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.fence_device import KDUMP, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -72,7 +72,7 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
             first.resource.id_at,
             tuple(Note(one.resource.id_at, "no monitor") for one in others),
             why="nobody notices a broken device until it is needed",
-            fix=Fix("add op monitor interval=60s", (), Applicability.GUIDED),
+            fix=guided("add op monitor interval=60s"),
         )
 
 

@@ -31,7 +31,7 @@ property stonith-enabled=true no-quorum-policy=stop
 Pacemaker Explained, "Fencing" and "Cluster Options"; votequorum(5): two_node
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
@@ -52,10 +52,8 @@ def no_fencing_and_no_quorum(pacemaker: Pacemaker) -> Findings:
         notes=(Note(policy.at, "quorum is ignored"),),
         why="after a network split both halves run all resources: they write to the same data and use the"
         " same IP addresses",
-        fix=Fix(
+        fix=guided(
             "set up and enable fencing; with two nodes, set two_node: 1 in corosync.conf; then remove"
-            " no-quorum-policy",
-            (),
-            Applicability.GUIDED,
+            " no-quorum-policy"
         ),
     )

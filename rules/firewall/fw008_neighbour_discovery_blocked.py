@@ -70,7 +70,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster_host import Crossing
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packet import Direction
@@ -96,9 +96,5 @@ def neighbour_discovery_blocked(
             f"the firewall blocks IPv6 neighbour discovery {way} {listed(one.peers)}",
             evidence(one.rule.place, one.rule.text),
             why="the link fails as soon as the kernel forgets the hardware address",
-            fix=Fix(
-                "accept ICMPv6 before this rule, at least the types 135 and 136",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided("accept ICMPv6 before this rule, at least the types 135 and 136"),
         )

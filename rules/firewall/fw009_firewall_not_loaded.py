@@ -33,7 +33,7 @@ If the host has another firewall now. Then disable the old service.
 from hadoctor.command import sh
 from hadoctor.facts.node.firewall_units import FirewallUnits
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 
@@ -45,12 +45,10 @@ def firewall_not_loaded(firewall: FirewallUnits) -> Findings:
                 f"{unit.name} has failed: its firewall rules are not loaded",
                 evidence(sh("systemctl is-active -- {}", unit.name), "failed"),
                 why="this host accepts packets that the rules should block",
-                fix=Fix(
+                fix=guided(
                     sh(
                         "see journalctl -u {0}, correct the rules, then: systemctl restart -- {0}",
                         unit.name,
-                    ),
-                    (),
-                    Applicability.GUIDED,
+                    )
                 ),
             )

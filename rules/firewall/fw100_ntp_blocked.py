@@ -50,7 +50,7 @@ from hadoctor.facts.node.clock import Clock
 from hadoctor.facts.node.cluster_host import Crossing
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.evaluate import Blocked, verdict
 from hadoctor.model.firewall.judge import Standing
@@ -97,7 +97,7 @@ def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Fin
             f"the firewall blocks the replies of {listed(servers, 3)} (NTP)",
             evidence(decisive.place, decisive.text),
             why=WHY,
-            fix=Fix("accept UDP packets from port 123 of these servers", (), Applicability.GUIDED),
+            fix=guided("accept UDP packets from port 123 of these servers"),
         )
 
 

@@ -33,7 +33,7 @@ If the table is filled by short connections that get no reply: the kernel evicts
 from hadoctor.command import sh
 from hadoctor.facts.node.conntrack import Conntrack
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 
@@ -45,12 +45,10 @@ def conntrack_table_full(table: Conntrack) -> Findings:
             f" {table.entries} of {table.limit} entries",
             at=evidence("/proc/sys/net/netfilter/nf_conntrack_count", str(table.entries)),
             why="when it is full, the kernel drops new connections, also those of monitors and fence agents",
-            fix=Fix(
+            fix=guided(
                 sh(
                     "raise the limit: sysctl -w net.netfilter.nf_conntrack_max={}, and keep it in /etc/sysctl.d",
                     2 * table.limit,
-                ),
-                (),
-                Applicability.GUIDED,
+                )
             ),
         )

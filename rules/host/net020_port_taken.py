@@ -40,7 +40,7 @@ totem {
 from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sockets import Sockets
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
@@ -65,9 +65,7 @@ def port_taken(corosync: Corosync, sockets: Sockets) -> Findings:
                     f"'{socket.process}' (pid {socket.pid}) uses corosync's UDP port {port}",
                     at=evidence("ss -a -u -n -p", f"{socket.address}:{port} {socket.process}"),
                     why="corosync cannot open the port for its link",
-                    fix=Fix(
-                        "configure another port for the other program", (), Applicability.GUIDED
-                    ),
+                    fix=guided("configure another port for the other program"),
                     about=hit,
                     data=socket,
                 )

@@ -65,7 +65,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 from ._path_mtu import Narrow, dropped, narrow
@@ -95,7 +95,7 @@ def path_mtu_small(
                 + (f" ({count} dropped within {carriers.seconds:.1f} s)" if count else ""),
                 at=evidence("ip -s link", f"{interface.name}: mtu {interface.mtu}"),
                 why="packets from the other nodes are probably too large for this interface",
-                fix=Fix(FIX, (), Applicability.GUIDED),
+                fix=guided(FIX),
             )
 
 
@@ -109,9 +109,5 @@ def _finding(link: Narrow, name: str) -> Finding:
         if link.symptom is not None
         else evidence("corosync-cmapctl -m stats", key),
         why=f"the interface of {name} or the switch has a smaller MTU and silently drops larger packets",
-        fix=Fix(
-            f"{FIX}; to test: " + sh("ping -M do -s {} -- {}", interface.mtu - 28, name),
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided(f"{FIX}; to test: " + sh("ping -M do -s {} -- {}", interface.mtu - 28, name)),
     )

@@ -48,7 +48,7 @@ from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
@@ -70,8 +70,6 @@ def fixed_neighbour(
                     f"dev {route.interface} lladdr {route.mac} PERMANENT",
                 ),
                 why="the kernel never updates such an entry: if it is wrong, no packet arrives",
-                fix=Fix(
-                    sh("ip neigh del {} dev {}", hop, route.interface), (), Applicability.GUIDED
-                ),
+                fix=guided(sh("ip neigh del {} dev {}", hop, route.interface)),
                 about=links(route.link),
             )

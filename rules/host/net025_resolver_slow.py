@@ -34,7 +34,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 SLOW = 2.0
@@ -55,10 +55,8 @@ def resolver_slow(names: Names) -> Findings:
                 sh("getent ahosts -- {}", worst.name), f"{worst.seconds:.1f} s {worst.why}".strip()
             ),
             why="logins, commands and agents that resolve a name have to wait",
-            fix=Fix(
+            fix=guided(
                 "set working name servers in /etc/resolv.conf, and put 'files' first in the line 'hosts' of"
-                " /etc/nsswitch.conf",
-                (),
-                Applicability.GUIDED,
+                " /etc/nsswitch.conf"
             ),
         )

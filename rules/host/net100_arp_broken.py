@@ -54,7 +54,7 @@ from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
 from hadoctor.model.firewall.ruleset import Action, Chain, Verb
 from hadoctor.rule import Findings, When, rule
@@ -91,7 +91,7 @@ def arp_broken(
                 found[0],
                 at=evidence(sh("ip address show {}", own.name)),
                 why=f"this node and {route.peer} do not find each other on link {link}",
-                fix=Fix(found[1], (), Applicability.GUIDED),
+                fix=guided(found[1]),
                 about=links(link),
             )
 

@@ -48,7 +48,7 @@ from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, node
@@ -73,12 +73,10 @@ def gateway_silent(
                     sh("ip route get {}", route.peer), f"via {route.gateway} dev {route.interface}"
                 ),
                 why=f"this node cannot send anything to {route.peer}",
-                fix=Fix(
+                fix=guided(
                     f"remove that route: {route.peer} is in the network of {route.expected}"
                     if route.expected
-                    else f"check the gateway, and the netmask of {local or route.own}",
-                    (),
-                    Applicability.GUIDED,
+                    else f"check the gateway, and the netmask of {local or route.own}"
                 ),
                 about=(*links(route.link), node(peer.name)),
             )

@@ -38,7 +38,7 @@ from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.qdiscs import Qdiscs
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
@@ -70,6 +70,6 @@ def traffic_disturbed(
                 at=evidence("tc qdisc show", f"dev {one.interface} {one.parent}"),
                 why="packets to the other nodes arrive late or not at all",
                 severity=Severity.ERROR if one.interface in dead else None,
-                fix=Fix(sh("remove it: tc qdisc {}", change), (), Applicability.GUIDED),
+                fix=guided(sh("remove it: tc qdisc {}", change)),
                 about=links(*used),
             )

@@ -39,7 +39,7 @@ from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.words import cidr
 from hadoctor.rule import Findings, When, rule
@@ -71,12 +71,10 @@ def ipsec_drops_packets(
                     "ip xfrm policy", f"src {one.source} dst {one.destination} dir {one.direction}"
                 ),
                 why=f"the kernel drops them, so link {route.link} does not work",
-                fix=Fix(
+                fix=guided(
                     "remove the policy, in the service that has added it: see 'ip xfrm policy'"
                     if one.blocks
-                    else "start the tunnel on both nodes; 'ip xfrm state count' must be above 0",
-                    (),
-                    Applicability.GUIDED,
+                    else "start the tunnel on both nodes; 'ip xfrm state count' must be above 0"
                 ),
                 about=links(route.link),
             )

@@ -38,7 +38,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 
@@ -46,7 +46,7 @@ from hadoctor.rule import Findings, rule
 def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings:
     state = key.file
     at = evidence(sh("ls -l -- {}", state.path), state.listed)
-    fix = Fix(sh("chown root:root -- {0}; chmod 0400 -- {0}", state.path), (), Applicability.GUIDED)
+    fix = guided(sh("chown root:root -- {0}; chmod 0400 -- {0}", state.path))
     who = _who(state)
     if who:
         yield Finding(
@@ -71,11 +71,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
             f" {folder.owner}:{folder.group}",
             at=evidence(sh("ls -ld -- {}", folder.path), folder.listed),
             why="with a key of their own they can impersonate a node",
-            fix=Fix(
-                sh("chown root:root -- {0}; chmod 0755 -- {0}", folder.path),
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided(sh("chown root:root -- {0}; chmod 0755 -- {0}", folder.path)),
         )
 
 

@@ -52,7 +52,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -73,10 +73,8 @@ def authkey_size(key: Authkey, corosync: Corosync | Unknown) -> Findings:
             else "corosync will not start if encryption is turned on",
             blocks=Blocks.LOAD if used and isinstance(corosync, Corosync) else None,
             severity=None if used else Severity.INFO,
-            fix=Fix(
-                "copy the key from another node, or create a new one for all with corosync-keygen",
-                (),
-                Applicability.GUIDED,
+            fix=guided(
+                "copy the key from another node, or create a new one for all with corosync-keygen"
             ),
         )
     elif state.size > MOST:

@@ -36,7 +36,7 @@ In a test cluster.
 from hadoctor.command import sh
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 LEAST = 128
@@ -57,9 +57,5 @@ def authkey_low_entropy(key: Authkey) -> Findings:
         f" {'characters' if key.text else 'bytes'}",
         at=evidence(sh("ls -l -- {}", key.file.path), key.file.listed),
         why="anyone who guesses the key can impersonate a cluster node",
-        fix=Fix(
-            "create a key with corosync-keygen, and copy it to all nodes at the same time",
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided("create a key with corosync-keygen, and copy it to all nodes at the same time"),
     )

@@ -35,7 +35,7 @@ If nobody else can log in to this host.
 from hadoctor.command import sh
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 CLUSTER = ("root", "hacluster", "haclient")
@@ -54,13 +54,9 @@ def config_writable(files: ClusterFiles) -> Findings:
                 f"{who} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
                 at=evidence(sh("ls -ld -- {}", state.path), state.listed),
                 why="the daemons that read it run as root",
-                fix=Fix(
-                    sh("chown root:root -- {0}; chmod go-w -- {0}", state.path),
-                    (),
-                    Applicability.GUIDED,
-                )
+                fix=guided(sh("chown root:root -- {0}; chmod go-w -- {0}", state.path))
                 if not state.path.startswith(OF_CLUSTER)
-                else Fix(sh("chmod o-w -- {}", state.path), (), Applicability.GUIDED),
+                else guided(sh("chmod o-w -- {}", state.path)),
             )
 
 

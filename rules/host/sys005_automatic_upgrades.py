@@ -41,7 +41,7 @@ If the nodes are upgraded at different times, and a restart of one node is harml
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.upgrades import Upgrades
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 
@@ -54,9 +54,5 @@ def automatic_upgrades(upgrades: Upgrades) -> Findings:
         f"{upgrades.program} automatically upgrades {listed(open_)}",
         at=evidence(upgrades.origin, upgrades.line),
         why="this restarts the cluster's daemons, on all nodes at about the same time",
-        fix=Fix(
-            f"exclude {listed(open_)} from {upgrades.program}, and upgrade node by node",
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided(f"exclude {listed(open_)} from {upgrades.program}, and upgrade node by node"),
     )

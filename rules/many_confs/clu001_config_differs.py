@@ -67,13 +67,13 @@ from itertools import islice
 
 from hadoctor.condition import Condition
 from hadoctor.facts.fleet import Fleet
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.differences import Answer, Difference, differences
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
 
-FIX = Fix("copy the correct file to all nodes", (), Applicability.GUIDED)
+FIX = guided("copy the correct file to all nodes")
 SECRET = "totem.key"
 MOST = 1000
 """So many differences of one cluster are looked at."""

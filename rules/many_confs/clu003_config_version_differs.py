@@ -54,7 +54,7 @@ totem {
 """
 
 from hadoctor.facts.fleet import Fleet
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, rule
 
 
@@ -74,5 +74,5 @@ def config_version_differs(fleet: Fleet) -> Findings:
                     at=entry.span,
                     notes=(Note(newest.span, "the newest one"),),
                     why="a node with the lower version stops when it joins a node with the higher one",
-                    fix=Fix("copy the newest file to all nodes", (), Applicability.GUIDED),
+                    fix=guided("copy the newest file to all nodes"),
                 )

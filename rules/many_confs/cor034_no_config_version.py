@@ -55,16 +55,12 @@ totem {
 """
 
 from hadoctor.facts.fleet import Fleet
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.differences import differences
 from hadoctor.rule import Findings, rule
 
 PATH = "totem.config_version"
-FIX = Fix(
-    "set the same config_version on all nodes, and increase it with each change",
-    (),
-    Applicability.GUIDED,
-)
+FIX = guided("set the same config_version on all nodes, and increase it with each change")
 
 
 @rule("COR034", severity=Severity.INFO)

@@ -66,18 +66,14 @@ from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY, Authkey
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 from ._paths import names
 from ._sides import Side, nodes, odd, places, sides, tied
 
-FIX = Fix(
-    "copy the key of the nodes that work to the others, while those are stopped",
-    (),
-    Applicability.GUIDED,
-)
+FIX = guided("copy the key of the nodes that work to the others, while those are stopped")
 
 
 @rule(

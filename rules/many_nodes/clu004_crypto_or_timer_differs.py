@@ -54,7 +54,7 @@ totem {
 
 from hadoctor.condition import Condition
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from ._effective import WRITTEN, by_file, running, written
@@ -94,6 +94,6 @@ def crypto_or_timer_differs(peers: Peers) -> Findings:
                 if name in APART
                 else "one node declares others lost while the rest still waits for them",
                 severity=None if name in APART else Severity.WARNING,
-                fix=Fix(f"set {name} in all files and reload them", (), Applicability.GUIDED),
+                fix=guided(f"set {name} in all files and reload them"),
                 about=odd(found),
             )

@@ -53,13 +53,13 @@ from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 from ._sides import nodes
 
-FIX = Fix("give each host the name and the addresses of its own entry", (), Applicability.GUIDED)
+FIX = guided("give each host the name and the addresses of its own entry")
 
 
 @rule(

@@ -54,7 +54,7 @@ totem {
 from hadoctor.condition import Condition
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.placement import kept_from
 from hadoctor.model.pacemaker.unit import units
 from hadoctor.rule import Findings, rule
@@ -88,10 +88,6 @@ def agent_missing_on_node(peers: Peers) -> Findings:
                 owner.place(resource.id_at),
                 tuple(Note(at, "not installed") for at in listed),
                 why="the resource cannot run there if the other nodes fail",
-                fix=Fix(
-                    "install it on all nodes, or ban the resource from the others",
-                    (),
-                    Applicability.GUIDED,
-                ),
+                fix=guided("install it on all nodes, or ban the resource from the others"),
                 about=(*nodes(lack), *resources(resource.id)),
             )

@@ -58,7 +58,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
@@ -66,7 +66,7 @@ from hadoctor.source import Span
 from ._sides import nodes
 
 MACHINE = "machine-id"
-FIX = Fix("give each host its own", (), Applicability.GUIDED)
+FIX = guided("give each host its own")
 
 
 @rule(

@@ -71,13 +71,13 @@ from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.facts.node.names import Answer, Names
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.rule import Findings, rule
 
 from ._sides import odd, places, sides, table
 
-FIX = Fix("write the same lines into the hosts file of all nodes", (), Applicability.GUIDED)
+FIX = guided("write the same lines into the hosts file of all nodes")
 
 
 @rule(

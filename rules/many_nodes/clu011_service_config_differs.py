@@ -53,14 +53,14 @@ totem {
 
 from hadoctor.facts.node.service_configs import ServiceConfigs
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.placement import kept_from
 from hadoctor.model.pacemaker.service_files import service_files
 from hadoctor.rule import Findings, rule
 
 from ._sides import odd, places, sides
 
-FIX = Fix("copy the correct file to all nodes that can run the service", (), Applicability.GUIDED)
+FIX = guided("copy the correct file to all nodes that can run the service")
 
 
 @rule("CLU011", severity=Severity.WARNING, layer="resources")

@@ -53,13 +53,13 @@ totem {
 from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import links
 
 from ._sides import nodes, odd, places, sides, table, tied
 
-FIX = Fix("give the interfaces and the switch between them one MTU", (), Applicability.GUIDED)
+FIX = guided("give the interfaces and the switch between them one MTU")
 
 
 @rule("CLU012", severity=Severity.WARNING, layer="network", causes=Condition.LARGE_PACKETS_LOST)

@@ -52,17 +52,13 @@ totem {
 
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.cib.canonical import canonical
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.element import Element
 
 NUMBERS = ("admin_epoch", "epoch")
-FIX = Fix(
-    "choose one of them, and load it while the other nodes are stopped",
-    (),
-    Applicability.GUIDED,
-)
+FIX = guided("choose one of them, and load it while the other nodes are stopped")
 
 
 @rule("CLU013", severity=Severity.ERROR)

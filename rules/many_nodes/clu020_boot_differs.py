@@ -52,7 +52,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import listed
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import daemon
 
@@ -91,9 +91,7 @@ def _finding(found: tuple[Side, ...], names: list[str]) -> Finding:
         f" but not on {off.names}",
         *places(found, lambda p: p.evidence(command, "enabled" if p in on.peers else "disabled")),
         why=f"after a reboot the node {WITHOUT[names[0]]} until somebody starts {listed(names)}",
-        fix=Fix(
-            f"on {off.names}: " + sh("systemctl enable -- {}", names), (), Applicability.GUIDED
-        ),
+        fix=guided(f"on {off.names}: " + sh("systemctl enable -- {}", names)),
         about=(*nodes(off.peers), *map(daemon, names)),
     )
 

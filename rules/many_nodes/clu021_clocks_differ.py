@@ -51,7 +51,7 @@ totem {
 
 from hadoctor.facts.node.offset import ClockOffset
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
@@ -60,7 +60,7 @@ from ._sides import nodes
 
 TOLERATED = 0.5
 FAR = 5.0
-FIX = Fix("let all nodes follow the same time sources", (), Applicability.GUIDED)
+FIX = guided("let all nodes follow the same time sources")
 
 
 @rule("CLU021", severity=Severity.WARNING, layer="time", clues=("TIM001", "TIM003"))

@@ -64,7 +64,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import listed
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
@@ -124,7 +124,7 @@ def path_broken(peers: Peers) -> Findings:
             one.ends[0].evidence(*clue),
             why=why,
             severity=None if serious else Severity.WARNING,
-            fix=Fix(fix, (), Applicability.GUIDED),
+            fix=guided(fix),
             about=(*nodes(one.blamed), *links(*numbers)),
             data=one.paths(apart, exact=clue is not MEMBERS),
         )

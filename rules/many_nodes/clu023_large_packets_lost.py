@@ -56,7 +56,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
@@ -93,7 +93,7 @@ def large_packets_lost(peers: Peers) -> Findings:
                     sh("ping -M do -s {} -- {}", ping.payload, ping.peer), "100% packet loss"
                 ),
                 why="the cluster can stall when it sends a large message, such as the CIB",
-                fix=Fix(fix, (), Applicability.GUIDED),
+                fix=guided(fix),
                 about=(*nodes(one.blamed), *links(link)),
                 data=one.paths(),
             )

@@ -60,18 +60,14 @@ from itertools import combinations
 from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
 from ._paths import breaks, not_simultaneous, pings, separated, without_ring
 from ._sides import nodes
 
-FIX = Fix(
-    "enable an IGMP querier on the switch, or change to a unicast transport (knet, udpu)",
-    (),
-    Applicability.GUIDED,
-)
+FIX = guided("enable an IGMP querier on the switch, or change to a unicast transport (knet, udpu)")
 
 
 @rule(

@@ -49,17 +49,15 @@ totem {
 from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.links import DEFAULT_PORT
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, option
 
 from ._sides import odd, places, sides, table
 
-FIX = Fix(
-    "set the same mcastport on all nodes, and restart the cluster services where it changes",
-    (),
-    Applicability.GUIDED,
+FIX = guided(
+    "set the same mcastport on all nodes, and restart the cluster services where it changes"
 )
 
 

@@ -64,7 +64,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import address, links
 
@@ -103,7 +103,7 @@ def address_taken(peers: Peers) -> Findings:
                 senders[0].evidence("ip neigh", f"{ip} lladdr {mac}"),
                 (Note(owner.evidence("ip addr", f"{own.name}: {own.mac}"), ""),),
                 why=f"packets from {names(senders)} go there instead of to {owner.name}",
-                fix=Fix(f"remove {ip} from the host with {mac}", (), Applicability.GUIDED),
+                fix=guided(f"remove {ip} from the host with {mac}"),
                 about=(*nodes((other or owner,)), *links(link), address(ip)),
             )
 

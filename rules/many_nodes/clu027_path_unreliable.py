@@ -58,7 +58,7 @@ from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peer, Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
@@ -97,7 +97,7 @@ def path_unreliable(peers: Peers) -> Findings:
                 f"link {link} {defects} {one.between}",
                 one.ends[0].evidence("corosync-cmapctl -m stats"),
                 why="if it gets worse while the cluster depends on this link, nodes drop out",
-                fix=Fix(fix, (), Applicability.GUIDED),
+                fix=guided(fix),
                 about=(*nodes(one.blamed), *links(link)),
                 data=one.paths(),
             )

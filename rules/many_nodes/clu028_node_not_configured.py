@@ -50,7 +50,7 @@ totem {
 from hadoctor.condition import Condition
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 from ._paths import names
@@ -74,6 +74,6 @@ def node_not_configured(peers: Peers) -> Findings:
             f"{peer.name} has no corosync.conf, but is in the nodelist of {names(peers.members)}",
             peer.evidence(CONF, "does not exist"),
             why="it cannot join, and its vote is missing",
-            fix=Fix(fix, (), Applicability.GUIDED),
+            fix=guided(fix),
             about=nodes((peer,)),
         )

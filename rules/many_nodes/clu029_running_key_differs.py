@@ -64,7 +64,7 @@ totem {
 
 from hadoctor.condition import Condition
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 from ._paths import breaks, names, not_simultaneous, rejecting, rejections, separated
@@ -95,7 +95,7 @@ def running_key_differs(peers: Peers) -> Findings:
             else f"corosync runs with different keys or ciphers on {names(one.ends)}",
             one.ends[0].evidence(logged.origin, logged.line),
             why="the packets arrive but are rejected; copying a key does not change a running daemon",
-            fix=Fix(fix, (), Applicability.GUIDED),
+            fix=guided(fix),
             about=nodes(one.blamed),
             data=one.paths(separated(peers)),
         )

@@ -57,7 +57,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.arp import ArpAnswers
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peers
-from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.vip import addresses
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
@@ -89,6 +89,6 @@ def floating_address_taken(peers: Peers) -> Findings:
                     f"another host ({mac}) answers for {ip}, the address of '{floating[ip]}'",
                     peer.evidence(sh("arping -D -I {} -- {}", interface, ip), mac),
                     why=f"some clients reach that host instead of {peer.name}",
-                    fix=Fix(f"remove {ip} from the host with {mac}", (), Applicability.GUIDED),
+                    fix=guided(f"remove {ip} from the host with {mac}"),
                     about=(*nodes((peer,)), *resources(floating[ip])),
                 )

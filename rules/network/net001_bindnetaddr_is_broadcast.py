@@ -51,7 +51,7 @@ totem {
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.cmap_edits import without
@@ -76,7 +76,7 @@ def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknow
             fix = _fix(corosync, entry, found, interfaces, unused) if found else None
         else:
             found, shown = _guess(bind, addresses), ""
-            fix = Fix("use the network address, or a nodelist instead", (), Applicability.GUIDED)
+            fix = guided("use the network address, or a nodelist instead")
         if found:
             yield Finding(
                 f"bindnetaddr '{bind}' is the broadcast address of {found}{shown}",

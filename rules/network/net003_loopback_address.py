@@ -52,7 +52,7 @@ nodelist {
 """
 
 from hadoctor.condition import Condition
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
@@ -76,7 +76,7 @@ def loopback_address(corosync: Corosync) -> Findings:
             at=entry.span,
             notes=also([other.span for other, _ in found], "here too"),
             why="other nodes cannot reach it",
-            fix=Fix("use the address in the cluster network", (), Applicability.GUIDED),
+            fix=guided("use the address in the cluster network"),
         )
 
 

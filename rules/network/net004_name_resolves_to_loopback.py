@@ -73,7 +73,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts, Mapping
 from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -118,7 +118,7 @@ def name_resolves_to_loopback(
                 Note(evidence(sh("getent hosts -- {}", else_.text)), "not from the hosts file"),
             ),
             why="other nodes cannot reach it",
-            fix=Fix("use the IP address of the node", (), Applicability.GUIDED),
+            fix=guided("use the IP address of the node"),
             data=WrongHosts((else_.text,)),
         )
         return
@@ -171,5 +171,5 @@ def _fix(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> Fix:
                 edits.append(set_value(entry.pair, str(line.literal)))
                 break
     if len(edits) < len(entries):
-        return Fix("use the IP address of the node", (), Applicability.GUIDED)
+        return guided("use the IP address of the node")
     return Fix("use the other addresses from the hosts file", tuple(edits), Applicability.UNSAFE)

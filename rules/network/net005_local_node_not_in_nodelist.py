@@ -51,7 +51,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.names import Names
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
@@ -76,7 +76,7 @@ def local_node_not_in_nodelist(
                     f"ring0_addr '{entry.text}' is a {kind} address, not a host address",
                     at=entry.span,
                     why="the host does not recognise itself as this node",
-                    fix=Fix("use the address of the host", (), Applicability.GUIDED),
+                    fix=guided("use the address of the host"),
                 )
     if (
         isinstance(interfaces, Interfaces)
@@ -120,11 +120,7 @@ def _on_the_node(corosync: Corosync, here: Here) -> Findings:
             at=place,
             why="corosync does not find itself in the nodelist and does not start",
             blocks=Blocks.LOAD,
-            fix=Fix(
-                "correct the name and address of this host in the nodelist",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided("correct the name and address of this host in the nodelist"),
             data=Strange(),
         )
 
@@ -158,6 +154,6 @@ def _stranger(corosync: Corosync, interfaces: Interfaces) -> Finding | None:
         why="corosync does not start here, or finds itself by its host name but gets no link"
         if corosync.target.since("3.0")
         else "corosync does not start here",
-        fix=Fix("use the current addresses", (), Applicability.GUIDED),
+        fix=guided("use the current addresses"),
         data=Strange(),
     )

@@ -57,7 +57,7 @@ totem {
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.network import network, overridden
@@ -79,7 +79,7 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 f"bindnetaddr '{bind}' is not in any network of this host",
                 at=entry.span,
                 why="corosync binds to loopback, and this node forms a cluster of its own",
-                fix=Fix("use a network of this host", (), Applicability.GUIDED),
+                fix=guided("use a network of this host"),
             )
         elif overridden(corosync, number):
             nodes = [n.addresses[number] for n in corosync.nodes if number in n.addresses]

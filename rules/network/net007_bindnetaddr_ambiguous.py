@@ -56,7 +56,7 @@ totem {
 """
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -75,5 +75,5 @@ def bindnetaddr_ambiguous(corosync: Corosync, interfaces: Interfaces) -> Finding
                 f"bindnetaddr '{bind}' matches {len(near)} addresses of this host: {shown}",
                 at=entry.span,
                 why=f"corosync uses the first match, currently {near[0].literal}",
-                fix=Fix("use the exact address, or a nodelist", (), Applicability.GUIDED),
+                fix=guided("use the exact address, or a nodelist"),
             )

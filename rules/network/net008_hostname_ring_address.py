@@ -43,7 +43,7 @@ nodelist {
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.names import Names
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Name, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
@@ -68,7 +68,7 @@ def hostname_ring_address(corosync: Corosync, resolver: Names | Unknown) -> Find
             at=slow[0].span,
             why="corosync waits for it on startup, when the name server may not be reachable",
             severity=Severity.WARNING,
-            fix=Fix("use IP addresses", (), Applicability.GUIDED),
+            fix=guided("use IP addresses"),
         )
     elif names:
         yield Finding(
@@ -76,7 +76,7 @@ def hostname_ring_address(corosync: Corosync, resolver: Names | Unknown) -> Find
             at=names[0].span,
             notes=also([entry.span for entry in names], "here too"),
             why="corosync can start only if the name resolves",
-            fix=Fix("use IP addresses", (), Applicability.GUIDED),
+            fix=guided("use IP addresses"),
         )
 
 

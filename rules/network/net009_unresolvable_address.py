@@ -49,16 +49,14 @@ from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
 from hadoctor.facts.node.names import Answer, Names
-from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Finding, Fix, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.resolved_addresses import uses
 from hadoctor.rule import Findings, rule
 
 RESERVED = ("invalid", "example")
-USE_FILES = Fix(
-    "put 'files' first in the line 'hosts:' of /etc/nsswitch.conf", (), Applicability.GUIDED
-)
+USE_FILES = guided("put 'files' first in the line 'hosts:' of /etc/nsswitch.conf")
 
 
 @rule(
@@ -111,8 +109,7 @@ def unresolvable_address(
 
 
 def _fix(name: str) -> Fix:
-    title = f"use the IP address, or add {name} to /etc/hosts on all nodes"
-    return Fix(title, (), Applicability.GUIDED)
+    return guided(f"use the IP address, or add {name} to /etc/hosts on all nodes")
 
 
 def _fits(answer: Answer, families: tuple[int, ...]) -> bool:

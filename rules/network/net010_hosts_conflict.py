@@ -64,7 +64,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.names import Names
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -90,7 +90,7 @@ def hosts_conflict(
     for node in corosync.nodes:
         for literal, entry in _listed(node, interfaces, local).items():
             owners.setdefault(literal, (node, entry))
-    in_hosts = Fix("correct the hosts file on every node", (), Applicability.GUIDED)
+    in_hosts = guided("correct the hosts file on every node")
     seen: set[str] = set()
     for node in corosync.nodes:
         for entry in (*node.addresses.values(), *((node.name,) if node.name else ())):
@@ -134,14 +134,12 @@ def hosts_conflict(
                         notes=(Note(first.address, "this line"),),
                         why="one of them is wrong or outdated, unless the node has both",
                         severity=Severity.WARNING,
-                        fix=Fix(
+                        fix=guided(
                             sh(
                                 "check which one answers (ping -- {}, ping -- {}), and correct the other one on every node",
                                 str(first.literal),
                                 str(near),
-                            ),
-                            (),
-                            Applicability.GUIDED,
+                            )
                         ),
                         data=WrongHosts((text,)),
                     )

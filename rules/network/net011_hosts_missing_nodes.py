@@ -66,7 +66,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
 from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Name, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
@@ -89,7 +89,7 @@ def hosts_missing_nodes(
                 notes=also([entry.span for entry in lost], "here too"),
                 why="corosync uses the addresses, but crm, pcs and ssh use the names",
                 severity=Severity.INFO,
-                fix=Fix("add the names to the hosts file", (), Applicability.GUIDED),
+                fix=guided("add the names to the hosts file"),
             )
 
 
@@ -122,6 +122,6 @@ def _of_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
                 *also([e.span for e in missing], "here too"),
             ),
             why="corosync can start only if a name server answers",
-            fix=Fix("add the names to the hosts file", (), Applicability.GUIDED),
+            fix=guided("add the names to the hosts file"),
             data=WrongHosts(tuple(entry.text for entry in missing)),
         )

@@ -62,7 +62,7 @@ nodelist {
 
 from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -90,5 +90,5 @@ def address_is_network_or_broadcast(corosync: Corosync, interfaces: Interfaces) 
                     at=entry.span,
                     why="the link to that node cannot come up",
                     severity=None if local else Severity.WARNING,
-                    fix=Fix("use the address of the host", (), Applicability.GUIDED),
+                    fix=guided("use the address of the host"),
                 )

@@ -54,7 +54,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.names import Names
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
@@ -86,10 +86,6 @@ def address_of_another_node(
                 at=entry.span,
                 notes=(Note(own.span, "this host"),),
                 why="two hosts use this address, or the nodelist has swapped them",
-                fix=Fix(
-                    "remove it from one of the hosts, or correct the nodelist",
-                    (),
-                    Applicability.GUIDED,
-                ),
+                fix=guided("remove it from one of the hosts, or correct the nodelist"),
                 about=links(link),
             )

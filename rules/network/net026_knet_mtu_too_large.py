@@ -46,7 +46,7 @@ totem {
 from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -76,9 +76,5 @@ def knet_mtu_too_large(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
         f"knet_mtu is {entry.number}, but {small.name} on this node supports only {small.mtu}",
         at=entry.span,
         why="larger packets are silently lost: the nodes see each other, but the cluster hangs",
-        fix=Fix(
-            "remove knet_mtu on all nodes: knet detects the MTU itself",
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided("remove knet_mtu on all nodes: knet detects the MTU itself"),
     )

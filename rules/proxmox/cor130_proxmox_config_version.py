@@ -44,7 +44,7 @@ totem {
 """
 
 from hadoctor.facts.node.proxmox import Proxmox, config_version
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -61,12 +61,12 @@ def proxmox_config_version(corosync: Corosync, proxmox: Proxmox) -> Findings:
             at=at,
             why="it takes the first one, even from a comment, and skips nodes that have a higher one",
             severity=Severity.WARNING,
-            fix=Fix("keep only one config_version in the text", (), Applicability.GUIDED),
+            fix=guided("keep only one config_version in the text"),
         )
     elif not seen or entry is None:
         yield Finding(
             "Proxmox VE needs a config_version above 0",
             at=at,
             why="without it, changes to the file do not reach the nodes",
-            fix=Fix("set a config_version above that of every node", (), Applicability.GUIDED),
+            fix=guided("set a config_version above that of every node"),
         )

@@ -36,7 +36,7 @@ quorum {
 import re
 
 from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
@@ -53,7 +53,7 @@ def proxmox_cannot_parse(corosync: Corosync, proxmox: Proxmox) -> Findings:
             "Proxmox VE cannot parse the file from here on",
             at=Span(corosync.source, *word.span()),
             why="its parser is stricter than corosync's: pvecm cannot read or change the cluster",
-            fix=Fix(remedy, (), Applicability.GUIDED),
+            fix=guided(remedy),
         )
 
 

@@ -43,7 +43,7 @@ nodelist {
 """
 
 from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair
@@ -66,9 +66,5 @@ def proxmox_link_without_interface(corosync: Corosync, proxmox: Proxmox) -> Find
                 f"link {number} has no interface section",
                 at=entry.span,
                 why="Proxmox VE refuses to add nodes to this cluster",
-                fix=Fix(
-                    f"add an interface section with linknumber: {number} to totem",
-                    (),
-                    Applicability.GUIDED,
-                ),
+                fix=guided(f"add an interface section with linknumber: {number} to totem"),
             )

@@ -40,7 +40,7 @@ quorum {
 """
 
 from hadoctor.facts.node.proxmox import QDEVICE, WHY_QDEVICE, Proxmox
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
@@ -61,5 +61,5 @@ def two_node_on_proxmox(corosync: Corosync, proxmox: Proxmox) -> Findings:
             at=entry.span,
             why=WHY_QDEVICE,
             about=(option("quorum.two_node"),),
-            fix=Fix(f"remove it, then add a third vote: {QDEVICE}", (), Applicability.GUIDED),
+            fix=guided(f"remove it, then add a third vote: {QDEVICE}"),
         )

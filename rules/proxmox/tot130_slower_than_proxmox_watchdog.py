@@ -51,7 +51,7 @@ totem {
 """
 
 from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.timers import TOKEN_COEFFICIENT
 from hadoctor.rule import Findings, rule
@@ -75,7 +75,7 @@ def slower_than_proxmox_watchdog(corosync: Corosync, proxmox: Proxmox) -> Findin
             at=entry.span if entry else corosync.place("totem"),
             why=f"if one node fails, Proxmox VE {'resets' if wait >= WATCHDOG else 'may reset'}"
             " all nodes that have HA guests",
-            fix=Fix(_advice(corosync), (), Applicability.GUIDED),
+            fix=guided(_advice(corosync)),
         )
 
 

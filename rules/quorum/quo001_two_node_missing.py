@@ -41,7 +41,7 @@ quorum {
 
 from hadoctor.condition import Condition
 from hadoctor.facts.node.proxmox import QDEVICE, WHY_QDEVICE, Proxmox
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import with_value
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -71,7 +71,7 @@ def two_node_missing(corosync: Corosync, proxmox: Proxmox) -> Findings:
 
 
 def _device() -> Fix:
-    return Fix(f"{QDEVICE}; not two_node: 1, as {WHY_QDEVICE}", (), Applicability.GUIDED)
+    return guided(f"{QDEVICE}; not two_node: 1, as {WHY_QDEVICE}")
 
 
 def _two_node(corosync: Corosync) -> Fix | None:

@@ -36,7 +36,7 @@ quorum {
 * the daemon: five nodes with two_node start with a quorum of 1
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -55,7 +55,7 @@ def two_node_with_other_size(corosync: Corosync) -> Findings:
             at=two_node.span,
             why="the other node is missing, so each node forms a cluster of its own",
             severity=Severity.WARNING,
-            fix=Fix("add the other node to the nodelist, on both nodes", (), Applicability.GUIDED),
+            fix=guided("add the other node to the nodelist, on both nodes"),
         )
     elif two_node:
         what = "nodes" if votes.nodes else "expected votes"

@@ -38,7 +38,7 @@ quorum {
 from hadoctor.condition import Condition
 from hadoctor.edit import newline, set_value
 from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import with_value
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.stray_text import comment
@@ -67,7 +67,7 @@ def no_quorum_provider(corosync: Corosync, proxmox: Proxmox) -> Findings:
                 severity=Severity.WARNING,
                 fix=Fix(f"set provider: {USUAL}", edits, Applicability.UNSAFE)
                 if edits
-                else Fix(_with_votes(corosync), (), Applicability.GUIDED),
+                else guided(_with_votes(corosync)),
             )
     elif provider.value not in PROVIDERS and comment(provider.text) is None:  # else COR004
         meant = [w.strip("\"'") for w in provider.text.split()[:1]] == [USUAL]

@@ -36,7 +36,7 @@ quorum {
 """
 
 from hadoctor.facts.node.proxmox import QDEVICE, Proxmox
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -59,9 +59,5 @@ def even_nodes_no_tie_breaker(corosync: Corosync, proxmox: Proxmox) -> Findings:
             f"{votes.nodes} nodes without a quorum device or tie breaker",
             at=corosync.place("quorum"),
             why=f"after a split into {half} and {half}, neither side has quorum",
-            fix=Fix(
-                QDEVICE if proxmox.present else "add a quorum device or a tie breaker",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided(QDEVICE if proxmox.present else "add a quorum device or a tie breaker"),
         )

@@ -49,12 +49,12 @@ quorum {
 * corosync-qdevice(8), corosync-qnetd(8)
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-OUTSIDE = Fix("run corosync-qnetd on a host outside the cluster", (), Applicability.GUIDED)
+OUTSIDE = guided("run corosync-qnetd on a host outside the cluster")
 
 
 @rule("QUO016", severity=Severity.ERROR)

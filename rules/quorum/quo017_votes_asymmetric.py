@@ -54,11 +54,11 @@ quorum {
 """
 
 from hadoctor.condition import Condition
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
-ONE_EACH = Fix("give every node one vote", (), Applicability.GUIDED)
+ONE_EACH = guided("give every node one vote")
 
 
 @rule("QUO017", severity=Severity.WARNING, may_cause=Condition.NO_QUORUM)

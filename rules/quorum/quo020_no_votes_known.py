@@ -53,7 +53,7 @@ quorum {
 * the daemon 2.4, started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -70,5 +70,5 @@ def no_votes_known(corosync: Corosync) -> Findings:
             at=provider.span,
             why="corosync cannot calculate the quorum and does not start",
             blocks=Blocks.START,
-            fix=Fix("add a nodelist or expected_votes", (), Applicability.GUIDED),
+            fix=guided("add a nodelist or expected_votes"),
         )

@@ -48,7 +48,7 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.units import UnitFiles
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.agent_info import passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.unit import units
@@ -75,10 +75,6 @@ def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Find
             ),
             why="after a reboot it runs here, even if the cluster runs it on another node",
             severity=Severity.WARNING if resource.clone else None,
-            fix=Fix(
-                sh("on every node: systemctl disable -- {} (without --now)", starters),
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided(sh("on every node: systemctl disable -- {} (without --now)", starters)),
             about=resources(resource.id),
         )

@@ -66,7 +66,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import NetworkRoutes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import kept_from
 from hadoctor.model.pacemaker.vip import addresses
@@ -75,11 +75,7 @@ from hadoctor.thing import resources
 
 from ._vip_network import fault
 
-FIX = Fix(
-    "set nic and cidr_netmask, or use an address in a network of the nodes",
-    (),
-    Applicability.GUIDED,
-)
+FIX = guided("set nic and cidr_netmask, or use an address in a network of the nodes")
 
 
 @rule("RES014", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)

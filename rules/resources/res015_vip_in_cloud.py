@@ -47,7 +47,7 @@ from collections.abc import Iterable
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.pacemaker.agent_info import is_address, passive, plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -82,7 +82,7 @@ def vip_in_cloud(
                 f"'{one.id}': no resource tells {PLATFORMS[cloud].title} which node has the address",
                 at=one.agent_at,
                 why="after a failover, traffic still goes to the old node",
-                fix=Fix(REMEDY[cloud], (), Applicability.GUIDED),
+                fix=guided(REMEDY[cloud]),
             )
 
 

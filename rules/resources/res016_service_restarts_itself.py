@@ -48,7 +48,7 @@ from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.restarts import Restarts
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.unit import beside
 from hadoctor.rule import Findings, rule
@@ -70,8 +70,6 @@ def service_restarts_itself(pacemaker: Pacemaker, restarts: Restarts) -> Finding
                     ),
                 ),
                 why="systemd restarts the service without the cluster's knowledge",
-                fix=Fix(
-                    f"add a drop-in for {unit}: [Service] Restart=no", (), Applicability.GUIDED
-                ),
+                fix=guided(f"add a drop-in for {unit}: [Service] Restart=no"),
                 about=(thing.unit(unit), *thing.resources(resource.id)),
             )

@@ -76,7 +76,7 @@ from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.service_binds import ServiceBind, ServiceBinds
 from hadoctor.facts.node.units import UnitFiles
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import parse
 from hadoctor.model.pacemaker.agent_info import passive, plain
 from hadoctor.model.pacemaker.constraints import Order
@@ -118,11 +118,7 @@ def bind_to_vip(
                     at=evidence(bind.path, bind.line),
                     notes=(Note(at, "the service"),) if at is not None else (),
                     why=f"without the address the start fails, as {name} is 0",
-                    fix=Fix(
-                        f"set {name}=1 on all nodes, with sysctl and in /etc/sysctl.d",
-                        (),
-                        Applicability.GUIDED,
-                    ),
+                    fix=guided(f"set {name}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
                     severity=Severity.ERROR if at is not None and not here else None,
                     about=(
                         option(name),

@@ -74,7 +74,7 @@ from hadoctor.facts.interfaces import Interfaces, Local
 from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.vip import Address, addresses
 from hadoctor.rule import Findings, rule
@@ -103,11 +103,7 @@ def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacema
             notes=(Note(vip.ip.at if vip.ip else vip.resource.span, "the address"),),
             why=f"{here.literal} was the first address in {here.network}, and {NAME} is 0",
             severity=Severity.ERROR if static else None,
-            fix=Fix(
-                f"set {NAME}=1 on all nodes, with sysctl and in /etc/sysctl.d",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided(f"set {NAME}=1 on all nodes, with sysctl and in /etc/sysctl.d"),
             about=(option(NAME), *resources(vip.resource.id)),
         )
 

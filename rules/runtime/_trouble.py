@@ -14,7 +14,7 @@ from hadoctor.facts.node.codes import said as told
 from hadoctor.facts.node.copies import FailedOn, Instances, by_resource, plain
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.source import Span
 from hadoctor.thing import resources
 
@@ -59,11 +59,9 @@ class Trouble(NamedTuple):
             notes=tuple(Note(shown("failures"), told(one)) for one in failures[1:]),
             why=why or (meaning(failures[0]) if failures else ""),
             severity=severity,
-            fix=Fix(
+            fix=guided(
                 f"{self._correction}; then: {cleanup}"
-                + (sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else ""),
-                (),
-                Applicability.GUIDED,
+                + (sh(" --node={}", next(iter(nodes))) if len(nodes) == 1 else "")
             )
             if nodes
             else None,

@@ -66,7 +66,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.vip import addresses
 from hadoctor.rule import Findings, When, rule
@@ -104,6 +104,6 @@ def duplicate_vip(
             if copies.nodes
             else "the address was left behind: it collides when the resource starts elsewhere",
             severity=Severity.ERROR if copies.nodes else Severity.WARNING,
-            fix=Fix(f"if no service here uses it: {remove}", (), Applicability.GUIDED),
+            fix=guided(f"if no service here uses it: {remove}"),
             about=resources(copies.id),
         )

@@ -43,7 +43,7 @@ from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import node
 
@@ -81,10 +81,6 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
         else f"{name} is missing, and this node receives packets that it cannot authenticate",
         at=evidence(symptom.origin, symptom.line),
         why="the nodes have different keys or crypto settings",
-        fix=Fix(
-            "compare the keys and crypto settings of the nodes: hadoctor diagnose --all",
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided("compare the keys and crypto settings of the nodes: hadoctor diagnose --all"),
         about=(node(name),),
     )

@@ -46,7 +46,7 @@ from hadoctor.facts.node.link_interfaces import own_interfaces
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 LEAST = 10
@@ -82,12 +82,10 @@ def message_never_arrives(
         why="it is probably longer than the MTU on the way"
         + (f" ({here})" if here else "")
         + "; all later messages wait for it",
-        fix=Fix(
+        fix=guided(
             sh(
                 "compare the MTU on all nodes (ip link) and of the switch. To test it: ping -M do -s {} PEER",
                 max((i.mtu for i in own.values()), default=1500) - 28,
-            ),
-            (),
-            Applicability.GUIDED,
+            )
         ),
     )

@@ -47,7 +47,7 @@ from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.names import Names
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
@@ -96,8 +96,6 @@ def runs_with_dead_address(
             why=f"it resolved its name when it started; now the name points to {now.literal}"
             if now
             else "the other nodes cannot reach this node",
-            fix=Fix("restart corosync, on this node only", (), Applicability.GUIDED)
-            if now
-            else None,
+            fix=guided("restart corosync, on this node only") if now else None,
             about=links(link),
         )

@@ -55,7 +55,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.discarded import DiscardedCibs
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
@@ -84,12 +84,10 @@ def configuration_discarded(
         at=evidence(newest.path, f"{newest.resources} resources"),
         notes=tuple(Note(evidence(s.origin, s.line), "when Pacemaker started") for s in logged),
         why="the checksum of cib.xml was wrong when Pacemaker started, and there was no usable backup",
-        fix=Fix(
+        fix=guided(
             f"read {newest.path}, then load it on one node: {load}"
             if newest.complete
-            else f"{newest.path} is incomplete: complete it, or look for one on the other nodes",
-            (),
-            Applicability.GUIDED,
+            else f"{newest.path} is incomplete: complete it, or look for one on the other nodes"
         ),
         about=(file("cib.xml"),),
     )

@@ -39,7 +39,7 @@ from hadoctor.facts.node.agents import BrokenAgent, InstalledAgents
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import plain
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file, resources
 
@@ -61,7 +61,7 @@ def agent_not_executable(agents: InstalledAgents, cluster: ClusterState | Unknow
             f"agent {one.agent} cannot be executed: {one.path} {reason}",
             at=evidence(one.path),
             why="each of its actions fails on this node",
-            fix=Fix(remedy, (), Applicability.GUIDED),
+            fix=guided(remedy),
             about=(file(one.path), *resources(*users)),
             data=one,
             layer="fencing" if one.agent.startswith("stonith:") else "",

@@ -40,7 +40,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.units import UnitFiles
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import kept_from
 from hadoctor.model.pacemaker.unit import units
@@ -74,6 +74,6 @@ def resource_unit_masked(
                 at=evidence(sh("systemctl is-enabled -- {}", unit), files.states[unit]),
                 why="the cluster cannot start it here",
                 severity=None if failed else Severity.WARNING,
-                fix=Fix(sh("systemctl unmask -- {}", unit), (), Applicability.GUIDED),
+                fix=guided(sh("systemctl unmask -- {}", unit)),
                 about=resources(resource.id),
             )

@@ -48,7 +48,7 @@ from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, node
 
@@ -67,10 +67,6 @@ def split_brain_possible(
             f"possible split brain: fencing is off, so {listed(gone)} may run the resources too",
             at=evidence(lost.origin, lost.line),
             why="two nodes with the same address or file system break connections and corrupt data",
-            fix=Fix(
-                f"stop the resources on {listed(gone)}, or cut the power there",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided(f"stop the resources on {listed(gone)}, or cut the power there"),
             about=(*map(node, gone), *links(*running.links)),
         )

@@ -32,7 +32,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 CONFIGURED = ("quorum.expected_votes", "quorum.device.")
@@ -51,5 +51,5 @@ def too_many_votes_expected(quorum: QuorumState, running: RunningMap) -> Finding
             f"the cluster expects {quorum.expected} votes, but its nodes have {listed}",
             at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
             why=f"quorum needs {quorum.quorum} votes",
-            fix=Fix(step, (), Applicability.GUIDED),
+            fix=guided(step),
         )

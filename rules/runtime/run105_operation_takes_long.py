@@ -33,7 +33,7 @@ If the service always needs that long, as large databases and virtual machines d
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import plain
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 
@@ -55,6 +55,6 @@ def operation_takes_long(cluster: ClusterState) -> Findings:
                 at=shown(f'id="{name}" task="{one.task}" rc="193"'),
                 why="the cluster waits until it ends or times out"
                 + ("; a failed stop can get the node fenced" if one.task == "stop" else ""),
-                fix=Fix(step, (), Applicability.GUIDED),
+                fix=guided(step),
                 about=resources(name),
             )

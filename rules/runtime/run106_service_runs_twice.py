@@ -35,7 +35,7 @@ from hadoctor.facts.node.cluster import ClusterState, ResourceState
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.units import UnitFiles
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.unit import CLASSES
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
@@ -56,7 +56,7 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
                 f"{unit} is active on this node, but the cluster runs '{one.id}' on {one.nodes[0]}",
                 at=evidence("systemctl list-units", f"{unit} active"),
                 why="it runs twice, and the cluster does not notice",
-                fix=Fix(step, (), Applicability.GUIDED),
+                fix=guided(step),
                 about=resources(one.id),
             )
 

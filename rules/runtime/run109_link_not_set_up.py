@@ -35,7 +35,7 @@ from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 SCTP = "load the driver on all nodes (modprobe sctp), or use knet_transport: udp; then restart corosync"
@@ -59,5 +59,5 @@ def link_not_set_up(running: RunningMap, log: Log) -> Findings:
                 "corosync could not set up a link",
                 at=evidence(symptom.origin, symptom.line),
                 why="it keeps running, but sends nothing on that link",
-                fix=Fix(SCTP, (), Applicability.GUIDED) if sctp else None,
+                fix=guided(SCTP) if sctp else None,
             )

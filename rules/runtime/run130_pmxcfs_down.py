@@ -30,7 +30,7 @@ While you have stopped pve-cluster for maintenance.
 
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon
 
@@ -43,9 +43,5 @@ def pmxcfs_down(files: ClusterFiles) -> Findings:
             at=evidence("systemctl status pve-cluster"),
             why="without /etc/pve, this node cannot start or manage guests",
             about=(daemon("pmxcfs"),),
-            fix=Fix(
-                "read journalctl -u pve-cluster -n 30, then: systemctl start pve-cluster",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided("read journalctl -u pve-cluster -n 30, then: systemctl start pve-cluster"),
         )

@@ -31,7 +31,7 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.proxmox import CONF, LOCAL
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 
@@ -47,7 +47,7 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
             at=evidence(f"ls {LOCAL}"),
             why="corosync cannot start",
             severity=Severity.ERROR,
-            fix=Fix(restore, (), Applicability.GUIDED),
+            fix=guided(restore),
         )
         return
     yield Finding(
@@ -56,10 +56,8 @@ def proxmox_copy_differs(files: ClusterFiles) -> Findings:
         why="this node no longer gets changes from Proxmox VE"
         if local > state.version or not state.version
         else "Proxmox VE will overwrite the local file",
-        fix=Fix(
+        fix=guided(
             f"if the local file is right, put it in {CONF} with config_version"
-            f" {max(local, state.version) + 1}; otherwise: {restore}",
-            (),
-            Applicability.GUIDED,
+            f" {max(local, state.version) + 1}; otherwise: {restore}"
         ),
     )

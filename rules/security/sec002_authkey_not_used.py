@@ -47,7 +47,7 @@ not a real key
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.kinds import AuthkeyFile
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -65,5 +65,5 @@ def authkey_not_used(corosync: Corosync, authkey: AuthkeyFile | Unknown) -> Find
         at=authkey.source.whole,
         notes=(Note(corosync.place("totem"), "encryption is off here"),),
         why="cluster traffic is not protected; see SEC001",
-        fix=Fix("enable encryption on all nodes, or delete the key", (), Applicability.GUIDED),
+        fix=guided("enable encryption on all nodes, or delete the key"),
     )

@@ -51,7 +51,7 @@ authkey
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import AuthkeyFile
-from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Findings, rule
 
@@ -68,9 +68,5 @@ def authkey_in_repository(file: CorosyncFile, authkey: AuthkeyFile | Unknown) ->
             "authkey is in a Git working tree and not ignored",
             at=authkey.source.whole,
             why="anyone with access to the repository can read cluster traffic and join the cluster",
-            fix=Fix(
-                "ignore it, remove it from the history, and create a new key",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided("ignore it, remove it from the history, and create a new key"),
         )

@@ -50,7 +50,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.kinds import AuthkeyFile
 from hadoctor.facts.node.files import Authkey
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -72,7 +72,7 @@ def authkey_missing(
             at=keyfile.span if keyfile is not None else corosync.place("totem"),
             why="corosync does not start",
             blocks=Blocks.LOAD,
-            fix=Fix("copy the key file from another node", (), Applicability.GUIDED),
+            fix=guided("copy the key file from another node"),
         )
         return
     if key.kind is Missing.NO_FILE and corosync.absent("totem.key"):
@@ -81,7 +81,7 @@ def authkey_missing(
             at=keyfile.span if keyfile is not None else corosync.place("totem"),
             why="corosync does not start",
             blocks=Blocks.LOAD,
-            fix=Fix("copy the key file from another node", (), Applicability.GUIDED),
+            fix=guided("copy the key file from another node"),
         )
         return
     if keyfile is None:
@@ -97,7 +97,7 @@ def authkey_missing(
             at=keyfile.span if keyfile.text else keyfile.pair.span,
             why="corosync cannot read the key and rejects the whole file",
             blocks=Blocks.LOAD,
-            fix=Fix("set keyfile to the path of the key", (), Applicability.GUIDED),
+            fix=guided("set keyfile to the path of the key"),
         )
     else:
         yield Unchecked(

@@ -45,7 +45,7 @@ quorum {
 * corosync.conf(5), cmap_keys(7): totem.key
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Findings, rule
 
@@ -59,9 +59,5 @@ def inline_key(corosync: CorosyncFile) -> Findings:
             f"line {key.span.line} contains the cluster key itself",
             at=key.section.head_span,
             why="corosync.conf is usually world-readable, and gets copied",
-            fix=Fix(
-                "create a new key with corosync-keygen, and remove the line",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided("create a new key with corosync-keygen, and remove the line"),
         )

@@ -43,7 +43,7 @@ quorum {
 * corosync.conf(5): crypto_cipher, crypto_hash
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import with_value
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -90,4 +90,4 @@ def _fix(corosync: Corosync, path: str, value: str) -> Fix:
     title = f"set {path.rpartition('.')[2]}: {value} on all nodes at once"
     if edits:
         return Fix(title, edits, Applicability.UNSAFE)
-    return Fix(title, (), Applicability.GUIDED)
+    return guided(title)

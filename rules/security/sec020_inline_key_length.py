@@ -46,7 +46,7 @@ quorum {
 * the daemon, `corosync -t`: `key is too short`, `key is too long`
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
@@ -69,7 +69,5 @@ def inline_key_length(corosync: Corosync) -> Findings:
             at=key.section.head_span,
             why=REJECTED,
             blocks=Blocks.LOAD,
-            fix=Fix(
-                "use a key file instead, created with corosync-keygen", (), Applicability.GUIDED
-            ),
+            fix=guided("use a key file instead, created with corosync-keygen"),
         )

@@ -70,7 +70,7 @@ from hadoctor.facts.kinds import SbdFile, SbdInUse
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.sbd import Sbd
 from hadoctor.rule import Findings, rule
@@ -119,7 +119,7 @@ def sbd_vs_qdevice_timing(
             at=at,
             notes=(Note(entry.span if entry else place, f"sync_timeout: {wait} s"),),
             why=why,
-            fix=Fix(_advice(sbd.sbd, cluster, wait + MARGIN), (), Applicability.GUIDED),
+            fix=guided(_advice(sbd.sbd, cluster, wait + MARGIN)),
             severity=Severity.ERROR if time < wait and not sbd.sbd.devices else None,
         )
 

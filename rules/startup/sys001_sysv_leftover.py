@@ -41,7 +41,7 @@ totem {
 import re
 
 from hadoctor.facts.kinds import DefaultsFile
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 START = r"(?m)^[ \t]*START[ \t]*=[ \t]*[\"']?(\w*)"
@@ -55,5 +55,5 @@ def sysv_leftover(defaults: DefaultsFile) -> Findings:
             f"START='{found[1]}' has no effect: only old init scripts read it",
             at=defaults.source.span(found.start(), found.end()),
             why="to see whether corosync starts at boot: systemctl is-enabled corosync",
-            fix=Fix("remove the line", (), Applicability.GUIDED),
+            fix=guided("remove the line"),
         )

@@ -44,7 +44,7 @@ from collections.abc import Iterator
 
 from hadoctor.condition import Condition
 from hadoctor.facts.kinds import DefaultsFile
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -64,7 +64,7 @@ def unknown_start_option(defaults: DefaultsFile, corosync: Corosync) -> Findings
             f"unknown option {option} for corosync {corosync.target.words} in COROSYNC_OPTIONS",
             at=defaults.source.span(*found[-1].span(1)),
             why="corosync exits at once, and no log shows why",
-            fix=Fix(f"remove {option}", (), Applicability.GUIDED),
+            fix=guided(f"remove {option}"),
         )
         return
 

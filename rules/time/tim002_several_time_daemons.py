@@ -40,7 +40,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.clock import Clock, TimeDaemon
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 BEST = ("chrony", "ntp", "openntpd", "timesyncd")
@@ -57,11 +57,9 @@ def several_time_daemons(clock: Clock) -> Findings:
             f"{listed(running)} set the clock at the same time",
             at=evidence("/proc/*/comm", " ".join(running)),
             why="they work against each other, and the clock jumps",
-            fix=Fix(
+            fix=guided(
                 f"keep {best}; when it has synchronised the clock: "
-                + sh("systemctl disable --now -- {}", others),
-                (),
-                Applicability.GUIDED,
+                + sh("systemctl disable --now -- {}", others)
             ),
         )
     elif len(enabled) > 1 and not _exclusive(enabled):
@@ -70,7 +68,7 @@ def several_time_daemons(clock: Clock) -> Findings:
             f"{listed(names)} are enabled: after a reboot {'both' if len(names) == 2 else 'all'} set the clock",
             at=evidence(sh("systemctl is-enabled -- {}", names), "enabled"),
             why="they work against each other, and the clock jumps",
-            fix=Fix(sh("systemctl disable -- {}", names[1:]), (), Applicability.GUIDED),
+            fix=guided(sh("systemctl disable -- {}", names[1:])),
         )
 
 

@@ -33,7 +33,7 @@ On virtual machines that are suspended and resumed, if the clock should jump aft
 
 from hadoctor.facts.node.clock import Clock
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 KINDS = {
@@ -57,5 +57,5 @@ def clock_steps(clock: Clock) -> Findings:
             f"{effect}: '{step.text}' in line {step.line}",
             at=evidence(step.path, step.text),
             why="the clock may jump, and with it the times of failures and the timeouts of agents",
-            fix=Fix(fix, (), Applicability.GUIDED),
+            fix=guided(fix),
         )

@@ -37,7 +37,7 @@ totem {
 """
 
 from hadoctor.edit import set_value
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import TO_KNET
 from hadoctor.rule import Findings, rule
@@ -65,7 +65,5 @@ def deprecated_transport(corosync: Corosync) -> Findings:
         about=(option("totem.transport"),),
         fix=Fix(TO_KNET, (set_value(entry.pair, "knet"),), Applicability.UNSAFE)
         if ready
-        else Fix(
-            f"{TO_KNET}, after adding a name and nodeid to every node", (), Applicability.GUIDED
-        ),
+        else guided(f"{TO_KNET}, after adding a name and nodeid to every node"),
     )

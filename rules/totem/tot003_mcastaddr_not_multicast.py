@@ -58,7 +58,7 @@ nodelist {
 * the daemon, `corosync -t`, and started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
@@ -84,7 +84,7 @@ def mcastaddr_not_multicast(corosync: Corosync) -> Findings:
             why="corosync does not start" if blocks else "corosync ignores it",
             blocks=blocks,
             severity=None if blocks else Severity.WARNING if udp else Severity.INFO,
-            fix=Fix("use an address from 239.192.0.0 to 239.195.255.255", (), Applicability.GUIDED)
+            fix=guided("use an address from 239.192.0.0 to 239.195.255.255")
             if udp
             else Fix("remove mcastaddr", without(corosync, entry.path)),
         )

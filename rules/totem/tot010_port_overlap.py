@@ -68,7 +68,7 @@ totem {
 from collections.abc import Iterator
 from itertools import combinations
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
+from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
@@ -76,7 +76,7 @@ from hadoctor.rule import Findings, rule
 
 MAX = 8
 """More links than that are TOT012's."""
-FIX = Fix("use different ports or addresses", (), Applicability.GUIDED)
+FIX = guided("use different ports or addresses")
 
 
 @rule("TOT010", severity=Severity.ERROR)

@@ -52,7 +52,7 @@ nodelist {
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
+from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
 from hadoctor.model.outline import also
@@ -61,7 +61,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import option
 
-MANY = Fix("remove the extra links", (), Applicability.GUIDED)
+MANY = guided("remove the extra links")
 
 
 @rule("TOT012", severity=Severity.ERROR, covers=("TOT001",))
@@ -76,7 +76,7 @@ def too_many_links(corosync: Corosync) -> Findings:
             at=places[-1],
             why="corosync 2 requires consecutive ring numbers, and rejects the whole file",
             blocks=Blocks.LOAD,
-            fix=Fix("number the rings 0 and 1", (), Applicability.GUIDED),
+            fix=guided("number the rings 0 and 1"),
             about=(option("nodelist.node.ringX_addr"),),
         )
     elif len(used) > 1 and (old or corosync.transport != "knet"):
@@ -93,10 +93,8 @@ def too_many_links(corosync: Corosync) -> Findings:
             notes=(Note(places[0], "the first one"),),
             why=REJECTED,
             blocks=Blocks.LOAD,
-            fix=Fix(
-                "set rrp_mode: passive" if old else f"remove {extra} from each node, or {TO_KNET}",
-                (),
-                Applicability.GUIDED,
+            fix=guided(
+                "set rrp_mode: passive" if old else f"remove {extra} from each node, or {TO_KNET}"
             ),
             about=(option("totem.transport"),),
         )

@@ -56,7 +56,7 @@ nodelist {
 * the daemon, `corosync -t`, and started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import LINKS_MAX
 from hadoctor.model.outline import also
@@ -97,5 +97,5 @@ def uneven_links(corosync: Corosync) -> Findings:
         if blocks
         else "this link never comes up there",
         blocks=blocks,
-        fix=Fix("add the missing addresses", (), Applicability.GUIDED),
+        fix=guided("add the missing addresses"),
     )

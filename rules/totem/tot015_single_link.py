@@ -53,7 +53,7 @@ nodelist {
 * corosync.conf(5): nodelist, linknumber
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -70,10 +70,8 @@ def single_link(corosync: Corosync) -> Findings:
         "only one corosync link between the nodes",
         at=corosync.place("nodelist"),
         why="if it fails, each node assumes that the others are dead",
-        fix=Fix(
+        fix=guided(
             "add a ring1_addr in another network to every node"
-            + (", and switch to transport: knet" if with_knet else ""),
-            (),
-            Applicability.GUIDED,
+            + (", and switch to transport: knet" if with_knet else "")
         ),
     )

@@ -64,7 +64,7 @@ from itertools import combinations
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
@@ -101,7 +101,7 @@ def links_share_subnet(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
                 at=second.entry.span,
                 notes=(Note(first.entry.span, f"link {one.number}"),),
                 why="both links use the same interface, so they fail together",
-                fix=Fix("use a separate network for each link", (), Applicability.GUIDED),
+                fix=guided("use a separate network for each link"),
             )
             return
 

@@ -38,7 +38,7 @@ totem {
 * the daemon, `corosync -t`, and the values that it shows when started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity, guided
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import REJECTED, use_default
@@ -71,7 +71,7 @@ def consensus_below_token(corosync: Corosync) -> Findings:
                 why=REJECTED,
                 blocks=Blocks.LOAD,
                 severity=Severity.ERROR,
-                fix=fix if written else Fix("use a lower join", (), Applicability.GUIDED),
+                fix=fix if written else guided("use a lower join"),
             )
         return
     token = corosync.entry("totem.token")

@@ -57,7 +57,7 @@ totem {
   was lost when the first link was cut, with neither it was not
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.timers import pings
 from hadoctor.rule import Findings, rule
@@ -108,9 +108,7 @@ def knet_ping_pair(corosync: Corosync) -> Findings:
             notes=tuple(Note(place, "and here") for place in others),
             why=why,
             severity=severity,
-            fix=Fix(
-                f"set both, e.g. {INTERVAL}: {interval} and {TIMEOUT}: {max(token // 2, 2 * TICK)}, or neither",
-                (),
-                Applicability.GUIDED,
+            fix=guided(
+                f"set both, e.g. {INTERVAL}: {interval} and {TIMEOUT}: {max(token // 2, 2 * TICK)}, or neither"
             ),
         )

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from itertools import pairwise
 
-from hadoctor.finding import Applicability, Edit, Fix
+from hadoctor.finding import Applicability, Edit, Fix, guided
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
@@ -28,7 +28,7 @@ def fix(
     spans = sorted((edit.span.start, edit.span.end) for edit in made)
     apart = all(one[1] <= next_[0] for one, next_ in pairwise(spans))
     if not made or len(made) != len(edits) or not apart:
-        return Fix(title, (), Applicability.GUIDED)
+        return guided(title)
     return Fix(title, made, applicability)
 
 

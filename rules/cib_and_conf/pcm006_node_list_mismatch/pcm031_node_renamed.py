@@ -60,7 +60,7 @@ nodelist {
 
 from hadoctor import thing
 from hadoctor.condition import Condition
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
@@ -86,8 +86,6 @@ def node_renamed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
                 node.name_at,
                 notes=(Note(same.span, f"'{same.label}'"),),
                 why="the node has another corosync.conf, or it was renamed",
-                fix=Fix(
-                    "use the same name in corosync.conf on all nodes", (), Applicability.GUIDED
-                ),
+                fix=guided("use the same name in corosync.conf on all nodes"),
                 about=(thing.node(node.name), thing.node(same.label)),
             )

@@ -67,7 +67,7 @@ from hadoctor.condition import Condition
 from hadoctor.defect import ForgottenNode
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.node_lists import lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -100,10 +100,8 @@ def node_not_in_corosync(
             why="once fencing is on, the cluster waits for this unseen node, and usually cannot fence it"
             if pacemaker.fencing is False
             else "the cluster waits for this node and fences it",
-            fix=Fix(
-                f"if the node is gone, remove it: {shell_of(identity).forget_node(node.name)}",
-                (),
-                Applicability.GUIDED,
+            fix=guided(
+                f"if the node is gone, remove it: {shell_of(identity).forget_node(node.name)}"
             ),
             about=(thing.node(node.name),),
             data=ForgottenNode(node.name),

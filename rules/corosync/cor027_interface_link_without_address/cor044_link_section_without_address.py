@@ -50,7 +50,7 @@ nodelist {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -72,5 +72,5 @@ def link_section_without_address(corosync: Corosync) -> Findings:
             why="corosync rejects a link without nodes" if refused else "the section has no effect",
             blocks=Blocks.LOAD if refused else None,
             severity=None if refused else Severity.WARNING,
-            fix=Fix("correct the number, or add the addresses", (), Applicability.GUIDED),
+            fix=guided("correct the number, or add the addresses"),
         )

@@ -47,7 +47,7 @@ totem {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -74,7 +74,7 @@ def link_set_twice(corosync: Corosync) -> Findings:
             at=entry.span,
             notes=(Note(earlier.span, "this value is ignored"),),
             why=f"without {key}, both sections configure link 0, and the last one wins",
-            fix=Fix(f"set {key} in every section", (), Applicability.GUIDED),
+            fix=guided(f"set {key} in every section"),
         )
 
 

@@ -36,7 +36,7 @@ logging {
 * the daemon, `corosync -t` and started
 """
 
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
 from hadoctor.model.cmap_edits import with_value
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.logging import on, subsystems
@@ -60,7 +60,7 @@ def no_log_written(corosync: Corosync) -> Findings:
             "to_logfile is on, but no logfile is set",
             at=keys[-1].span,
             why="no log file is written",
-            fix=Fix("set a logfile, or turn to_logfile off", (), Applicability.GUIDED),
+            fix=guided("set a logfile, or turn to_logfile off"),
         )
     elif old and old.text in ("yes", "on") and not to_file:
         yield Finding(

@@ -32,7 +32,7 @@ from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts.node.firewall_units import FirewallUnits
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 
@@ -44,6 +44,6 @@ def firewall_not_at_boot(firewall: FirewallUnits) -> Findings:
                 f"{unit.name} is running, but does not start at boot",
                 evidence(sh("systemctl is-enabled -- {}", unit.name), "disabled"),
                 why="after a reboot this host has other firewall rules, or none",
-                fix=Fix(sh("systemctl enable -- {}", unit.name), (), Applicability.GUIDED),
+                fix=guided(sh("systemctl enable -- {}", unit.name)),
                 about=(thing.unit(unit.name),),
             )

@@ -43,7 +43,7 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.firewall_units import FirewallUnits
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.lasting import passing, ports_of
 from hadoctor.rule import Findings, rule
@@ -61,12 +61,10 @@ def firewalld_not_permanent(firewall: FirewallUnits, corosync: Corosync | Unknow
                 entry.what,
             ),
             why=f"it {'is lost' if entry.now else 'takes effect'} when firewalld reloads or restarts",
-            fix=Fix(
+            fix=guided(
                 "repeat the firewall-cmd with --permanent"
                 if entry.now
-                else "repeat the firewall-cmd without --permanent",
-                (),
-                Applicability.GUIDED,
+                else "repeat the firewall-cmd without --permanent"
             ),
             data=entry,
         )

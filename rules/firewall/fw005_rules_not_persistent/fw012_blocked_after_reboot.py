@@ -61,7 +61,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.boot_firewall import BootFirewall
 from hadoctor.facts.node.cluster_host import Crossing
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.after_boot import worse
 from hadoctor.rule import Findings, rule
@@ -80,6 +80,6 @@ def blocked_after_reboot(
             f"after a reboot {message(one)}",
             evidence(" and ".join(boot.files), one.text),
             why=f"at boot {boot.unit} loads other rules than the active ones",
-            fix=Fix("add the missing rule to that file", (), Applicability.GUIDED),
+            fix=guided("add the missing rule to that file"),
             data=one,
         )

@@ -37,7 +37,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
 from hadoctor.model.network import BITS
 from hadoctor.rule import Findings, When, rule
@@ -56,14 +56,12 @@ def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findin
                 f"no route from {route.own} to {route.peer}: {route.why}{mask}",
                 at=evidence(sh("ip route get {} from {}", route.peer, route.own), route.why),
                 why=f"this node cannot send anything to that node on link {route.link}",
-                fix=Fix(
+                fix=guided(
                     f"give {route.own} the netmask of its network, or add the route"
                     if alone
                     else "remove what forbids it: see 'ip route' and 'ip rule'"
                     if route.forbidden
-                    else "bring up the interface, or add the route",
-                    (),
-                    Applicability.GUIDED,
+                    else "bring up the interface, or add the route"
                 ),
                 about=links(route.link),
                 data=route,

@@ -39,7 +39,7 @@ from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links
 
@@ -65,10 +65,8 @@ def wrong_interface(
             if strict and ":" not in route.own
             else "they may not arrive, or only on another link",
             severity=Severity.ERROR if lost else None,
-            fix=Fix(
-                f"give the network of {route.interface} other addresses, or remove its route to {route.peer}",
-                (),
-                Applicability.GUIDED,
+            fix=guided(
+                f"give the network of {route.interface} other addresses, or remove its route to {route.peer}"
             ),
             about=links(route.link),
             data=route,

@@ -41,7 +41,7 @@ primitive far ocf:pacemaker:remote params server=far.example op monitor interval
 from hadoctor.command import sh
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
@@ -63,11 +63,7 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
             why="anyone with the key can run commands as root on the remote nodes"
             if shared
             else "Pacemaker connects to the remote nodes as hacluster",
-            fix=Fix(
-                sh("chown root:haclient -- {0}; chmod 0640 -- {0}", state.path),
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided(sh("chown root:haclient -- {0}; chmod 0640 -- {0}", state.path)),
         )
 
 

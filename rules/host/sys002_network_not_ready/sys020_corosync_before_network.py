@@ -31,7 +31,7 @@ If something else delays the start of corosync.
 from hadoctor import thing
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import TARGET, WHY, at_boot, waits
@@ -45,10 +45,6 @@ def corosync_before_network(services: Services) -> Findings:
             f"corosync.service does not wait for {TARGET}",
             at=evidence(corosync.origin, f"After={' '.join(corosync.after)}"),
             why=WHY,
-            fix=Fix(
-                f"add a drop-in for corosync.service: [Unit] Wants={TARGET} After={TARGET}",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided(f"add a drop-in for corosync.service: [Unit] Wants={TARGET} After={TARGET}"),
             about=(thing.unit("corosync.service"),),
         )

@@ -43,7 +43,7 @@ from hadoctor import thing
 from hadoctor.facts.node.netsetup import NetworkSetup
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import WHY, at_boot, unawaited, waits
@@ -59,10 +59,6 @@ def interface_not_awaited(services: Services, network: NetworkSetup) -> Findings
             f"the boot does not wait for {link.interface}, which corosync uses ({setting})",
             at=evidence(link.origin, link.line),
             why=WHY,
-            fix=Fix(
-                f"auto {link.interface}" if link.hotplug else "remove `optional: true`",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided(f"auto {link.interface}" if link.hotplug else "remove `optional: true`"),
             about=(thing.interface(link.interface),),
         )

@@ -43,7 +43,7 @@ from hadoctor.facts.node.netsetup import NetworkSetup
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import WHY, at_boot, unawaited, waits
@@ -66,6 +66,6 @@ def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
                 f"the boot does not wait for {listed(names)}: {unit} is disabled",
                 at=evidence(sh("systemctl is-enabled -- {}", unit), "disabled"),
                 why=WHY,
-                fix=Fix(sh("systemctl enable -- {}", unit), (), Applicability.GUIDED),
+                fix=guided(sh("systemctl enable -- {}", unit)),
                 about=(thing.unit(unit),),
             )

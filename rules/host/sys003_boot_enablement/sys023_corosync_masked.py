@@ -37,7 +37,7 @@ Never.
 from hadoctor import thing
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import command
@@ -56,6 +56,6 @@ def corosync_masked(services: Services) -> Findings:
             else "corosync is masked, but pacemaker starts at boot and needs it",
             at=evidence(f"{command(services)} corosync", corosync.state),
             why="after a reboot this node does not rejoin the cluster",
-            fix=Fix("systemctl unmask corosync", (), Applicability.GUIDED),
+            fix=guided("systemctl unmask corosync"),
             about=(thing.unit("corosync"),),
         )

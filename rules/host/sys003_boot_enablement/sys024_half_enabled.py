@@ -37,7 +37,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import command
@@ -56,9 +56,7 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
             f"corosync starts at boot, but pacemaker is {state}",
             at=evidence(f"{command(services)} corosync pacemaker", f"enabled {state}"),
             why="after a reboot this node is a member of the cluster, but cannot run resources",
-            fix=Fix(
-                "enable both or none of them: systemctl enable pacemaker", (), Applicability.GUIDED
-            ),
+            fix=guided("enable both or none of them: systemctl enable pacemaker"),
             about=(thing.unit("pacemaker"),),
         )
     # A unit of Pacemaker starts corosync, an init script does not.
@@ -67,5 +65,5 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
             "pacemaker starts at boot, but corosync, which it needs, does not",
             at=evidence(pacemaker.origin, "pacemaker"),
             why="after a reboot neither of them is running",
-            fix=Fix("enable both or none of them", (), Applicability.GUIDED),
+            fix=guided("enable both or none of them"),
         )

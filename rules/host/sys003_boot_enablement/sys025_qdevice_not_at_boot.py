@@ -56,7 +56,7 @@ quorum {
 from hadoctor import thing
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -74,6 +74,6 @@ def qdevice_not_at_boot(services: Services, corosync: Corosync) -> Findings:
             "corosync.conf has a quorum device, but corosync-qdevice does not start at boot",
             at=evidence(f"{command(services)} corosync-qdevice", "disabled"),
             why="after a reboot this node does not get the vote of the device",
-            fix=Fix("systemctl enable corosync-qdevice", (), Applicability.GUIDED),
+            fix=guided("systemctl enable corosync-qdevice"),
             about=(thing.unit("corosync-qdevice"),),
         )

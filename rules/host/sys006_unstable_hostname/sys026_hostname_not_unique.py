@@ -32,7 +32,7 @@ If every node has a name in the nodelist, and no agent uses the host name.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -51,9 +51,5 @@ def hostname_not_unique(identity: Identity, corosync: Corosync | Unknown) -> Fin
             at=evidence("uname -n", name),
             why=why,
             severity=severity,
-            fix=Fix(
-                "hostnamectl set-hostname NAME, while the cluster is stopped on this node",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided("hostnamectl set-hostname NAME, while the cluster is stopped on this node"),
         )

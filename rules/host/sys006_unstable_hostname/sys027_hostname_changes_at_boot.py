@@ -32,7 +32,7 @@ If every node has a name in the nodelist, and no agent uses the host name.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
 
@@ -51,7 +51,7 @@ def hostname_changes_at_boot(identity: Identity, corosync: Corosync | Unknown) -
             at=evidence("/etc/hostname", stored),
             why=why,
             severity=severity,
-            fix=Fix(_step(own, stored, corosync), (), Applicability.GUIDED),
+            fix=guided(_step(own, stored, corosync)),
         )
 
 

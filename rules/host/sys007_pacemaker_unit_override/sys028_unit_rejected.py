@@ -36,7 +36,7 @@ Never.
 
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import cluster_units
@@ -50,5 +50,5 @@ def unit_rejected(services: Services) -> Findings:
                 f"systemd rejects {unit.name}.service because of a mistake in its files",
                 at=evidence(unit.origin, f"DropInPaths={' '.join(unit.drop_ins)}"),
                 why="the daemon runs until it is stopped, but cannot be started again",
-                fix=Fix(unit.mending, (), Applicability.GUIDED),
+                fix=guided(unit.mending),
             )

@@ -35,7 +35,7 @@ Never: `systemctl daemon-reload` doesn't restart anything.
 from hadoctor.defect import StaleUnit
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import cluster_units
@@ -49,6 +49,6 @@ def unit_not_reloaded(services: Services) -> Findings:
                 f"systemd has not loaded the changed files of {unit.name}.service",
                 at=evidence(unit.origin or unit.path, f"DropInPaths={' '.join(unit.drop_ins)}"),
                 why="the changes take effect only after a daemon-reload or a reboot",
-                fix=Fix("systemctl daemon-reload", (), Applicability.GUIDED),
+                fix=guided("systemctl daemon-reload"),
                 data=StaleUnit(unit.name),
             )

@@ -41,7 +41,7 @@ from hadoctor.defect import UnitSetting
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import changed_units
@@ -61,7 +61,7 @@ def unit_stop_cut_short(services: Services) -> Findings:
                 at=evidence(files[0], f"{name}={value}"),
                 why=why,
                 severity=severity,
-                fix=Fix("use the value of the package", (), Applicability.GUIDED),
+                fix=guided("use the value of the package"),
                 data=UnitSetting(unit.name, name),
             )
 

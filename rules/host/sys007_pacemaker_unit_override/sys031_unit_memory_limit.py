@@ -37,7 +37,7 @@ from hadoctor.defect import UnitSetting
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import amount, listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import changed_units
@@ -51,6 +51,6 @@ def unit_memory_limit(services: Services) -> Findings:
                 f"{unit.name}.service may use only {amount(unit.memory_max)} of memory, set in {listed(files)}",
                 at=evidence(files[0], f"MemoryMax={amount(unit.memory_max)}"),
                 why="if it needs more, the kernel kills the daemon, and the node is fenced",
-                fix=Fix("remove the limit", (), Applicability.GUIDED),
+                fix=guided("remove the limit"),
                 data=UnitSetting(unit.name, "MemoryMax"),
             )

@@ -6,7 +6,7 @@ The cluster's daemons lack something on this host: free space, memory, a folder,
 from hadoctor.command import sh
 from hadoctor.facts.node.files import FileState
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.thing import file
 
 MIB = 1024 * 1024
@@ -26,11 +26,7 @@ def refuses(
         at=evidence(sh("ls -ld -- {}", state.path), state.listed),
         why=why,
         severity=severity,
-        fix=Fix(
-            sh("chown {0} -- {1}; chmod {2} -- {1}", owner, state.path, mode),
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided(sh("chown {0} -- {1}; chmod {2} -- {1}", owner, state.path, mode)),
         about=(file(state.path),),
     )
 

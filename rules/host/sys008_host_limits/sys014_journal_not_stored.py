@@ -29,7 +29,7 @@ If a program that hadoctor doesn't know sends the logs to another host.
 
 from hadoctor.facts.node.log import LogStorage
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 
@@ -41,5 +41,5 @@ def journal_not_stored(journal: LogStorage) -> Findings:
             at=evidence(journal.origin or "/var/log/journal", journal.line),
             why="after a node was fenced, its logs are missing",
             severity=Severity.WARNING if journal.storage != "auto" else Severity.INFO,
-            fix=Fix("Storage=persistent in /etc/systemd/journald.conf", (), Applicability.GUIDED),
+            fix=guided("Storage=persistent in /etc/systemd/journald.conf"),
         )

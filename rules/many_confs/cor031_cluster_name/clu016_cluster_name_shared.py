@@ -49,7 +49,7 @@ totem {
 """
 
 from hadoctor.facts.fleet import Fleet
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.clusters import Cluster, groups
 from hadoctor.rule import Findings, rule
 
@@ -80,5 +80,5 @@ def cluster_name_shared(fleet: Fleet) -> Findings:
                 if grave
                 else "programs that identify a cluster by its name cannot tell them apart",
                 severity=Severity.WARNING if grave else Severity.INFO,
-                fix=Fix("use a different name for each cluster", (), Applicability.GUIDED),
+                fix=guided("use a different name for each cluster"),
             )

@@ -68,7 +68,7 @@ totem {
 """
 
 from hadoctor.facts.fleet import Fleet
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.clusters import clashes, groups
 from hadoctor.rule import Findings, rule
 
@@ -87,5 +87,5 @@ def multicast_address_shared(fleet: Fleet) -> Findings:
                 at=mine.at,
                 notes=(Note(other.at, f"{owner.label}, port {other.port}"),),
                 why="in one network each receives the messages of the other; udp also uses the port below",
-                fix=Fix("use different ports or addresses", (), Applicability.GUIDED),
+                fix=guided("use different ports or addresses"),
             )

@@ -55,7 +55,7 @@ from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.names import Names
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
@@ -100,7 +100,7 @@ def address_not_on_host(
             *also([e.span for e in away], "here too"),
         ),
         why="the link never comes up",
-        fix=Fix("use the address of this node on that link", (), Applicability.GUIDED),
+        fix=guided("use the address of this node on that link"),
         about=links(*(link for link, entry in here[0].addresses.items() if entry in away)),
     )
 
@@ -126,11 +126,7 @@ def _on_the_node(corosync: Corosync, here: Here, no_ipv6: bool) -> Findings:
                 f"IPv6 is switched off, so this host lacks {entry.pair.key} {shown(entry.text, literal)}",
                 at=entry.span,
                 why="the link never comes up",
-                fix=Fix(
-                    f"set {NO_IPV6}=0 with sysctl, then restart the interface",
-                    (),
-                    Applicability.GUIDED,
-                ),
+                fix=guided(f"set {NO_IPV6}=0 with sysctl, then restart the interface"),
                 about=links(link),
             )
         else:
@@ -147,15 +143,13 @@ def _on_the_node(corosync: Corosync, here: Here, no_ipv6: bool) -> Findings:
                 " own file"
                 if near
                 else "the link never comes up",
-                fix=Fix(
+                fix=guided(
                     f"correct the address of '{entry.text}' in the hosts file"
                     if isinstance(parse(entry.text), Name)
                     else f"this host has the address of '{owners[0].label}': correct its host name"
                     f" '{here.identity.hostname}', or the nodelist on all nodes"
                     if mistaken
-                    else _either(literal, beside),
-                    (),
-                    Applicability.GUIDED,
+                    else _either(literal, beside)
                 ),
                 about=links(link),
                 data=WrongHosts((entry.text,)) if isinstance(parse(entry.text), Name) else None,

@@ -52,7 +52,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.names import Names
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, When, rule
@@ -93,7 +93,7 @@ def link_interface_down(
             f"{interface.name} {state}; it has {entry.pair.key} {shown(entry.text, literal)}",
             at=entry.span,
             why="this link cannot send or receive",
-            fix=Fix(cure, (), Applicability.GUIDED),
+            fix=guided(cure),
             about=(*links(link), Thing(Kind.INTERFACE, interface.name)),
             data=interface,
         )

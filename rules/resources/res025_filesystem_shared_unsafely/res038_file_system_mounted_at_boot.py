@@ -45,7 +45,7 @@ property stonith-enabled=false
 from hadoctor.command import sh
 from hadoctor.facts.node.boot_mounts import BootMounts
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.fstab import FSTAB
 from hadoctor.model.pacemaker.boot_mounts import twice
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -67,6 +67,6 @@ def file_system_mounted_at_boot(pacemaker: Pacemaker, boot: BootMounts) -> Findi
             (Note(evidence(unit or FSTAB, one.mount.text), "mounts it at boot"),),
             "a booting node mounts it even if another node has it mounted",
             severity=Severity.WARNING if one.resource.clone else None,
-            fix=Fix(f"on every node: {what}", (), Applicability.GUIDED),
+            fix=guided(f"on every node: {what}"),
             data=one,
         )

@@ -12,7 +12,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.stack import Stack
-from hadoctor.finding import Applicability, Finding, Fix, Note
+from hadoctor.finding import Finding, Note, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.device import off
 from hadoctor.thing import daemon
@@ -51,7 +51,7 @@ def not_running(
         at=at,
         why=why,
         notes=notes,
-        fix=Fix(remedy or _remedy(name, unit, start or name), (), Applicability.GUIDED),
+        fix=guided(remedy or _remedy(name, unit, start or name)),
         about=(daemon(name),),
     )
 

@@ -33,7 +33,7 @@ from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import OTHERS, Stack
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon
 
@@ -55,13 +55,11 @@ def daemon_suspended(stack: Stack) -> Findings:
             f"{name} is suspended by a signal (process {', '.join(map(str, pids))})",
             at=evidence(f"/proc/{pids[0]}/status", "State: T (stopped)"),
             why="it does nothing until it continues",
-            fix=Fix(
+            fix=guided(
                 sh(
                     "find out who suspended it; kill -CONT {} lets it continue",
                     [str(pid) for pid in pids],
-                ),
-                (),
-                Applicability.GUIDED,
+                )
             ),
             about=(daemon(name),),
             layer="pacemaker" if name.startswith("pacemaker") else LAYER.get(name, ""),

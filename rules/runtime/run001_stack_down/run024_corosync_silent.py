@@ -43,7 +43,7 @@ from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon
 
@@ -72,10 +72,8 @@ def corosync_silent(
             f"corosync runs (process {corosync.pid}), but in a network namespace of its own",
             at=evidence(*isolating[0]),
             why="neither the other nodes nor the programs of this host can reach it",
-            fix=Fix(
-                "remove that line; then: systemctl daemon-reload && systemctl restart corosync",
-                (),
-                Applicability.GUIDED,
+            fix=guided(
+                "remove that line; then: systemctl daemon-reload && systemctl restart corosync"
             ),
             about=(daemon("corosync"),),
         )

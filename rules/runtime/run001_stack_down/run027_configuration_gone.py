@@ -34,7 +34,7 @@ from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import CONF, Stack
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon, file
 
@@ -46,7 +46,7 @@ def configuration_gone(
     corosync = stack.corosync
     if stack.configured or (corosync is not None and corosync.configuration not in ("", CONF)):
         return
-    fix = Fix(f"copy {CONF} from another node", (), Applicability.GUIDED)
+    fix = guided(f"copy {CONF} from another node")
     if corosync is not None:
         yield Finding(
             f"corosync runs (process {corosync.pid}), but {CONF} is gone",

@@ -33,7 +33,7 @@ from hadoctor.condition import Condition
 from hadoctor.defect import RefusedReload
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import MAP
@@ -53,8 +53,6 @@ def reload_rejected(running: RunningMap) -> Findings:
         "corosync rejected its file at the last reload (corosync-cfgtool -R)",
         at=evidence(MAP, running.line(READING)),
         why="it keeps the old settings, but cannot start with this file",
-        fix=Fix(
-            "see what corosync -t reports, correct it, and reload again", (), Applicability.GUIDED
-        ),
+        fix=guided("see what corosync -t reports, correct it, and reload again"),
         data=RefusedReload(),
     )

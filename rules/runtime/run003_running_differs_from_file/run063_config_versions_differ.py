@@ -36,7 +36,7 @@ While you roll out a change.
 from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import MAP
@@ -51,9 +51,7 @@ def config_versions_differ(running: RunningMap) -> Findings:
             f"the nodes have read files with different config_version: {versions}",
             at=evidence(MAP, "runtime.members.*.config_version"),
             why="a node with a lower version than the others stops at its next start",
-            fix=Fix(
-                "copy the right corosync.conf to all nodes, then run corosync-cfgtool -R once",
-                (),
-                Applicability.GUIDED,
+            fix=guided(
+                "copy the right corosync.conf to all nodes, then run corosync-cfgtool -R once"
             ),
         )

@@ -15,7 +15,7 @@ from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.routes import Route
 from hadoctor.facts.node.running import RunningMap, number
-from hadoctor.finding import Applicability, Fix, Note
+from hadoctor.finding import Fix, Note, guided
 
 COMPARE = "hadoctor diagnose --all"
 NOTICED = 30.0
@@ -29,7 +29,7 @@ class Lead(NamedTuple):
 
     @property
     def fix(self) -> Fix:
-        return Fix(self.step, (), Applicability.GUIDED)
+        return guided(self.step)
 
 
 def forming(running: RunningMap, log: Log | Unknown) -> Lead | None:

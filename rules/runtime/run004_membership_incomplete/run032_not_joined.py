@@ -46,7 +46,7 @@ In the first half minute after the node was started.
 from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Fix, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import node
 
@@ -80,4 +80,4 @@ def not_joined(running: RunningMap, cluster: ClusterState) -> Findings:
 
 def _look_there(name: str) -> Fix:
     """Only the node itself can tell more."""
-    return Fix(f"on {name}: hadoctor diagnose", (), Applicability.GUIDED)
+    return guided(f"on {name}: hadoctor diagnose")

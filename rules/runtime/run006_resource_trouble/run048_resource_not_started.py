@@ -54,7 +54,7 @@ from hadoctor.facts.node.copies import plain
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.reasons import words
 from hadoctor.facts.stopped import Explanation
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
@@ -127,11 +127,7 @@ def _stopped(
             ),
         ),
         why=why,
-        fix=Fix(
-            sh("correct that; then: crm_resource --refresh --resource={}", copies.id),
-            (),
-            Applicability.GUIDED,
-        )
+        fix=guided(sh("correct that; then: crm_resource --refresh --resource={}", copies.id))
         if unfit
         else None,
         severity=doubtful if still.doubt and not unfit else Severity.ERROR,

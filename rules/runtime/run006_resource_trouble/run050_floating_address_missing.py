@@ -67,7 +67,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource, plain
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import recurring
 from hadoctor.model.pacemaker.vip import addresses
@@ -111,7 +111,7 @@ def floating_address_missing(
             else "clients get no answer until the next monitor notices it"
             if watched
             else "clients get no answer, and the cluster does not notice it: the resource has no monitor",
-            fix=Fix(f"restart it, and what depends on it: {restart}", (), Applicability.GUIDED)
+            fix=guided(f"restart it, and what depends on it: {restart}")
             if managed and not watched
             else None,
             about=resources(copies.id),

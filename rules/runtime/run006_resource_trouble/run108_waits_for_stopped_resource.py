@@ -48,7 +48,7 @@ from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.stopped import Explanation
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, When, rule
@@ -78,6 +78,6 @@ def waits_for_stopped_resource(cluster: ClusterState, pacemaker: Pacemaker) -> F
             f"{quoted(names)} cannot run while '{first}' is stopped",
             at=shown(f'id="{names[0]}" role="Stopped"'),
             why="; ".join(f"{name}: {next(explanation.waits(name))}" for name in names[:3]),
-            fix=Fix(f"start '{first}' by removing its target-role", (), Applicability.GUIDED),
+            fix=guided(f"start '{first}' by removing its target-role"),
             about=resources(first, *down[first].first.parents),
         )

@@ -43,7 +43,7 @@ from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, node
 
@@ -91,18 +91,16 @@ def fencing_failed(
             if nodes and state is None
             else "the next fencing may fail as well",
             severity=Severity.ERROR if lost else None,
-            fix=Fix(
+            fix=guided(
                 f"correct its fence device{tested}, then fence it: "
                 + sh("stonith_admin --reboot={}", target)
                 if lost
                 else f"test its fence device: {test}"
                 if used
-                else sh("test its fence device, which stonith_admin --list={} names", target),
-                (),
-                Applicability.GUIDED,
+                else sh("test its fence device, which stonith_admin --list={} names", target)
             )
             if state is not None or not nodes
-            else Fix(sh("stonith_admin --cleanup --history={}", target), (), Applicability.GUIDED),
+            else guided(sh("stonith_admin --cleanup --history={}", target)),
             about=(node(target), *(() if isinstance(running, Unknown) else links(*running.links))),
             data=FailedFencing(target),
         )

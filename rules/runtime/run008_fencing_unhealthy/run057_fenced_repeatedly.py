@@ -45,7 +45,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import node
 
@@ -80,17 +80,13 @@ def fenced_repeatedly(
             notes=tuple(_logged(log, target)),
             why="each time it came back with the fault that it was fenced for",
             severity=Severity.ERROR if again and away else Severity.INFO if ago > WITHIN else None,
-            fix=Fix(
+            fix=guided(
                 sh(
                     "stop this until the fault is corrected: crm_attribute --node={} --name=maintenance --update=true",
                     target,
                 )
                 if again and not kept
-                else sh(
-                    "when the fault is corrected: stonith_admin --cleanup --history={}", target
-                ),
-                (),
-                Applicability.GUIDED,
+                else sh("when the fault is corrected: stonith_admin --cleanup --history={}", target)
             ),
             about=(node(target),),
         )

@@ -49,7 +49,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.stack import Stack
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.fence_device import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
@@ -86,10 +86,8 @@ def sbd_disk_not_watched(
                 f"'{disk.path}' has no slot for {names}",
                 at=listed(disk),
                 why="sbd does not watch the disk there: it cannot be used to fence the node",
-                fix=Fix(
-                    "compare SBD_DEVICE on all nodes; then restart the cluster on that node",
-                    (),
-                    Applicability.GUIDED,
+                fix=guided(
+                    "compare SBD_DEVICE on all nodes; then restart the cluster on that node"
                 ),
                 about=tuple(map(thing.node, missing)),
             )

@@ -63,7 +63,7 @@ from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.sbd_disks import LEFT, SbdDisks
 from hadoctor.facts.node.stack import Stack
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 from . import listed, own_name
@@ -91,7 +91,5 @@ def sbd_waits_for_clear(
                 f" from '{slot.sender}'",
                 at=listed(disk, slot),
                 why="SBD_STARTMODE is 'clean': an administrator has to clear it",
-                fix=Fix(
-                    f"find out why the node was fenced, then: {clear}", (), Applicability.GUIDED
-                ),
+                fix=guided(f"find out why the node was fenced, then: {clear}"),
             )

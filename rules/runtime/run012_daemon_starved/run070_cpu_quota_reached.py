@@ -36,7 +36,7 @@ from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 
@@ -58,9 +58,7 @@ def cpu_quota_reached(cpu: CpuTime) -> Findings:
                 f" {unit} may use only {quota.share:.0%} of a CPU",
                 at=evidence(f"/sys/fs/cgroup{quota.group}/cpu.stat", f"nr_throttled {quota.held}"),
                 why="corosync does not pass on the token while it is paused",
-                fix=Fix(
-                    sh("systemctl set-property -- {} CPUQuota=", unit), (), Applicability.GUIDED
-                )
+                fix=guided(sh("systemctl set-property -- {} CPUQuota=", unit))
                 if unit.endswith((".service", ".slice"))
                 else None,
             )

@@ -40,7 +40,7 @@ from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import percent
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 from . import paused
@@ -62,9 +62,5 @@ def cpu_stolen(cpu: CpuTime, log: Log) -> Findings:
             f"the hypervisor withholds {percent(cpu.stolen, 1)} of the CPU time, and corosync was paused",
             at=evidence("/proc/stat", f"steal {cpu.stolen:.2f}"),
             why="the host of this virtual machine is overloaded, or limits it",
-            fix=Fix(
-                "reserve CPU time for this machine on its host, or move it to another host",
-                (),
-                Applicability.GUIDED,
-            ),
+            fix=guided("reserve CPU time for this machine on its host, or move it to another host"),
         )

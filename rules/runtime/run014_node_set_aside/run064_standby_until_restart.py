@@ -43,7 +43,7 @@ from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.shell import shell_of
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.rule import Findings, When, rule
@@ -71,9 +71,7 @@ def standby_until_restart(
                 if state == "standby"
                 else "the cluster does not start, stop or monitor resources there",
                 severity=None if left else Severity.ERROR,
-                fix=Fix(
-                    shell_of(identity).end_transient(node.name, state), (), Applicability.GUIDED
-                ),
+                fix=guided(shell_of(identity).end_transient(node.name, state)),
                 about=(thing.node(node.name),),
                 data=SetAside(node.name, state),
             )

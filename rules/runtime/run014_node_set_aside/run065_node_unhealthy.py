@@ -50,7 +50,7 @@ from hadoctor import thing
 from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 
@@ -72,10 +72,8 @@ def node_unhealthy(cluster: ClusterState, pacemaker: Pacemaker) -> Findings:
                 ),
                 why=f"node-health-strategy is '{strategy(pacemaker)}'",
                 severity=None if left else Severity.ERROR,
-                fix=Fix(
-                    "see which attribute #health… is set (crm_mon -1 -A), and correct the cause",
-                    (),
-                    Applicability.GUIDED,
+                fix=guided(
+                    "see which attribute #health… is set (crm_mon -1 -A), and correct the cause"
                 ),
                 about=(thing.node(node.name),),
             )

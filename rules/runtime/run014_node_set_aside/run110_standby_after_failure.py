@@ -41,7 +41,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.codes import said as told
 from hadoctor.facts.node.copies import plain
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 
@@ -64,7 +64,7 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
                 notes=tuple(Note(shown(f'id="{one.resource}"'), told(one)) for one in failures),
                 why="the cluster runs no resources there until the failure is cleaned up",
                 severity=None if left else Severity.ERROR,
-                fix=Fix(f"correct the cause; then: {cleanup}", (), Applicability.GUIDED),
+                fix=guided(f"correct the cause; then: {cleanup}"),
                 about=(
                     thing.node(node.name),
                     *thing.resources(*(plain(one.resource) for one in failures)),

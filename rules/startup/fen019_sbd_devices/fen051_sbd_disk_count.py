@@ -40,7 +40,7 @@ SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 """
 
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 from . import joined
@@ -59,14 +59,14 @@ def sbd_disk_count(sbd: SbdFile) -> Findings:
             f"SBD_DEVICE contains '{repeated}' twice",
             written.at,
             why="it is still only one disk, and fails as one",
-            fix=Fix("list each disk once", (), Applicability.GUIDED),
+            fix=guided("list each disk once"),
         )
     elif len(devices) > MOST:
         yield Finding(
             f"SBD_DEVICE has {len(devices)} disks; the maximum is {MOST}",
             written.at,
             why="SBD does not start",
-            fix=Fix("keep three of them", (), Applicability.GUIDED),
+            fix=guided("keep three of them"),
         )
     elif len(devices) == 2:
         yield Finding(
@@ -74,5 +74,5 @@ def sbd_disk_count(sbd: SbdFile) -> Findings:
             written.at,
             why="if one of them fails, no node can be fenced",
             severity=Severity.WARNING,
-            fix=Fix("add a third disk", (), Applicability.GUIDED),
+            fix=guided("add a third disk"),
         )

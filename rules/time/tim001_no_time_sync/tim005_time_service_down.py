@@ -34,7 +34,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.clock import Clock, TimeDaemon
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, Unchecked
+from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.rule import Findings, rule
 
 WHY = (
@@ -59,7 +59,7 @@ def time_service_down(clock: Clock) -> Findings:
             "no time service is installed (chronyd, ntpd or systemd-timesyncd)",
             at=evidence("/proc/*/comm"),
             why=WHY,
-            fix=Fix("install and enable chrony", (), Applicability.GUIDED),
+            fix=guided("install and enable chrony"),
         )
 
 
@@ -76,9 +76,5 @@ def _stopped(daemons: tuple[TimeDaemon, ...]) -> Finding:
         notes=(Note(evidence("chronyd -p", rejected), "error in its configuration"),)
         * bool(rejected),
         why=WHY,
-        fix=Fix(
-            f"correct what chronyd -p reports, then {start}" if rejected else start,
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided(f"correct what chronyd -p reports, then {start}" if rejected else start),
     )

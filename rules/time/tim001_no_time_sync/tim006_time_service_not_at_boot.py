@@ -31,7 +31,7 @@ If something else starts the service, such as a configuration management tool.
 from hadoctor.command import sh
 from hadoctor.facts.node.clock import Clock
 from hadoctor.facts.node.place import evidence
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 
 
@@ -45,5 +45,5 @@ def time_service_not_at_boot(clock: Clock) -> Findings:
             f"{daemon.label} is running, but does not start at boot",
             at=evidence(sh("systemctl is-enabled -- {}", daemon.unit), "disabled"),
             why="after a reboot no program keeps the clock right",
-            fix=Fix(sh("systemctl enable -- {}", daemon.unit), (), Applicability.GUIDED),
+            fix=guided(sh("systemctl enable -- {}", daemon.unit)),
         )

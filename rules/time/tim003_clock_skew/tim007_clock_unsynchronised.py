@@ -42,7 +42,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.clock import Clock
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
-from hadoctor.finding import Applicability, Finding, Fix, Severity, Unchecked
+from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import Thing, interface
@@ -82,11 +82,7 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
         message,
         at=at,
         why="the clock drifts away from those of the other nodes",
-        fix=Fix(
-            "configure time sources that this node can reach (UDP port 123)",
-            (),
-            Applicability.GUIDED,
-        ),
+        fix=guided("configure time sources that this node can reach (UDP port 123)"),
         about=() if isinstance(interfaces, Unknown) else _ways(state.servers, interfaces),
     )
 

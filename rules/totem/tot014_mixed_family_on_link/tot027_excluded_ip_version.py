@@ -51,7 +51,7 @@ nodelist {
 * the daemon, `corosync -t`, and started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
 from hadoctor.model.resolved_addresses import Use, uses
@@ -84,7 +84,7 @@ def excluded_ip_version(corosync: Corosync) -> Findings:
         notes=also([use.entry.span for use in bad], "here too"),
         why=why,
         blocks=blocks,
-        fix=Fix("set ip_version, or use other addresses", (), Applicability.GUIDED),
+        fix=guided("set ip_version, or use other addresses"),
     )
 
 

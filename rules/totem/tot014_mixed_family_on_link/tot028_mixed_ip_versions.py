@@ -53,7 +53,7 @@ nodelist {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Note, Severity
+from hadoctor.finding import Blocks, Finding, Note, Severity, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -76,5 +76,5 @@ def mixed_ip_versions(corosync: Corosync) -> Findings:
                 notes=(Note(first.entry.span, "the other one"),),
                 why="corosync rejects the whole file: a link must use one IP version",
                 blocks=Blocks.LOAD,
-                fix=Fix("use one IP version on the link", (), Applicability.GUIDED),
+                fix=guided("use one IP version on the link"),
             )

@@ -46,7 +46,7 @@ nodelist {
 * the daemon, `corosync -t`, and started
 """
 
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule
@@ -78,6 +78,6 @@ def ipv6_without_nodeid(corosync: Corosync) -> Findings:
             at=node.span,
             why="corosync cannot generate a nodeid from an IPv6 address",
             blocks=Blocks.START if old and group else Blocks.LOAD,
-            fix=Fix("give every node a nodeid", (), Applicability.GUIDED),
+            fix=guided("give every node a nodeid"),
         )
         return
