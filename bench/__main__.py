@@ -145,9 +145,10 @@ def pacemaker(folder: Path) -> list[Aim]:
     found, dearer = resources.growth(folder)
     table("how the cost grows", found, "hadoctor check, 2000 resources")
     aims.append(Aim("a resource among 20,000 / among 2,000", dearer, 1.3))
-    found, ratio = nodes.one_and_many(folder, 2)
-    table("saved nodes of a cluster with 1000 resources", found, "1 node")
-    aims.append(Aim("50 saved nodes / 1 saved node", ratio, 4))
+    for command in ("check", "diagnose"):
+        found, ratio = nodes.one_and_many(folder, 2, command)
+        table(f"{command} on saved nodes of a cluster with 1000 resources", found, "1 node")
+        aims.append(Aim(f"{command}: 50 saved nodes / 1 saved node", ratio, 4))
     print("\n20 MB of nonsense")
     for name, (seconds, memory) in resources.hostile(folder).items():
         print(f"  {name:<32} {seconds:8.3f} s CPU   {memory:.0f} MB")

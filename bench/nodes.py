@@ -36,13 +36,13 @@ PRIMITIVE = """\
 """
 
 
-def one_and_many(folder: Path, rounds: int) -> tuple[dict[str, float], float]:
+def one_and_many(folder: Path, rounds: int, command: str) -> tuple[dict[str, float], float]:
     """CPU seconds for one node and for all of them, and the ratio."""
     files = [folder / f"node{number}.json" for number in range(1, NODES + 1)]
     conf, cib, state = _conf(), _cib(), _state()
     for number, file in enumerate(files, 1):
         file.write_text(dump(_node(number, conf, cib, state)))
-    hadoctor = [*beside("hadoctor"), "check", "--format", "brief"]
+    hadoctor = [*beside("hadoctor"), command, "--format", "brief"]
     runs = {
         "1 node": lambda: cpu([*hadoctor, str(files[0])]),
         f"{NODES} nodes": lambda: cpu([*hadoctor, *map(str, files)]),

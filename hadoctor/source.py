@@ -8,13 +8,16 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import MutableSequence
-from functools import cached_property
+from functools import cached_property, lru_cache
 
 from hadoctor.util.record import NamedTuple
 from hadoctor.util.secret import secrets, starred
 
 LARGE = 1_000_000
 """From this size on, saving memory is worth an import."""
+
+_secrets_in = lru_cache(maxsize=8)(secrets)
+"""The nodes of a cluster have the same texts under different names."""
 
 
 class Source:
@@ -58,7 +61,7 @@ class Source:
 
     @cached_property
     def _secrets(self) -> list[tuple[int, int]]:
-        return secrets(self.data)
+        return _secrets_in(self.data)
 
     def secrets_within(self, start: int, end: int) -> list[tuple[int, int]]:
         """The places of the secrets that lie in a range, even in part."""

@@ -73,26 +73,24 @@ class RunningMap(NamedTuple):
     @property
     def nodes(self) -> tuple[RunningNode, ...]:
         """The running nodelist."""
-        found: dict[int, dict[str, str]] = {}
-        for key, value in self.keys.items():
-            match = _NODE.fullmatch(key)
-            if match:
-                found.setdefault(int(match[1]), {})[match[2]] = value
-        return tuple(
-            RunningNode(
-                position,
-                number(keys.get("nodeid")),
-                keys.get("name") or keys.get("ring0_addr") or f"node {keys.get('nodeid', '?')}",
-                number(keys.get("quorum_votes", "1")),
-            )
-            for position, keys in sorted(found.items())
-        )
+        positions = {int(match[1]) for key in self.keys if (match := _NODE.fullmatch(key))}
+        return tuple(map(self._node, sorted(positions)))
 
     @property
     def own(self) -> RunningNode | None:
         """This node."""
-        position = self.keys.get("nodelist.local_node_pos")
-        return next((n for n in self.nodes if str(n.position) == position), None)
+        position = self.keys.get("nodelist.local_node_pos", "")
+        start = f"nodelist.node.{position}."
+        match = next((_NODE.fullmatch(key) for key in self.keys if key.startswith(start)), None)
+        return self._node(int(match[1])) if match else None
+
+    def _node(self, position: int) -> RunningNode:
+        nodeid, name, address, votes = (
+            self.keys.get(f"nodelist.node.{position}.{key}")
+            for key in ("nodeid", "name", "ring0_addr", "quorum_votes")
+        )
+        name = name or address or f"node {'?' if nodeid is None else nodeid}"
+        return RunningNode(position, number(nodeid), name, 1 if votes is None else number(votes))
 
     @property
     def own_id(self) -> int:
