@@ -44,6 +44,7 @@ totem {
 * the daemon, with a changed file and after a reload
 """
 
+from hadoctor.condition import Condition
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drift import Difference, differences
@@ -63,7 +64,7 @@ from . import MAP
 MOST = 20
 
 
-@rule("RUN061", severity=Severity.WARNING, layer="corosync")
+@rule("RUN061", severity=Severity.WARNING, layer="corosync", shows=Condition.STALE_SETTINGS)
 def settings_not_applied(
     corosync: Corosync,
     running: RunningMap,

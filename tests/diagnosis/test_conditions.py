@@ -1,0 +1,84 @@
+"""Rules, conditions and the graph fit together, and a warning is only blamed if it is guilty."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+import hadoctor.diagnosis
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.graph import UNSEEN
+from hadoctor.engine.registry import files, rule_of
+from hadoctor.finding import Severity
+from hadoctor.thing import daemon, links, node, port, resources
+from tests.test_cause import found, tree
+
+
+def test_the_diagnosis_names_no_rule():
+    sources = Path(hadoctor.diagnosis.__file__).parent.glob("*.py")
+    assert [
+        code for one in sources for code in re.findall(r"[A-Z]{2,}\d{3}", one.read_text())
+    ] == []
+
+
+def test_a_rule_shows_each_condition_that_can_be_seen():
+    shown = Condition.NONE
+    for file in files():
+        shown |= rule_of(file.code).shows
+    assert ~shown == UNSEEN
+
+
+def test_exceptions_name_existing_rules():
+    rules = [rule_of(file.code) for file in files()]
+    named = {code for one in rules for code in (*one.explains, *one.clues)}
+    assert [code for code in named if not any(one.within((code,)) for one in rules)] == []
+
+
+MISSING, NO_QUORUM = found("RUN029", node("b"), *links(0)), found("RUN002", *links(0))
+STOPPED = found("RUN048", *resources("web"))
+
+
+def test_a_missing_two_node_is_why_the_survivor_stops():
+    assert tree(STOPPED, NO_QUORUM, MISSING, found("QUO001")) == [
+        ("RUN029", []),
+        ("QUO001", ["RUN002", "RUN048"]),
+    ]
+
+
+def test_a_missing_two_node_does_not_hide_why_the_node_is_lost():
+    blocked = found("FW001", port("udp", 5405), *links(0))
+    assert tree(found("QUO001"), NO_QUORUM, MISSING, blocked) == [
+        ("FW001", ["RUN029"]),
+        ("QUO001", ["RUN002"]),
+    ]
+
+
+@pytest.mark.parametrize("code", ["QUO001", "RUN030"])
+def test_missing_votes_explain_nothing_while_there_is_quorum(code):
+    assert tree(found(code), STOPPED) == [("RUN048", []), (code, [])]
+
+
+@pytest.mark.parametrize("code", ["SYS010", "SYS013", "NET103", "RUN057", "RUN071", "QUO017"])
+def test_a_warning_that_is_often_harmless_explains_no_error(code):
+    errors = MISSING, NO_QUORUM, STOPPED, found("RUN017", daemon("corosync"))
+    assert [one.code for one in errors if (code, [one.code]) in tree(found(code), one)] == []
+
+
+def test_an_error_that_its_rule_has_lowered_explains_no_error():
+    blocked = found("FW001", severity=Severity.WARNING)
+    harmless = blocked._replace(finding=blocked.finding._replace(severity=Severity.WARNING))
+    assert tree(harmless, MISSING) == [("RUN029", []), ("FW001", [])]
+    # The user's setting changes how much it counts, not what it does.
+    assert tree(blocked, MISSING) == [("FW001", ["RUN029"])]
+
+
+def test_an_info_finding_explains_nothing():
+    assert tree(found("QUO001", severity=Severity.INFO), NO_QUORUM) == [("RUN002", [])]
+
+
+def test_a_start_problem_explains_nothing_while_the_daemon_runs():
+    assert ("SEC005", []) in tree(found("SEC005"), MISSING, STOPPED)
+
+
+def test_a_log_line_explains_nothing_that_is_wrong_now():
+    assert len(tree(found("RUN038", severity=Severity.ERROR), STOPPED)) == 2
