@@ -6,6 +6,7 @@ import os
 import select
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 
@@ -15,16 +16,19 @@ from hadoctor.cli.watch import run_watch
 from tests.cli.test_check import BAD, GOOD
 
 
-def test_a_pipe_gets_only_changes(capsys):
+def test_a_pipe_gets_only_changes(capsys, monkeypatch):
     events = iter([GOOD, BAD, BAD, SystemExit(3), GOOD, KeyboardInterrupt()])
 
-    def look():
+    def look(looker, progress):
         if isinstance(event := next(events), BaseException):
             raise event
-        return hadoctor.check(str(event), settings={"select": ["COR006"]}), lambda: print("board")
+        return SimpleNamespace(report=hadoctor.check(str(event), settings={"select": ["COR006"]}))
 
+    monkeypatch.setattr("hadoctor.cli.watch.Looker.look", look)
+    monkeypatch.setattr("hadoctor.cli.watch.write", lambda *_: print("board"))
+    monkeypatch.setattr("hadoctor.cli.watch.write_outputs", lambda *_: None)
     with pytest.raises(SystemExit) as ended:
-        run_watch(look, Options(), 0)
+        run_watch(Options(no_config=True), None, 0)
     words = [word for word in capsys.readouterr().out.split() if word in ("board", "new:", "gone:")]
     assert (ended.value.code, words) == (0, ["board", "new:", "board", "gone:", "board"])
 
