@@ -116,11 +116,11 @@ def _unpacked(name: str, data: bytes, kind: str) -> Recognised:
     if why := foreign.binary(data) or too_large("", data):
         return Recognised("", why)
     found = Recognised(kind, "", data, data)
-    if _may_be_altered(data):
+    if _may_be_altered(data) and not foreign.structured(_text(data[:_HEAD])):
         from hadoctor.inputs.restore import restore
 
         text, alterations = restore(data)
-        if alterations and not foreign.structured(_text(data[:_HEAD])):
+        if alterations:
             found = found._replace(restored=text.encode("latin-1"), alterations=alterations)
     if not kind:
         kind, why, *_ = _identify(name, _text(found.restored))
