@@ -9,6 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from hadoctor.repair.procedures.on_nodes import fetch, on_each, send
+
 from .by_hand import follow
 from .cluster import Cluster
 from .faults import CONF, KEY
@@ -151,6 +153,29 @@ def test_a_weak_key(cluster: Cluster) -> None:
     assert follow(cluster, cluster.nodes[0])
     one_cluster(cluster)
     assert "\0" not in cluster.nodes[1].sh(f"head -c 8 {KEY}").out
+
+
+def test_a_port_that_a_reload_has_not_changed(cluster: Cluster) -> None:
+    """The daemon shows the new port, but listens on the old one."""
+    for node in cluster.nodes:
+        conf(node, "s/^totem {/&\\n interface {\\n  linknumber: 0\\n  mcastport: 5600\\n }/")
+    one = cluster.nodes[0]
+    one.sh("corosync-cfgtool -R", check=True)
+    assert "mcastport is '5405', but '5600'" in " ".join(one.hadoctor("diagnose").out.split())
+    assert "systemctl stop corosync" in follow(cluster, one)
+    one_cluster(cluster)
+    assert ":5600 " in one.sh("ss -H -l -u -n").out
+
+
+@pytest.mark.parametrize("path", ["/run/a key'$(touch hit)"])
+def test_a_file_with_an_unusual_path_is_copied(cluster: Cluster, path: str) -> None:
+    one, two = cluster.nodes
+    one.write(path, "secret")
+    peers, back = [two.name], f"{path}.new"
+    one.run("bash", "-ec", on_each(peers, send(peers, path), fetch(peers, path, back)), check=True)
+    for node, copy in ((two, path), (one, back)):
+        assert node.run("stat", "-c", "%a %s", copy).out == "600 6\n"
+        assert node.sh("test -e hit -o -e /root/hit").code == 1
 
 
 def test_a_hosts_file_that_is_right(cluster: Cluster) -> None:

@@ -91,6 +91,14 @@ CASES = (
         clear=AS_BEFORE,
     ),
     _case(
+        "procedures.ghost.ghost",
+        "remove the node x$(touch /run/hit) y from Pacemaker",
+        """cibadmin -C -o nodes -X '<node id="78" uname="x$(touch /run/hit) y"/>'""",
+        ("crm_node --force --remove",),
+        fails=("ping", "grep"),
+        check="test ! -e /run/hit && ssh root@n2 test ! -e /run/hit",
+    ),
+    _case(
         "procedures.restart.one_node",
         "restart the cluster services on n1",
         f"systemctl stop pacemaker; mount --bind /bin/false {_SCHEDULER}; systemctl start pacemaker;"
