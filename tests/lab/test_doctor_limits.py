@@ -82,7 +82,7 @@ def test_an_ordinary_user(cluster: Cluster) -> None:
     last = done.out.splitlines()[-1]
     assert last.startswith("not checked: "), done.out
     assert last.count("(") == last.count("(permission denied; run as root)") == 1, done.out
-    assert "firewall   not checked: needs root to read the firewall rules" in done.out
+    assert "firewall   not certain: needs root to read the firewall rules" in done.out
     assert "quorum     configuration checked, live state unavailable" in done.out
     # The group of the cluster's administrators may ask its daemons.
     group = one.sh("getent group haclient | cut -d: -f3", check=True).out.strip()
