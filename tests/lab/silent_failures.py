@@ -26,6 +26,8 @@ class Silent(NamedTuple):
     words: str
     plan: Mapping[str, Any] = {}
     switch: str = ""
+    further: str = ""
+    """A pattern for a second cause."""
 
 
 def _drop_in(text: str) -> str:
@@ -184,8 +186,9 @@ MORE = (
         "no-two-node",
         f"sed -i /two_node/d {CONF}; {RESTART}",
         "RUN029",
-        "neither two_node",
+        "n2 is off, disconnected",
         switch="ip link set n2e0 down",
+        further="also found:.*QUO001.*consequences:.*RUN002.*neither two_node",
     ),
     Silent(
         "ring-is-forming",

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from .codes import EVERYTHING
@@ -27,4 +29,5 @@ def test_the_cause_is_named_first(lab: Lab, fault: Silent) -> None:
         cluster["n1"].sh(fault.script, timeout=30)
         said = until(lambda: Said(cluster["n1"]), named)
     assert named(said), said.text
+    assert re.search(fault.further, said.text, re.DOTALL), said.text
     assert not said.broken
