@@ -186,7 +186,7 @@ MORE = (
         "no-two-node",
         f"sed -i /two_node/d {CONF}; {RESTART}",
         "RUN029",
-        "n2 is off, disconnected",
+        "missing from the cluster: n2",
         switch="ip link set n2e0 down",
         further="also found:.*QUO001.*consequences:.*RUN002.*neither two_node",
     ),
