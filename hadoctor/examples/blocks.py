@@ -14,7 +14,8 @@ An example is a fenced block under *Bad* or *Good*:
 * ```` ```iptables ```` (or `ip6tables`) is what `iptables-save` shows on the first node, which has the
   interface in `bases/ip-addr.json`.
 * ```` ```peers ```` is what several nodes report that have this corosync.conf, by name
-  (`{"n1": {"Clock": {...}, "sbd": "..."}}`).
+  (`{"n1": {"Clock": {...}, "sbd": "..."}}`). ```` ```peers n1-n2 ```` begins an example whose
+  corosync.conf is `bases/n1-n2.conf`.
 * ```` ```file NAME ```` is a file in the same folder. If NAME ends in corosync.conf, .crm or cib.xml, it is
   another configuration, checked in the same run.
 
@@ -83,6 +84,9 @@ def read(text: str, known: Mapping[str, Example] | None = None) -> list[Example]
         elif language in ("iptables", "ip6tables"):
             found[-1] = _with_firewall(found[-1], language, body)
         elif language == "peers":
+            if words:
+                found.append(base(words[0]))
+                has_facts = False
             found[-1] = found[-1]._replace(peers=body)
         elif language == "file":
             whole = completed(base(words[1]).text, body) if words[1:] else body

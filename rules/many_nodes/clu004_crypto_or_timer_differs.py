@@ -18,13 +18,7 @@ During an upgrade, if the file sets the transport and the cipher.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Identity": {"corosync": "2.4.5"}},
   "n2": {"Identity": {"corosync": "3.1.7"}}
@@ -33,13 +27,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Identity": {"corosync": "3.1.7"}, "RunningMap": {"keys": {"runtime.config.totem.token": "3000"}}},
   "n2": {"Identity": {"corosync": "3.1.6"}, "RunningMap": {"keys": {"runtime.config.totem.token": "3000"}}}

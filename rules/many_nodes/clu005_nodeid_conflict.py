@@ -15,13 +15,7 @@ Never.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}}},
   "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}}}
@@ -30,13 +24,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}}},
   "n2": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "2"}}}

@@ -17,13 +17,7 @@ During a rolling upgrade.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Identity": {"corosync": "3.1.7", "pacemaker": "2.1.5"}},
   "n2": {"Identity": {"corosync": "2.4.5", "pacemaker": "2.1.5"}}
@@ -32,13 +26,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Identity": {"corosync": "3.1.7", "pacemaker": "2.1.5", "os_id": "debian"}},
   "n2": {"Identity": {"corosync": "3.1.7", "pacemaker": "2.1.5", "os_id": "ubuntu"}}

@@ -16,13 +16,7 @@ If the resource cannot run on that node for a reason that is not in a location c
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"UnitFiles": {"states": {"shop.service": "disabled", "ssh.service": "enabled"}},
          "cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='shop' class='systemd' type='shop'/></resources><constraints/></configuration></cib>"},
@@ -32,13 +26,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"UnitFiles": {"states": {"shop.service": "disabled", "ssh.service": "enabled"}},
          "cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='shop' class='systemd' type='shop'/></resources><constraints><rsc_location id='l' rsc='shop' node='n2' score='-INFINITY'/></constraints></configuration></cib>"},

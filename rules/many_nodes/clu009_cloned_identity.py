@@ -18,13 +18,7 @@ For the machine ID, if no host uses DHCP.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Identity": {"machine": "fec94ff8b444130a"}},
   "n2": {"Identity": {"machine": "fec94ff8b444130a"}}
@@ -33,13 +27,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Identity": {"machine": "fec94ff8b444130a", "container": true}},
   "n2": {"Identity": {"machine": "fec94ff8b444130a", "container": true}}

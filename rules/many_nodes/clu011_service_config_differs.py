@@ -16,13 +16,7 @@ If the file must differ in more than the host's own names and addresses, or if t
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='proxy' class='systemd' type='haproxy'/></resources><constraints/></configuration></cib>",
          "ServiceConfigs": {"files": [{"path": "/etc/haproxy/haproxy.cfg", "digest": "a3f0"}]}},
@@ -32,13 +26,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"cib.xml": "<cib><configuration><crm_config/><nodes/><resources><primitive id='proxy' class='systemd' type='haproxy'/></resources><constraints/></configuration></cib>",
          "ServiceConfigs": {"files": [{"path": "/etc/haproxy/haproxy.cfg", "digest": "a3f0"}, {"path": "/etc/nfs.conf", "digest": "1111"}]}},

@@ -17,13 +17,7 @@ If a router between the nodes handles the difference.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"ip-addr.json": [{"ifname": "eth0", "mtu": 9000, "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}]},
   "n2": {"ip-addr.json": [{"ifname": "ens3", "mtu": 1500, "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}]}
@@ -32,13 +26,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"ip-addr.json": [{"ifname": "eth0", "mtu": 9000, "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}]},
   "n2": {"ip-addr.json": [{"ifname": "ens3", "mtu": 9000, "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}]}

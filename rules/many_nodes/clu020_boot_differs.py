@@ -15,13 +15,7 @@ While a node is under repair.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Services": {"services": [{"name": "corosync", "enabled": true}]}},
   "n2": {"Services": {"services": [{"name": "corosync", "enabled": false}]}}
@@ -30,13 +24,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Services": {"services": [{"name": "corosync", "enabled": false}]}},
   "n2": {"Services": {"services": [{"name": "corosync", "enabled": false}]}}

@@ -16,13 +16,7 @@ Shortly after a boot, while the time service is still correcting the clock.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"ClockOffset": {"seconds": 0.0, "error": 0.001, "reference": "admin"}},
   "n2": {"ClockOffset": {"seconds": 12.5, "error": 0.001, "reference": "admin"}}
@@ -31,13 +25,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"ClockOffset": {"seconds": 0.0, "error": 0.001, "reference": "admin"}},
   "n2": {"ClockOffset": {"seconds": 0.002, "error": 0.001, "reference": "admin"}}

@@ -19,13 +19,7 @@ For a few seconds after corosync has started.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
          "KnetLinks": {"links": [{"nodeid": 2, "link": 0, "connected": false, "one_way": true}]}},
@@ -36,13 +30,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
          "KnetLinks": {"links": [{"nodeid": 2, "link": 0, "connected": true}]}},

@@ -16,13 +16,7 @@ If a firewall drops large pings on purpose, but lets large UDP packets pass.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Pings": {"pings": [{"link": 0, "peer": "10.0.0.2", "size": 9000, "answered": true, "large_lost": true}]}},
   "n2": {"Pings": {"pings": [{"link": 0, "peer": "10.0.0.1", "size": 9000, "answered": true, "large_lost": true}]}}
@@ -31,13 +25,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Pings": {"pings": [{"link": 0, "peer": "10.0.0.2", "size": 9000, "answered": true}]}},
   "n2": {"Pings": {"pings": [{"link": 0, "peer": "10.0.0.1", "size": 9000, "answered": true}]}}

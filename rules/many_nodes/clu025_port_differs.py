@@ -13,13 +13,7 @@ Never.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"totem.interface.0.mcastport": "5405"}}},
   "n2": {"RunningMap": {"keys": {"totem.interface.0.mcastport": "5415"}}}
@@ -28,13 +22,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"totem.interface.0.mcastport": "5405"}}},
   "n2": {"RunningMap": {"keys": {"totem.interface.0.mcastport": "5405"}}}

@@ -17,13 +17,7 @@ If a router answers for this node on purpose (proxy ARP).
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
          "ip-addr.json": [{"ifname": "eth0", "link_type": "ether", "address": "52:54:00:00:00:01", "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}],
@@ -36,13 +30,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
          "ip-addr.json": [{"ifname": "eth0", "link_type": "ether", "address": "52:54:00:00:00:01", "addr_info": [{"local": "10.0.0.1", "prefixlen": 24}]}],

@@ -13,13 +13,7 @@ After maintenance on the network, until the outages have aged out of the log.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1", "runtime.members.2.status": "joined", "runtime.config.totem.token": "1000"}},
          "KnetLinks": {"links": [{"nodeid": 2, "link": 0, "connected": true, "latency": 300000}]}},
@@ -30,13 +24,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1", "runtime.members.2.status": "joined", "runtime.config.totem.token": "1000"}},
          "KnetLinks": {"links": [{"nodeid": 2, "link": 0, "connected": true, "latency": 400}]}},

@@ -13,13 +13,7 @@ While the node is being set up.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {},
   "n2": {"ip-addr.json": [{"ifname": "eth0", "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}],
@@ -29,13 +23,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {},
   "n2": {"ip-addr.json": [{"ifname": "eth0", "addr_info": [{"local": "10.0.0.2", "prefixlen": 24}]}]}

@@ -15,13 +15,7 @@ For a few seconds after the restart that loads the right key.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
          "Log": {"now": 10000.0, "symptoms": [
@@ -38,13 +32,7 @@ totem {
 
 No packet has been rejected for a while:
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"RunningMap": {"keys": {"runtime.votequorum.this_node_id": "1"}},
          "Log": {"now": 10000.0, "symptoms": [

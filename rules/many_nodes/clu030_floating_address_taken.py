@@ -16,13 +16,7 @@ If a router or load balancer answers for this address on purpose.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"cib.xml": "<cib><configuration><resources><primitive id='vip' class='ocf' provider='heartbeat' type='IPaddr2'><instance_attributes id='a'><nvpair id='b' name='ip' value='10.0.0.100'/></instance_attributes></primitive></resources></configuration></cib>",
          "ArpAnswers": {"answers": [{"address": "10.0.0.100", "interface": "eth0", "mac": "52:54:00:00:00:99"}]}},
@@ -32,13 +26,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"cib.xml": "<cib><configuration><resources><primitive id='vip' class='ocf' provider='heartbeat' type='IPaddr2'><instance_attributes id='a'><nvpair id='b' name='ip' value='10.0.0.100'/></instance_attributes></primitive></resources></configuration></cib>",
          "ArpAnswers": {"answers": []}},

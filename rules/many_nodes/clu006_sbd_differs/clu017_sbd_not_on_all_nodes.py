@@ -13,13 +13,7 @@ If a node without SBD never runs resources.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Services": {"services": [{"name": "sbd", "enabled": true}]}},
   "n2": {"Services": {"services": [{"name": "sbd", "enabled": false}]}}
@@ -28,13 +22,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"Services": {"services": [{"name": "sbd", "enabled": true}]}},
   "n2": {"Services": {"services": [{"name": "sbd", "enabled": true}]}}

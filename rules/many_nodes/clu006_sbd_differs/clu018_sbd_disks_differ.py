@@ -17,13 +17,7 @@ If a node without SBD disks never runs resources.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"sbd": "SBD_DEVICE=/dev/disk/by-id/wwn-0x6001405a\\n"},
   "n2": {"sbd": "SBD_DEVICE=/dev/disk/by-id/wwn-0x6001405b\\n"}
@@ -32,13 +26,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"sbd": "SBD_DEVICE=/dev/disk/by-id/wwn-0x6001405a\\n"},
   "n2": {"sbd": "SBD_DEVICE=/dev/disk/by-id/wwn-0x6001405a\\n"}

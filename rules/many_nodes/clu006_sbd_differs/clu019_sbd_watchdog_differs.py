@@ -13,13 +13,7 @@ If `stonith-watchdog-timeout` is set for the longest timeout.
 
 ## Bad
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"sbd": "SBD_WATCHDOG_TIMEOUT=5\\n"},
   "n2": {"sbd": "SBD_WATCHDOG_TIMEOUT=30\\n"}
@@ -28,13 +22,7 @@ totem {
 
 ## Good
 
-```corosync n1-n2
-totem {
-    version: 2
-    cluster_name: shop
-}
-```
-```peers
+```peers n1-n2
 {
   "n1": {"sbd": "SBD_WATCHDOG_TIMEOUT=5\\n"},
   "n2": {"sbd": "SBD_WATCHDOG_TIMEOUT=5s\\n"}
