@@ -8,9 +8,9 @@ import re
 from pathlib import Path
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.world import LIMIT, Ran
 from hadoctor.util.compat import tomllib
+from tests.probe.frozen import Frozen
 
 FIXTURES = Path(__file__).parents[1] / "fixtures"
 

@@ -19,9 +19,9 @@ from hadoctor.engine.run import run
 from hadoctor.inputs.files import given as read_given
 from hadoctor.inputs.saved import dump
 from hadoctor.probe import node
-from hadoctor.probe.frozen import Frozen
 from hadoctor.report import human
 from hadoctor.target import DEFAULTS
+from tests.probe.frozen import Frozen
 
 pytestmark = pytest.mark.slow
 

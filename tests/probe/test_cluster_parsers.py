@@ -15,10 +15,10 @@ from hadoctor.facts.node.quorum import Voter
 from hadoctor.facts.node.units import UnitFiles
 from hadoctor.probe import corosync, drbd, fencing, node, pacemaker, stack, units
 from hadoctor.probe.declared import allowed
-from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.reply import reply, text
 from hadoctor.probe.texts import CIB_PATH, Texts
 from hadoctor.probe.world import LIMIT, SIZE_MAX, FileStat, ProcessInfo, Ran, Space
+from tests.probe.frozen import Frozen
 from tests.probe.worlds import world
 
 QUORUM = """Quorum information

@@ -15,9 +15,9 @@ from hadoctor.facts.node.unseen import AT_WORK
 from hadoctor.facts.serialize import dump, load
 from hadoctor.inputs.snapshot import subjects
 from hadoctor.probe import node
-from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.pacemaker import COMMAND
 from hadoctor.target import DEFAULTS
+from tests.probe.frozen import Frozen
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "nodes"
 RULES = ("RUN001", "RUN002", "RUN003", "RUN004", "RUN005", "RUN006", "RUN007", "RUN008")

@@ -11,9 +11,9 @@ from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.serialize import dump
 from hadoctor.probe.carriers import carriers, read_bond
 from hadoctor.probe.cpu import cpu_time, read_pressure
-from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.sample import grown
 from hadoctor.probe.world import ProcessInfo, ProcessorTimes
+from tests.probe.frozen import Frozen
 from tests.probe.worlds import CONF, world
 
 # From the kernel's Documentation/networking/bonding.rst; the second interface is down.

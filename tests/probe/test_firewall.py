@@ -7,8 +7,8 @@ import pytest
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.firewall import Firewall
 from hadoctor.probe.firewall import firewall
-from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.world import LIMIT, ProcessInfo, Ran
+from tests.probe.frozen import Frozen
 
 from .worlds import world
 

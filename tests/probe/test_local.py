@@ -18,10 +18,10 @@ import pytest
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.sockets import Sockets
 from hadoctor.facts.node.storage import Memory
-from hadoctor.probe.frozen import Frozen, Recorder
 from hadoctor.probe.machine import Machine
 from hadoctor.probe.world import Mounts, ProcessInfo, ProcessorTimes
 from tests.lab.polling import until
+from tests.probe.frozen import Frozen, Recorder
 
 NAME = "hadoctor-test-long-name"
 

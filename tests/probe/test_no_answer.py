@@ -16,11 +16,11 @@ from hadoctor.facts.unknown import dump_unknown
 from hadoctor.inputs import saved
 from hadoctor.inputs.snapshot import subjects
 from hadoctor.probe import node
-from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.watched import Watched
 from hadoctor.report import board
 from hadoctor.report.unseen import sentences
 from hadoctor.target import DEFAULTS
+from tests.probe.frozen import Frozen
 
 SOUND = Path(__file__).parents[2] / "fixtures" / "worlds" / "healthy-with-firewalld.json"
 LATE = Unknown("it did not answer in 5 s", Missing.NO_ANSWER)

@@ -10,9 +10,9 @@ import pytest
 
 from hadoctor.facts import Unknown
 from hadoctor.probe import node
-from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.watched import Watched
 from hadoctor.probe.world import LIMIT, ProcessInfo, Ran
+from tests.probe.frozen import Frozen
 from tests.probe.worlds import ADDRESSES, CONF, world
 
 ROOT = Path(__file__).parents[2]

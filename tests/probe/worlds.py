@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from hadoctor.facts.serialize import dump
-from hadoctor.probe.frozen import Frozen
 from hadoctor.probe.world import ProcessInfo
+from tests.probe.frozen import Frozen
 
 CONF = """\
 totem {

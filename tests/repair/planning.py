@@ -11,10 +11,10 @@ from pathlib import Path
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.inputs.installed import installed
 from hadoctor.probe import node
-from hadoctor.probe.frozen import Frozen
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.scheduler.simulate import Scheduler
 from tests.diagnosis.recorded import alone
+from tests.probe.frozen import Frozen
 from tests.repair.hostile import check_plan
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "nodes"

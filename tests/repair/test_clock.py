@@ -8,9 +8,9 @@ from hadoctor.facts.node.clock import Clock, ClockStep, Synchronization, TimeDae
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.stack import Process, Stack
 from hadoctor.probe.clock import UNITS
-from hadoctor.probe.frozen import Frozen
 from hadoctor.repair.planners.systemd import disable, enable, start, stop
 from hadoctor.repair.step import Disruption, Run, WriteFile
+from tests.probe.frozen import Frozen
 from tests.probe.test_clock import SYSTEMD
 from tests.probe.worlds import world
 

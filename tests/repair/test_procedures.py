@@ -11,7 +11,6 @@ import pytest
 from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.stack import Stack
 from hadoctor.model.corosync import Corosync
-from hadoctor.probe.frozen import Frozen
 from hadoctor.repair.context import Context
 from hadoctor.repair.procedures import authkey
 from hadoctor.repair.procedures.conf_text import model_of
@@ -20,6 +19,7 @@ from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Procedure
 from hadoctor.target import DEFAULT, DEFAULTS, TARGETS
 from tests.commands.renamed import check_names
+from tests.probe.frozen import Frozen
 
 from .planning import planned
 

@@ -1,4 +1,4 @@
-"""A world of recorded answers, for tests.
+"""A world of recorded answers.
 
 Recorder stands before a real world and writes down what it answers; Frozen gives the answers again. What
 was never asked is Unknown.
