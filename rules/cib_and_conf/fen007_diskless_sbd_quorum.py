@@ -18,23 +18,11 @@ Never with two nodes: add a quorum device or a disk.
 ## Bad
 
 ```crm
-node 1: a
-node 2: b
+node 1: node1
+node 2: node2
 property stonith-enabled=true have-watchdog=true stonith-watchdog-timeout=10s
 ```
-```file corosync.conf five-nodes
-nodelist {
-    node {
-        ring0_addr: 10.0.0.1
-        name: a
-        nodeid: 1
-    }
-    node {
-        ring0_addr: 10.0.0.2
-        name: b
-        nodeid: 2
-    }
-}
+```file corosync.conf two-nodes
 quorum {
     provider: corosync_votequorum
     two_node: 1
@@ -44,23 +32,11 @@ quorum {
 ## Good
 
 ```crm
-node 1: a
-node 2: b
+node 1: node1
+node 2: node2
 property stonith-enabled=true have-watchdog=true stonith-watchdog-timeout=10s
 ```
-```file corosync.conf five-nodes
-nodelist {
-    node {
-        ring0_addr: 10.0.0.1
-        name: a
-        nodeid: 1
-    }
-    node {
-        ring0_addr: 10.0.0.2
-        name: b
-        nodeid: 2
-    }
-}
+```file corosync.conf two-nodes
 quorum {
     provider: corosync_votequorum
     device {

@@ -14,23 +14,11 @@ In a test cluster without data.
 ## Bad
 
 ```crm
-node 1: alice
-node 2: bob
+node 1: node1
+node 2: node2
 property stonith-enabled=false
 ```
-```file corosync.conf five-nodes
-nodelist {
-    node {
-        ring0_addr: 10.0.0.1
-        name: alice
-        nodeid: 1
-    }
-    node {
-        ring0_addr: 10.0.0.2
-        name: bob
-        nodeid: 2
-    }
-}
+```file corosync.conf two-nodes
 quorum {
     provider: corosync_votequorum
     two_node: 1
@@ -40,23 +28,11 @@ quorum {
 ## Good
 
 ```crm
-node 1: alice
-node 2: bob
+node 1: node1
+node 2: node2
 property stonith-enabled=true
 ```
-```file corosync.conf five-nodes
-nodelist {
-    node {
-        ring0_addr: 10.0.0.1
-        name: alice
-        nodeid: 1
-    }
-    node {
-        ring0_addr: 10.0.0.2
-        name: bob
-        nodeid: 2
-    }
-}
+```file corosync.conf two-nodes
 quorum {
     provider: corosync_votequorum
     two_node: 1
