@@ -1,5 +1,5 @@
-"""Which tool manages the rules of a node, according to ufw and firewalld themselves and to traces
-in the rules."""
+"""Which tool manages the rules of a node, according to firewalld itself and to traces in the
+rules."""
 
 from __future__ import annotations
 
@@ -13,10 +13,9 @@ from hadoctor.model.firewall.ruleset import Action, Rule, RuleSet, Table
 
 _DISPATCH = ("INPUT_ZONES", "INPUT_POLICIES", "INPUT_dispatch")
 """The chain in which firewalld chooses the zone, in releases 1.3, 2.3 and 2.5."""
-_TRACES = {
-    # manager: the prefixes of its tables and chains
-    "firewalld": ("firewalld", *_DISPATCH, "IN_public"),
-    "ufw": ("ufw-before-input", "ufw6-before-input"),
+_UFW = ("ufw-before-input", "ufw6-before-input")
+_ENGINES = {
+    # program: the prefixes of its tables and chains
     "docker": ("DOCKER", "docker-"),
     "libvirt": ("LIBVIRT_", "libvirt_network"),
     "kubernetes": ("KUBE-", "kube-proxy", "cali-", "CILIUM_"),
@@ -25,18 +24,7 @@ _TRACES = {
     "shorewall": ("shorewall",),
     "pve-firewall": ("PVEFW-", "proxmox-firewall"),
 }
-_ENGINES = tuple(name for name in _TRACES if name not in ("firewalld", "ufw"))
 """They regenerate their rules and insert them before others."""
-
-
-def managers(ruleset: RuleSet) -> tuple[str, ...]:
-    """The programs that have added tables or chains to the rules."""
-    names = {t.name for t in ruleset.tables} | {n for t in ruleset.tables for n in t.chains}
-    return tuple(
-        manager
-        for manager, begins in _TRACES.items()
-        if any(name.startswith(begins) for name in names)
-    )
 
 
 _SCOPE = re.compile(r"(?:filter_)?(IN|OUT)_(policy_)?(.+?)(_pre|_log|_deny|_allow|_post|_to_HOST)?")
@@ -82,7 +70,7 @@ def keeper(table: Table, rule: Rule) -> Keeper:
         found = _firewalld(table, rule)
         if found:
             return found
-    if any(name.startswith(_TRACES["ufw"]) for name in table.chains):
+    if any(name.startswith(_UFW) for name in table.chains):
         if rule.number == 0 or rule.chain.startswith(("ufw-user", "ufw6-user", "ufw-skip")):
             return Keeper("ufw", first=rule.number != 0)
         if rule.chain.startswith(("ufw-reject", "ufw6-reject", "ufw-after", "ufw6-after")):
@@ -129,28 +117,10 @@ def _zone_before(table: Table, rule: Rule) -> str:
 
 def _engine(table: Table, rule: Rule) -> str:
     """The program that created a rule and its chain, if it regenerates them regularly."""
-    for engine in _ENGINES:
-        if table.name.startswith(_TRACES[engine]) or rule.chain.startswith(_TRACES[engine]):
+    for engine, prefixes in _ENGINES.items():
+        if table.name.startswith(prefixes) or rule.chain.startswith(prefixes):
             return engine
     return ""
-
-
-class Ufw(NamedTuple):
-    """The output of `ufw status verbose`."""
-
-    active: bool
-    incoming: str = ""
-    """The default action: allow, deny or reject."""
-    outgoing: str = ""
-
-
-def ufw(text: str) -> Ufw | None:
-    status = re.search(r"^Status: (\w+)", text, re.MULTILINE)
-    if not status:
-        return None
-    default = re.search(r"^Default: (\w+) \(incoming\), (\w+) \(outgoing\)", text, re.MULTILINE)
-    incoming, outgoing = default.groups() if default else ("", "")
-    return Ufw(status[1] == "active", incoming, outgoing)
 
 
 class Zone(NamedTuple):

@@ -13,8 +13,6 @@ MIB = 1024 * 1024
 PACEMAKER = "/var/lib/pacemaker"
 NEEDED = ("/var/lib/", "/var/log", "/dev/shm", "/run")
 """The daemons must be able to write here."""
-DAEMONS = ("RUN017", "RUN018", "RUN019")
-"""Daemons that do not start, or have ended."""
 
 
 def refuses(

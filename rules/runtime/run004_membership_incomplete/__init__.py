@@ -9,9 +9,6 @@ joined. A node can be in the ring alone, when its Pacemaker is not running or ha
 from hadoctor.facts.node.place import evidence
 from hadoctor.source import Span
 
-WITHOUT_NODE = ("RUN048", "RUN052", "RUN055", "RUN077")
-"""What follows if a node is missing: resources that wait, and fencing."""
-
 
 def shown(line: str) -> Span:
     """What crm_mon prints of a node or of the cluster."""

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from hadoctor.model.firewall import iptables, nft
-from hadoctor.model.firewall.managers import Keeper, managers, ufw, zone_of, zones
+from hadoctor.model.firewall.managers import Keeper, zone_of, zones
 from hadoctor.model.firewall.opening import Opening, gates, obstacles, opening
 from hadoctor.model.firewall.packet import Direction, Packet, port
 from hadoctor.model.firewall.ruleset import RuleSet, combined
@@ -24,22 +24,6 @@ def steps(rules: RuleSet, *packets: Packet) -> list[Opening]:
     """All commands that open the rules for these packets."""
     places = list(dict.fromkeys(p for packet in packets for p, _ in obstacles(rules, packet)))
     return [step for gate in gates(packets) for place in places for step in opening(place, gate)]
-
-
-def test_managers() -> None:
-    assert managers(recorded(*UFW)) == ("ufw",)
-    assert managers(recorded("firewalld-open.json")) == ("firewalld",)
-    assert managers(recorded("nft-peers.json")) == ()
-
-
-def test_ufw_status() -> None:
-    found = ufw(text("ufw-status-closed.txt"))
-    assert found is not None
-    assert (found.active, found.incoming, found.outgoing) == (True, "deny", "allow")
-    inactive = ufw("Status: inactive\n")
-    assert inactive is not None
-    assert not inactive.active
-    assert ufw("ERROR: You need to be root to run this script\n") is None
 
 
 def test_zones_of_firewalld() -> None:
