@@ -164,3 +164,12 @@ class Targets(NamedTuple):
 
 
 DEFAULTS = Targets()
+
+
+def release_range(since: str, until: str) -> str:
+    """The releases that know an option, in words; either limit may be empty."""
+    if since and until:
+        return f"from {since} until {until}"
+    if since:
+        return f"from {since} on"
+    return f"until {until}" if until else "2.x and 3.x"

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.options import OPTIONS
-from hadoctor.target import TARGETS
+from hadoctor.target import TARGETS, release_range
 
 KEY = 27
 """Columns for the keys of a section; a few are longer."""
@@ -72,7 +72,7 @@ def _page(rows: list[Option], path: str) -> Iterator[str]:
     meaning = ""
     for row in mine:
         if len(mine) > 1:
-            yield f"  corosync {_releases(row)}:"
+            yield f"  corosync {release_range(row.since, row.until)}:"
         margin = "    " if len(mine) > 1 else "  "
         if row.meaning != meaning:
             yield margin + row.meaning
@@ -89,7 +89,7 @@ def _page(rows: list[Option], path: str) -> Iterator[str]:
             way = "corosync-cfgtool -R, no restart" if row.reloadable else "a restart of corosync"
             yield f"{margin}a change needs: {way}"
     if len(mine) == 1 and (mine[0].since or mine[0].until):
-        yield f"  known to: corosync {_releases(mine[0])}"
+        yield f"  known to: corosync {release_range(mine[0].since, mine[0].until)}"
     judged = [name for name, target in TARGETS.items() if any(o.known_to(target) for o in mine)]
     if len(judged) < len(TARGETS):
         yield f"  for --target corosync={'|'.join(judged)}; an unknown, ignored key for the others"
@@ -111,11 +111,3 @@ def _takes(row: Option) -> str:
     low = bounds[0] if row.low is None else row.low
     high = bounds[1] if row.high is None else row.high
     return f"a whole number {low}..{high}" + (f" in {row.unit}" if row.unit else "")
-
-
-def _releases(row: Option) -> str:
-    if row.since and row.until:
-        return f"from {row.since} until {row.until}"
-    if row.since:
-        return f"from {row.since} on"
-    return f"until {row.until}" if row.until else "2.x and 3.x"

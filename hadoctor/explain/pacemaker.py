@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hadoctor.model.pacemaker.option import Option, Place, Type
 from hadoctor.model.pacemaker.options import OPTIONS
 from hadoctor.model.pacemaker.options.retired import INSTEAD
-from hadoctor.target import PACEMAKERS
+from hadoctor.target import PACEMAKERS, release_range
 
 _PLACES = {place.value: place for place in Place} | {
     "rsc_defaults": Place.RESOURCE,
@@ -88,7 +88,7 @@ def _page(path: str, rows: list[Option]) -> Iterator[str]:
     said = ("", "")
     for row in rows:
         if len(rows) > 1:
-            yield f"  pacemaker {_releases(row)}:"
+            yield f"  pacemaker {release_range(row.since, row.until)}:"
         margin = "    " if len(rows) > 1 else "  "
         if (row.meaning, row.note) != said:
             yield margin + row.meaning
@@ -97,7 +97,7 @@ def _page(path: str, rows: list[Option]) -> Iterator[str]:
             said = (row.meaning, row.note)
         yield from (margin + line for line in _facts(row))
     if len(rows) == 1 and (rows[0].since or rows[0].until):
-        yield f"  known to: pacemaker {_releases(rows[0])}"
+        yield f"  known to: pacemaker {release_range(rows[0].since, rows[0].until)}"
     judged = [name for name, target in PACEMAKERS.items() if any(o.known_to(target) for o in rows)]
     if len(judged) < len(PACEMAKERS):
         yield f"  for --target pacemaker={'|'.join(judged)}; an unknown, ignored name for the others"
@@ -121,14 +121,6 @@ def _facts(row: Option) -> Iterator[str]:
         yield "written by the cluster itself"
     if row.advanced:
         yield "its authors advise to leave it alone unless you know why"
-
-
-def _releases(row: Option) -> str:
-    if row.since and row.until:
-        return f"from {row.since} until {row.until}"
-    if row.since:
-        return f"from {row.since} on"
-    return f"until {row.until}" if row.until else "2.x and 3.x"
 
 
 def _lines(lines: Iterator[str] | tuple[str, ...]) -> str:

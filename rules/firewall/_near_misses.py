@@ -51,11 +51,11 @@ def misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[Miss]:
         if found is None:
             continue
         near, rule = found
-        key = _port(packet), rule.place, rule.number
+        key = packet.protocol_and_port, rule.place, rule.number
         if key not in seen:
             seen.add(key)
             same = near.protocol == packet.protocol
-            yield Miss(standing, _port(packet), _port(near), same, rule)
+            yield Miss(standing, packet.protocol_and_port, near.protocol_and_port, same, rule)
 
 
 def _near(ruleset: RuleSet, packet: Packet, numbers: tuple[int, ...]) -> tuple[Packet, Rule] | None:
@@ -95,7 +95,3 @@ def _names_port(rule: Rule, packet: Packet) -> bool:
             spans = zip(test.pool.lows, test.pool.highs, strict=True)
             return any(low <= wanted <= high < low + WIDE for low, high in spans)
     return False
-
-
-def _port(packet: Packet) -> str:
-    return f"{packet.protocol}/{packet.destination_port}"

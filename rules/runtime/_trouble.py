@@ -109,7 +109,7 @@ def with_agent_error(found: Finding, failures: Sequence[Failure], log: Log | Unk
 
 
 def shown(line: str) -> Span:
-    """What crm_mon prints of a resource or node."""
+    """What crm_mon prints of a resource, a node or the cluster."""
     return evidence("crm_mon -1 -r --output-as=xml", line)
 
 

@@ -61,7 +61,7 @@ def _obstacle(judgements: list[Judgement]) -> Obstacle:
     rule = first.verdict.rule
     return Obstacle(
         first.standing,
-        f"{_port(first.packet)} {_way(first.packet)} {peers}",
+        f"{first.packet.protocol_and_port} {_way(first.packet)} {peers}",
         rule.place if rule is not None else "",
         rule.text if rule is not None else "",
         first.verdict.why if isinstance(first.verdict, Undecided) else "",
@@ -69,10 +69,6 @@ def _obstacle(judgements: list[Judgement]) -> Obstacle:
         tuple(packets),
         rule,
     )
-
-
-def _port(packet: Packet) -> str:
-    return f"{packet.protocol}/{packet.destination_port}"
 
 
 def _way(packet: Packet) -> str:
@@ -92,10 +88,10 @@ def doors(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[Door]:
         rule = allowed.rule
         if rule is None or not rule.number or not rule.tests:
             continue
-        key = (rule.place, rule.number, _port(packet))
+        key = (rule.place, rule.number, packet.protocol_and_port)
         if key not in seen and str(packet.destination_port) in _numbers(rule.text, packet):
             seen.add(key)
-            yield Door(_port(packet), rule)
+            yield Door(packet.protocol_and_port, rule)
 
 
 def _numbers(text: str, packet: Packet) -> set[str]:

@@ -85,6 +85,11 @@ class Packet(NamedTuple):
         """Whether the node sends it to itself."""
         return self.source == self.destination
 
+    @property
+    def protocol_and_port(self) -> str:
+        """For messages: `udp/5405`."""
+        return f"{self.protocol}/{self.destination_port}"
+
     def __str__(self) -> str:
         where = f" {self.direction.value} on {self.interface}" if self.interface else ""
         return (

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from hadoctor.finding import Edit
+from hadoctor.model.pacemaker.edits import is_xml, is_xml_file
 from hadoctor.model.pacemaker.operations import Operation
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import Allowed
@@ -37,8 +38,8 @@ def add_operations(resource: Element, *new: New) -> Edit | None:
     ):
         return None
     source, last = resource.source, ops[-1] if ops else resource
-    if _is_xml(resource):
-        if not _is_xml_file(resource) or not _PLAIN.fullmatch(resource.id):
+    if is_xml(resource):
+        if not is_xml_file(resource.source) or not _PLAIN.fullmatch(resource.id):
             return None
         between = _indent(ops[-1]) if ops else ""
         text = "".join(between + _op(resource, one) for one in new)
@@ -100,14 +101,6 @@ def _inside(element: Element, text: str) -> Edit | None:
     between = "" if last is None else _indent(last)
     at = at if last is None or not between else last.end
     return Edit(Span(element.source, at, at), between + text)
-
-
-def _is_xml(element: Element) -> bool:
-    return element.source.data.startswith(b"<", max(element.start, 0))
-
-
-def _is_xml_file(element: Element) -> bool:
-    return element.source.data[:200].lstrip(b"\xef\xbb\xbf \t\r\n").startswith(b"<")
 
 
 def _indent(element: Element) -> str:

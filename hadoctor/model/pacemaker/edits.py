@@ -42,8 +42,8 @@ def set_value(element: Element, attribute: str, text: str) -> Edit | None:
     written = _written(element, text)
     if _PLAIN.fullmatch(text):
         return Edit(span, written)
-    if _is_xml(element):
-        return Edit(span, written) if _is_xml_file(element.source) else None
+    if is_xml(element):
+        return Edit(span, written) if is_xml_file(element.source) else None
     quoted = element.source.text[value.start - 1 : value.start] in ("'", '"')
     if any(char in text for char in "\"'\\\n\r") or (not quoted and value.start == value.end):
         return None
@@ -67,8 +67,8 @@ def rename_attribute(element: Element, old: str, new: str) -> Edit | None:
 def remove_pair(setting: Setting) -> Edit | None:
     """Removes a pair. In crm text, this also removes a list without any other pair."""
     pair, around = setting.pair, setting.set
-    if _is_xml(pair):
-        return remove(pair) if _is_xml_file(pair.source) else None
+    if is_xml(pair):
+        return remove(pair) if is_xml_file(pair.source) else None
     if twice(setting):
         return None
     if len(around.children) > 1:
@@ -86,21 +86,21 @@ def twice(setting: Setting) -> bool:
 def remove(element: Element) -> Edit | None:
     """Removes a statement of crm text or an XML element, with its continued lines. Lines with nothing else
     are removed as a whole."""
-    if _is_xml(element) != _is_xml_file(element.source) or element.end <= element.start:
+    if is_xml(element) != is_xml_file(element.source) or element.end <= element.start:
         return None
     text = element.source.text
     first = text.rfind("\n", 0, element.start) + 1
     last = _LAST.match(text, element.end)
     if last is not None and not text[first : element.start].strip(" \t"):
         return Edit(Span(element.source, first, last.end()), "")
-    if _is_xml(element):
+    if is_xml(element):
         return Edit(element.whole, "")
     return None  # A prompt stands before it, or something behind it.
 
 
 def remove_part(element: Element) -> Edit | None:
     """Removes words from a statement of crm text, so that the rest stays one statement."""
-    if _is_xml(element) or element.end <= element.start:
+    if is_xml(element) or element.end <= element.start:
         return None
     source, text = element.source, element.source.text
     first = text.rfind("\n", 0, element.start) + 1
@@ -129,8 +129,8 @@ def add_pair(around: Element, name: str, value: str) -> Edit | None:
         return None
     last = pairs[-1]
     source, text = last.source, last.source.text
-    if _is_xml(last):
-        if not _is_xml_file(source) or not around.id:
+    if is_xml(last):
+        if not is_xml_file(source) or not around.id:
             return None
         line = text.rfind("\n", 0, last.start) + 1
         indent = text[line : last.start]
@@ -147,9 +147,9 @@ def add_attribute(element: Element, name: str, value: str) -> Edit | None:
     if not _PLAIN.fullmatch(value) or element.end <= element.start or name in element.attributes:
         return None
     source, text = element.source, element.source.text
-    if not _is_xml(element):
+    if not is_xml(element):
         return Edit(Span(source, element.head_end, element.head_end), f" {name}={value}")
-    if not _is_xml_file(source):
+    if not is_xml_file(source):
         return None
     at = re.compile(r"<[^\s/>]+").match(text, element.start)
     return None if at is None else Edit(Span(source, at.end(), at.end()), f' {name}="{value}"')
@@ -175,16 +175,16 @@ def _is_statement(element: Element) -> bool:
     return not text[first : element.start].strip(" \t") and not continued
 
 
-def _is_xml(element: Element) -> bool:
+def is_xml(element: Element) -> bool:
     return element.source.data.startswith(b"<", max(element.start, 0))
 
 
-def _is_xml_file(source: Source) -> bool:
+def is_xml_file(source: Source) -> bool:
     return source.data[:200].lstrip(b"\xef\xbb\xbf \t\r\n").startswith(b"<")
 
 
 def _written(element: Element, text: str) -> str:
-    if _is_xml(element):
+    if is_xml(element):
         for char, name in (("&", "&amp;"), ("<", "&lt;"), ('"', "&quot;"), ("'", "&apos;")):
             text = text.replace(char, name)
     return _bytes(text)
@@ -201,7 +201,7 @@ def remove_attribute(element: Element, name: str) -> Edit | None:
     if value is None or not value.written or value.name_start < 0:
         return None
     source, text = element.source, element.source.text
-    if _is_xml(element) and not _is_xml_file(source):
+    if is_xml(element) and not is_xml_file(source):
         return None
     end = value.end + (text[value.end : value.end + 1] in ("'", '"'))
     start = value.name_start - 1

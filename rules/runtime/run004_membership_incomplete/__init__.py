@@ -5,11 +5,3 @@ A node is missing from the cluster, or is only partly in it.
 Membership has two levels. Corosync counts the nodes that share its ring, Pacemaker those whose daemons have
 joined. A node can be in the ring alone, when its Pacemaker is not running or hangs while it joins.
 """
-
-from hadoctor.facts.node.place import evidence
-from hadoctor.source import Span
-
-
-def shown(line: str) -> Span:
-    """What crm_mon prints of a node or of the cluster."""
-    return evidence("crm_mon -1 -r --output-as=xml", line)

@@ -45,7 +45,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import node
 
-from . import shown
+from .._trouble import shown
 
 
 @rule(

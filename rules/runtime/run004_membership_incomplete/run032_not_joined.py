@@ -50,7 +50,7 @@ from hadoctor.finding import Finding, Fix, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import node
 
-from . import shown
+from .._trouble import shown
 
 
 @rule("RUN032", severity=Severity.ERROR, when=When.NOW, shows=Condition.NOT_JOINED)

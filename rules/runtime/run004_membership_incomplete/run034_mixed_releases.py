@@ -38,7 +38,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 
-from . import shown
+from .._trouble import shown
 
 
 @rule(
