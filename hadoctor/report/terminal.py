@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shutil
 from collections.abc import Iterable
 from typing import TextIO
 
@@ -38,7 +37,11 @@ def write(lines: Iterable[list[Piece]], stream: TextIO, *, color: bool = False) 
 
 def columns_of(stream: TextIO) -> int:
     """The width of a terminal; 0 for a file or a pipe."""
-    return shutil.get_terminal_size().columns if stream.isatty() else 0
+    if not stream.isatty():
+        return 0
+    from shutil import get_terminal_size
+
+    return get_terminal_size().columns
 
 
 def speaks_unicode(stream: TextIO) -> bool:

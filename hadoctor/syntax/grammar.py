@@ -14,6 +14,7 @@ from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.util.package_data import read_text
+from hadoctor.util.postpone import postponed
 
 if TYPE_CHECKING:
     from lark import Lark, Token, Tree
@@ -33,7 +34,9 @@ def grammar(language: str) -> str:
 
 @cache
 def parser(language: str) -> Lark:
-    from lark import Lark
+    # Lark needs these only for its cache, and for grammars that import others.
+    with postponed("getpass", "hashlib", "pickle", "pkgutil", "tempfile"):
+        from lark import Lark
 
     return Lark(grammar(language), parser="lalr", lexer="basic")
 

@@ -50,6 +50,7 @@ def is_secret_name(name: bytes) -> bool:
         _resembles(end, word, 1 if len(word) < 8 else 2)
         for end in {parts[-1], b"".join(parts[-2:])}.difference(_NOT_MISSPELT)
         for word in _MISSPELT.split()
+        if -3 < len(end) - len(word) < 3
     )
 
 
