@@ -53,7 +53,11 @@ def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
     """
     subjects = list(subjects)
     confs = [_conf(subject) for subject in subjects if subject.language == COROSYNC]
-    cibs = [_cib(subject) for subject in subjects if subject.language == PACEMAKER]
+    alone = [subject for subject in subjects if subject.language == PACEMAKER]
+    if not confs:
+        yield from ((None, subject) for subject in alone)
+        return
+    cibs = [_cib(subject) for subject in alone]
     paired: set[str] = set()
     for cib in cibs:
         partner = _partner(cib, confs, cibs)
