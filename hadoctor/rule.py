@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from enum import Enum
 from typing import Any
 
-from hadoctor.condition import Condition
+from hadoctor.condition import Condition as Condition
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.util.record import NamedTuple
 

@@ -31,14 +31,13 @@ Pacemaker Explained, "Cluster Options" and "Cluster Nodes"; crm_simulate.
 """
 
 from hadoctor import thing
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 SWITCHES = {
     "maintenance-mode": "no resource is started, stopped, monitored or recovered",

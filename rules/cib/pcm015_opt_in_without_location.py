@@ -44,7 +44,6 @@ Pacemaker Explained, "Location Constraints"; crm_simulate of 2.1.5
 import re
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker import values
@@ -52,7 +51,7 @@ from hadoctor.model.pacemaker.constraints import Location
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 MAX_PATTERNS = 50

@@ -32,12 +32,11 @@ clone ags ag meta promotable=true notify=true
 * the agents of SAPHanaSR 0.162.5, SAPHanaSR-angi 1.3.4, mssql-server-ha and PAF 2.3.0
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.clone_needs import set_meta, unmet
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 

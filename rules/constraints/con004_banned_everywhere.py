@@ -37,7 +37,6 @@ property stonith-enabled=true
 Pacemaker Explained, "Location constraints"; crm_simulate of 2.1.5
 """
 
-from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Severity
@@ -49,7 +48,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import banned_from, bans
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 

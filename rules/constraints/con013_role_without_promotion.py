@@ -40,7 +40,6 @@ order disk-then-fs Mandatory: disks:promote fs:start
 
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Edit, Finding, Fix, Severity
 from hadoctor.model.pacemaker.constraints import (
     INFINITY,
@@ -53,7 +52,7 @@ from hadoctor.model.pacemaker.constraints import (
 from hadoctor.model.pacemaker.edits import add_attribute, fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import resources
 

@@ -40,14 +40,13 @@ property cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from ._attributes import transient
 

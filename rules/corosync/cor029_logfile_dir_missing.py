@@ -41,14 +41,13 @@ logging {
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.logging import logfiles
 from hadoctor.model.stray_text import bare
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import file
 
 # Directories of every system on which corosync runs.

@@ -35,12 +35,11 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing"; sbd(8)
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog import watchdog_timeout
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule(

@@ -40,7 +40,6 @@ SBD_WATCHDOG_TIMEOUT=5
 lib/common/watchdog.c of Pacemaker 2.1.5; sbd(8)
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Note, Severity
@@ -48,7 +47,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values, watchdog
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import daemon, option
 
 

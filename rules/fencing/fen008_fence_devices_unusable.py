@@ -38,7 +38,6 @@ property stonith-enabled=true
 daemons/fenced/pacemaker-fenced.c and fenced_commands.c of Pacemaker 2.1.5
 """
 
-from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Note, Severity
@@ -48,7 +47,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.model.pacemaker.unusable_devices import unusable_devices
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import node, resources
 
 

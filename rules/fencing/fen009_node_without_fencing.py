@@ -35,7 +35,6 @@ property stonith-enabled=true
 daemons/fenced/fenced_commands.c of Pacemaker 2.1.5
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
@@ -44,7 +43,7 @@ from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.watchdog import watchdog_timeout
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import node
 
 

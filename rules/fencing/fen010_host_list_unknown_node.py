@@ -36,7 +36,6 @@ daemons/fenced/fenced_commands.c of Pacemaker 2.1.5
 
 import re
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Severity
 from hadoctor.model.corosync import Corosync
@@ -47,7 +46,7 @@ from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import did_you_mean, quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import node, resources
 
 

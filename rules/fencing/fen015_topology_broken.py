@@ -39,7 +39,6 @@ property stonith-enabled=true
 * Pacemaker Explained, "Fencing Topologies"
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
@@ -48,7 +47,7 @@ from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import NOT_USED, did_you_mean, quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
 from hadoctor.thing import node

@@ -53,7 +53,6 @@ COMMIT
 * rules of nftables, iptables, ufw and firewalld on running clusters
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.cluster_host import Crossing, nameless
@@ -67,7 +66,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.judge import Standing
 from hadoctor.model.firewall.obstacles import Obstacle, obstacles
 from hadoctor.model.firewall.packet import Direction
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from ._packets import concerned, manager, message, seen
 

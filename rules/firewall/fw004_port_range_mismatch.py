@@ -49,14 +49,13 @@ COMMIT
 * corosync.conf(5): mcastport
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster_host import Crossing
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.judge import Standing
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from ._near_misses import misses
 from ._packets import missed

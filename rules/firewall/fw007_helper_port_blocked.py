@@ -57,7 +57,6 @@ COMMIT
 * pcsd(8): port 2224; corosync-qnetd(8): port 5403; dlm_controld(8): port 21064
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.cluster_host import Crossing
@@ -67,7 +66,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.judge import Standing
 from hadoctor.model.firewall.obstacles import met
 from hadoctor.model.firewall.services import helpers
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from ._packets import concerned, seen
 

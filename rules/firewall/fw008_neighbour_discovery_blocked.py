@@ -64,7 +64,6 @@ COMMIT
 * the daemons, with `meta l4proto ipv6-icmp drop` on one node
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster_host import Crossing
@@ -74,7 +73,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packet import Direction
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from ._discovery import deaf
 

@@ -37,12 +37,11 @@ totem {
 * udp(7), ss(8)
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sockets import Sockets
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 ALL = ("0.0.0.0", "::", "*")

@@ -56,7 +56,6 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.carriers import Carriers
@@ -66,7 +65,7 @@ from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from ._path_mtu import Narrow, dropped, narrow
 

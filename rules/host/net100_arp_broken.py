@@ -45,7 +45,6 @@ If all nodes have permanent neighbour entries, and the other node is off.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.firewall import Firewall
@@ -57,7 +56,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
 from hadoctor.model.firewall.ruleset import Action, Chain, Verb
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from ._dead_routes import dead_routes

@@ -41,7 +41,6 @@ While the router restarts.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import KnetLinks, Ring
@@ -50,7 +49,7 @@ from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
 from ._dead_routes import dead_routes

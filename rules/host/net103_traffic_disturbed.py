@@ -31,7 +31,6 @@ During such a test, or if filters keep the cluster's packets out of that queue.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
 from hadoctor.facts.node.place import evidence
@@ -39,7 +38,7 @@ from hadoctor.facts.node.qdiscs import Qdiscs
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from ._dead_routes import dead_routes

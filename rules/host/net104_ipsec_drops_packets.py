@@ -32,7 +32,6 @@ If the other node is off: its tunnel is then down, too.
 * ip of iproute2 6.1, and the daemons with such policies
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.ipsec import Ipsec, Policy
 from hadoctor.facts.node.links import KnetLinks, Ring
@@ -42,7 +41,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.words import cidr
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from ._dead_routes import dead_routes

@@ -48,13 +48,12 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 LEAST, MOST = 128, 4096
 

@@ -65,12 +65,11 @@ totem {
 from collections.abc import Iterator
 from itertools import islice
 
-from hadoctor.condition import Condition
 from hadoctor.facts.fleet import Fleet
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.differences import Answer, Difference, differences
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
 FIX = guided("copy the correct file to all nodes")

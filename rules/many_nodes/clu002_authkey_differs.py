@@ -62,12 +62,11 @@ totem {
 * two daemons with different keys
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY, Authkey
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 from ._paths import names

@@ -40,10 +40,9 @@ During an upgrade, if the file sets the transport and the cipher.
 * the daemon: exec/totemconfig.c
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from ._effective import WRITTEN, by_file, running, written
 from ._sides import odd, places, sides, table

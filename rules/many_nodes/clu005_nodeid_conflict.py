@@ -37,12 +37,11 @@ Never.
 * the daemon: exec/main.c and exec/totemconfig.c, the search for the local node
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 from ._sides import nodes

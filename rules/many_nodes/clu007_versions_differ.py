@@ -40,11 +40,10 @@ During a rolling upgrade.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from ._sides import odd, places, sides, table
 

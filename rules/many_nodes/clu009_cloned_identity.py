@@ -42,13 +42,12 @@ For the machine ID, if no host uses DHCP.
 
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 from ._sides import nodes

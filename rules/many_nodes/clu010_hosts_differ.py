@@ -68,12 +68,11 @@ nodelist {
 from collections.abc import Iterator
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.node.names import Answer, Names
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from ._sides import odd, places, sides, table
 

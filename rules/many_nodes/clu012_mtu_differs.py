@@ -38,11 +38,10 @@ If a router between the nodes handles the difference.
 * ip-link(8); corosync.conf(5): netmtu, knet_pmtud_interval
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import links
 
 from ._sides import nodes, odd, places, sides, table, tied

@@ -48,12 +48,11 @@ from collections.abc import Iterator
 from itertools import combinations
 from typing import NamedTuple
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import listed
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from ._paths import (

@@ -40,12 +40,11 @@ If a firewall drops large pings on purpose, but lets large UDP packets pass.
 from itertools import combinations
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.pings import Pings
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from ._paths import breaks, names, pings

@@ -57,11 +57,10 @@ totem {
 
 from itertools import combinations
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from ._paths import breaks, not_simultaneous, pings, separated, without_ring

@@ -34,12 +34,11 @@ Never.
 * corosync.conf(5): mcastport
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.links import DEFAULT_PORT
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, option
 
 from ._sides import odd, places, sides, table

@@ -48,12 +48,11 @@ If a router answers for this node on purpose (proxy ARP).
 
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import address, links
 
 from ._paths import knet_states, names, not_simultaneous, separated, without_ring

@@ -40,14 +40,13 @@ After maintenance on the network, until the outages have aged out of the log.
 
 from itertools import combinations
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.flapping import flapping, slow_links
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from ._paths import breaks, knet_states, names

@@ -35,11 +35,10 @@ While the node is being set up.
 * corosync.conf(5): nodelist
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from ._paths import names
 from ._sides import nodes

@@ -50,10 +50,9 @@ No packet has been rejected for a while:
 * the daemon, started with another key than its peers, which was then replaced by theirs
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from ._paths import breaks, names, not_simultaneous, rejecting, rejections, separated
 from ._sides import nodes

@@ -51,13 +51,12 @@ nodelist {
 * the daemon, started
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
 from hadoctor.model.resolved_addresses import uses
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule("NET003", severity=Severity.ERROR, causes=Condition.CUT_OFF, explains=("RUN016",))

@@ -66,7 +66,6 @@ nodelist {
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.defect import WrongHosts
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
@@ -79,7 +78,7 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
 from hadoctor.model.resolved_addresses import uses
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule(

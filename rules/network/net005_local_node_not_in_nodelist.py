@@ -44,7 +44,6 @@ nodelist {
 * the daemon, `corosync -t`, and its search for itself
 """
 
-from hadoctor.condition import Condition
 from hadoctor.defect import Strange
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -55,7 +54,7 @@ from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule("NET005", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN | Condition.COROSYNC_SILENT)

@@ -44,7 +44,6 @@ nodelist {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.condition import Condition
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
@@ -53,7 +52,7 @@ from hadoctor.finding import Finding, Fix, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.resolved_addresses import uses
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 RESERVED = ("invalid", "example")
 USE_FILES = guided("put 'files' first in the line 'hosts:' of /etc/nsswitch.conf")

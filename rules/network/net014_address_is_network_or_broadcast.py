@@ -60,12 +60,11 @@ nodelist {
 * RFC 1122, 3.2.1.3
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule("NET014", severity=Severity.ERROR, causes=Condition.CUT_OFF)

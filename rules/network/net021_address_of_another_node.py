@@ -49,7 +49,6 @@ totem {
 * the daemons, with an address on two hosts: the link to the other goes down
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
@@ -58,7 +57,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 

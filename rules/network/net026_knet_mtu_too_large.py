@@ -43,13 +43,12 @@ totem {
 * the daemon with Pacemaker, with a knet_mtu of 8000 on interfaces of 1500
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 BLOCK = 16
 """Bytes. A cipher fills its last block: as much less may be sent."""

@@ -42,12 +42,11 @@ nodelist {
 * ip-address(8): dadfailed
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 

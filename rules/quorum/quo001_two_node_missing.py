@@ -39,12 +39,11 @@ quorum {
 * the daemon: quorum is 2 without the option, 1 with it
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.proxmox import QDEVICE, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import with_value
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option
 
 

@@ -35,7 +35,6 @@ quorum {
 * the daemon, started: `Service engine 'corosync_quorum' failed to load`
 """
 
-from hadoctor.condition import Condition
 from hadoctor.edit import newline, set_value
 from hadoctor.facts.node.proxmox import Proxmox
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity, guided
@@ -44,7 +43,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.stray_text import comment
 from hadoctor.model.votes import PROVIDERS
 from hadoctor.phrase import NOT_STARTED, either, must_be
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 USUAL = PROVIDERS[0]

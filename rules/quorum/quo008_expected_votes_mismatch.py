@@ -36,11 +36,10 @@ quorum {
 * the daemon: three nodes with `expected_votes: 1` start with a quorum of 1
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Fix, Severity
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule("QUO008", severity=Severity.ERROR, causes=Condition.NO_QUORUM)

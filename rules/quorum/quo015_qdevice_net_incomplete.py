@@ -50,14 +50,13 @@ quorum {
 * corosync-qdevice, started beside corosync with each of these
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.device import off
 from hadoctor.model.numbers import strtol
 from hadoctor.model.option import Kind, Option
 from hadoctor.phrase import must_be
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 WHY = "corosync starts, but corosync-qdevice does not"
 ANY_CASE = ("tls", "mode", "keep_active_partition_tie_breaker")

@@ -53,10 +53,9 @@ quorum {
 * the daemon: a node with 50 of 52 votes is quorate alone
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 ONE_EACH = guided("give every node one vote")
 

@@ -34,7 +34,6 @@ primitive vip ocf:heartbeat:IPAddr2 params ip=10.0.0.9
 * the agents of resource-agents 3.9 to 4.18, Pacemaker 1.1 to 3.0, fence-agents 4.12
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.agents import InstalledAgents
 from hadoctor.finding import Finding, Severity, Unchecked
@@ -44,7 +43,7 @@ from hadoctor.model.pacemaker.agent_successors import RETIRED
 from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.phrase import did_you_mean
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import resources
 

@@ -29,7 +29,6 @@ primitive fs @web params device=/dev/vg/data directory=/srv
 * the meta-data of the agents: resource-agents 3.9 to 4.18, Pacemaker 2.1.5, drbd-utils 9.22
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import parameter_history
 from hadoctor.model.pacemaker.agent_info import dangling
@@ -37,7 +36,7 @@ from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import AGENT_ERROR, quoted
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 

@@ -32,7 +32,6 @@ rsc_defaults failure-timeout=1h
 
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import options
 from hadoctor.model.pacemaker.alike import EachResource
@@ -43,7 +42,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import NOT_USED, either, must_be
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import suggest
 from hadoctor.thing import resources
 

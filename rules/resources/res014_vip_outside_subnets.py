@@ -59,7 +59,6 @@ nodelist {
 * the agent ocf:heartbeat:IPaddr2 and its findif.sh, resource-agents 4.12
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
@@ -70,7 +69,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import kept_from
 from hadoctor.model.pacemaker.vip import addresses
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 from ._vip_network import fault

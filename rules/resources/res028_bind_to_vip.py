@@ -69,7 +69,6 @@ property stonith-enabled=false
 
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.kernel import Sysctls
@@ -85,7 +84,7 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.unit import units
 from hadoctor.model.pacemaker.vip import addresses
 from hadoctor.model.service_binds import UNITS
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import option, resources
 

@@ -33,7 +33,6 @@ nodes are off: both sides could then run the same resources.
 
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.membership import Quorate
 from hadoctor.facts.node.place import evidence
@@ -41,7 +40,7 @@ from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 COMMAND = "corosync-quorumtool -s"

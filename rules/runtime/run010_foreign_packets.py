@@ -38,13 +38,12 @@ Never, while a node is missing. If all nodes are members, another cluster sends 
 * the daemon, started with another key and with another cipher than its peers
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
 RECENT = 60.0

@@ -39,7 +39,6 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.link_interfaces import own_interfaces
@@ -47,7 +46,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 LEAST = 10
 """Times in a row. If a third of all packets is lost by chance, that happens once in 60,000 messages."""

@@ -38,12 +38,11 @@ Never. A single bad link of several does no harm like this: RUN005.
 * the daemon, with a third of the packets lost on its only link
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.symptoms import known
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 RECENT = 120.0
 """Seconds since the ring broke last: about the time that a fenced node needs to come back."""

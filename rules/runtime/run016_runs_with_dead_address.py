@@ -39,7 +39,6 @@ Never.
 * the daemon, started with 127.0.1.1 for its name and then reloaded: "Internal value was NOT changed"
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
@@ -51,7 +50,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 

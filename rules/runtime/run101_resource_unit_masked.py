@@ -35,7 +35,6 @@ primitive shop systemd:shop op monitor interval=60s timeout=100s
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
@@ -44,7 +43,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import kept_from
 from hadoctor.model.pacemaker.unit import units
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 

@@ -35,12 +35,11 @@ clone topologies topology
 * the agents of SAPHanaSR 0.162.5 and SAPHanaSR-angi 1.3.4
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent, plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 from ._instances import DATABASES

@@ -32,13 +32,12 @@ primitive ers SAPInstance params InstanceName=EN2_ERS10_ers IS_ERS=true START_PR
 
 import re
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import is_agent, plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from ._instances import Instance, enqueue_pairs, instances
 

@@ -46,13 +46,12 @@ quorum {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.kinds import AuthkeyFile
 from hadoctor.facts.node.files import Authkey
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule("SEC005", severity=Severity.ERROR, causes=Condition.COROSYNC_DOWN)

@@ -64,7 +64,6 @@ SBD_WATCHDOG_TIMEOUT=35
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile, SbdInUse
 from hadoctor.facts.node.place import evidence
@@ -73,7 +72,7 @@ from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.sbd import Sbd
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 DEFAULT = 30_000

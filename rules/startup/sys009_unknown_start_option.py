@@ -42,11 +42,10 @@ COROSYNC_OPTIONS="-c /srv/corosync.conf"
 import re
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.facts.kinds import DefaultsFile
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 OPTIONS = r"(?m)^[ \t]*COROSYNC_OPTIONS=[\"']?([^\"'\n]*)"
 KNOWN = "ftv"

@@ -36,11 +36,10 @@ totem {
 * the daemon, `corosync -t`
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import links
 
 

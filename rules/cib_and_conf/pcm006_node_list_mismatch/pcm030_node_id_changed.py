@@ -58,13 +58,12 @@ nodelist {
 """
 
 from hadoctor import thing
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.node_lists import nodeid
 from hadoctor.model.pacemaker.nodes import Node
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import comparable
 

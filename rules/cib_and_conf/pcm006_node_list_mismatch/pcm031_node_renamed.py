@@ -59,11 +59,10 @@ nodelist {
 """
 
 from hadoctor import thing
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import comparable
 

@@ -63,7 +63,6 @@ nodelist {
 """
 
 from hadoctor import thing
-from hadoctor.condition import Condition
 from hadoctor.defect import ForgottenNode
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
@@ -71,7 +70,7 @@ from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.node_lists import lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule(

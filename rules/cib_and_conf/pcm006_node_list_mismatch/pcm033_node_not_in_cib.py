@@ -58,11 +58,10 @@ nodelist {
 * Pacemaker Explained, "Cluster Nodes"
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import comparable
 

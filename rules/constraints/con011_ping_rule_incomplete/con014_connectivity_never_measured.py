@@ -40,11 +40,10 @@ property stonith-enabled=true
 * crm_simulate of 2.1.5: a comparison with an attribute that is not set is false
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.connectivity import placed_by, readers, writers
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 

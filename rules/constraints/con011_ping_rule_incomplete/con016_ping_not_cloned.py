@@ -38,11 +38,10 @@ property stonith-enabled=true
 * Pacemaker Explained, "Moving Resources Due to Connectivity Changes"
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.connectivity import placed_by, readers, writers
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 

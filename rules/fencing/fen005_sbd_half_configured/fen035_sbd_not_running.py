@@ -36,14 +36,13 @@ property stonith-enabled=true have-watchdog=true
 """
 
 from hadoctor import thing
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import watchdog
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import sbd_devices
 

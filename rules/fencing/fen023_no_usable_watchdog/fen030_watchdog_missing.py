@@ -41,14 +41,13 @@ property have-watchdog=true stonith-watchdog-timeout=10s cluster-infrastructure=
 * sbd(8); the watchdog drivers of Linux: /sys/class/watchdog
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.watchdogs import Watchdogs
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import FOLDER, disabled, starts
 

@@ -48,7 +48,6 @@ SBD_WATCHDOG_TIMEOUT=15
 * sbd(8); the watchdog drivers of Linux: /sys/class/watchdog
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.place import evidence
@@ -56,7 +55,7 @@ from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.watchdogs import Watchdogs
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import FOLDER, disabled, starts
 

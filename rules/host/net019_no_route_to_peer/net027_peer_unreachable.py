@@ -32,7 +32,6 @@ If the link is not in use yet.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.place import evidence
@@ -40,7 +39,7 @@ from hadoctor.facts.node.routes import Routes
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
 from hadoctor.model.network import BITS
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 

@@ -35,11 +35,10 @@ While someone is working on the network.
 * Documentation/networking/statistics.rst of the kernel
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.carriers import Carrier, Carriers
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 TOTALS = {"rx_errors": "received", "tx_errors": "sent"}
 

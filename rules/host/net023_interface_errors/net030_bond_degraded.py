@@ -31,12 +31,11 @@ While someone is working on the network.
 * Documentation/networking/bonding.rst of the kernel
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.carriers import Carriers
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 
 @rule(

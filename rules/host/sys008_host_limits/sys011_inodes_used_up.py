@@ -35,11 +35,10 @@ If the number of files does not change.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
 
 from . import NEEDED

@@ -31,11 +31,10 @@ Never.
 * the daemons, on a read-only file system
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Storage
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
 
 from . import NEEDED

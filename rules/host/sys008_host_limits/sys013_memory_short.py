@@ -27,12 +27,11 @@ If a cache uses the memory and is not counted as available.
 * proc_meminfo(5)
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.storage import Memory
 from hadoctor.facts.node.wording import amount
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 
 @rule(

@@ -29,12 +29,11 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
 
 

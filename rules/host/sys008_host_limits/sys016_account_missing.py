@@ -32,11 +32,10 @@ Never.
 * the daemons, without their account
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import PACEMAKER
 

@@ -31,10 +31,9 @@ Never.
 * the packages: owners and modes of the folders
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import PACEMAKER, enters, refuses, writes
 

@@ -32,10 +32,9 @@ Never.
 * the daemons, with /dev/shm closed
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import refuses, writes
 

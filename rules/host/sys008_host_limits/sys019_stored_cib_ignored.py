@@ -32,10 +32,9 @@ Never.
 * the daemons, with the file of another user
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import PACEMAKER, refuses
 

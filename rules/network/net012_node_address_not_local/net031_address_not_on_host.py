@@ -47,7 +47,6 @@ totem {
 * the daemon, started: its search for itself
 """
 
-from hadoctor.condition import Condition
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces, Local
@@ -61,7 +60,7 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
 from hadoctor.model.outline import also
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from . import shown, this_node

@@ -47,7 +47,6 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.here import Here
 from hadoctor.facts.node.identity import Identity
@@ -55,7 +54,7 @@ from hadoctor.facts.node.names import Names
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import Kind, Thing, links
 
 from . import shown, this_node

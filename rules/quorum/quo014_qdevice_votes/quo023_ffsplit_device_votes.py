@@ -48,10 +48,9 @@ quorum {
 * corosync and corosync-qdevice, started
 """
 
-from hadoctor.condition import Condition
 from hadoctor.finding import Applicability, Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import device, one_vote
 

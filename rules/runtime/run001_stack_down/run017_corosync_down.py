@@ -40,7 +40,6 @@ On a node that was taken out of the cluster on purpose.
 
 from collections.abc import Iterator
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
@@ -49,7 +48,7 @@ from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Note, Severity
 from hadoctor.model.symptoms import known
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
 
 from . import not_running

@@ -28,12 +28,11 @@ On a node that only provides a vote. Where Pacemaker has never run, nothing is r
 * the daemon, killed
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import DAEMONS, Stack
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
 from . import not_running, stopped_by_pacemaker

@@ -38,11 +38,10 @@ In the seconds after Pacemaker was started.
 * the subdaemons, killed one by one
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
 

@@ -39,13 +39,12 @@ Never, while SBD is enabled.
 * the daemon, killed
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import not_running
 

@@ -66,13 +66,12 @@ quorum {
 * the daemon, started without its certificates
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import NSSDB, Stack
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import lacks_certificates, not_running
 

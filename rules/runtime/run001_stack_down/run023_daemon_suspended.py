@@ -30,11 +30,10 @@ While you debug it.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import OTHERS, Stack
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
 LAYER = {"sbd": "fencing", "corosync-qdevice": "quorum", "corosync-qnetd": "quorum"}

@@ -40,13 +40,12 @@ In the first seconds after Pacemaker was started.
 * the subdaemons, suspended
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
 

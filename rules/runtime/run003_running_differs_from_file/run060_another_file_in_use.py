@@ -33,14 +33,13 @@ While you test something.
 * corosync(8)
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.drift import differences
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 
 @rule(

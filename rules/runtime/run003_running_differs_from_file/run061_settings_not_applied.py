@@ -44,7 +44,6 @@ totem {
 * the daemon, with a changed file and after a reload
 """
 
-from hadoctor.condition import Condition
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.drift import Difference, differences
@@ -56,7 +55,7 @@ from hadoctor.facts.node.sockets import Sockets
 from hadoctor.facts.node.stack import CONF, Stack
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 from . import MAP

@@ -29,12 +29,11 @@ Never.
 * the daemon, with a file that it rejects
 """
 
-from hadoctor.condition import Condition
 from hadoctor.defect import RefusedReload
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import MAP
 

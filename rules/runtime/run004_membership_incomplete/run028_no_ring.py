@@ -35,12 +35,11 @@ In the first seconds after corosync was started.
 * the daemon, behind a firewall
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.links import Ring
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 
 from ._leads import COMPARE, Lead, multicast

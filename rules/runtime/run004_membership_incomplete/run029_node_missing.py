@@ -41,7 +41,6 @@ While a node is down on purpose.
 * the daemons, with nodes cut off, stopped and killed
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.hosts import Hosts
 from hadoctor.facts.node.fencing import FenceHistory
@@ -51,7 +50,7 @@ from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
 from ._leads import fenced, forming, lead

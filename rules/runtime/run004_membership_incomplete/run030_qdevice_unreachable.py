@@ -35,7 +35,6 @@ While the server of the quorum device is being restarted.
 * the daemon, without its server
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
@@ -43,7 +42,7 @@ from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, node, port
 
 

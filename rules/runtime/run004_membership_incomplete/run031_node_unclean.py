@@ -39,10 +39,9 @@ Never. While fencing is under way it passes by itself.
 * the daemons, killed
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
 from .._trouble import shown

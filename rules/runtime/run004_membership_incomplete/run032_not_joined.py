@@ -43,11 +43,10 @@ In the first half minute after the node was started.
 * the daemons, stopped and killed
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Fix, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
 from .._trouble import shown

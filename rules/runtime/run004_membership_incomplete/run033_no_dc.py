@@ -29,10 +29,9 @@ elects one. That is only a warning.
 * the daemons, started
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import shown
 

@@ -35,11 +35,10 @@ While somebody works on the network.
 * the daemon, with interfaces taken down
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
 from . import STATS, own

@@ -35,13 +35,12 @@ Never. Raise `totem.token`, or use a faster network.
 * the daemon, with packets delayed in a switch
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.flapping import slow_links
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
 from . import STATS

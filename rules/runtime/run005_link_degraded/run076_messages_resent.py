@@ -29,11 +29,10 @@ A few repeated messages are normal when a node joins.
 * the daemon, with packets lost in a switch
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.links import Ring
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import STATS
 

@@ -36,13 +36,12 @@ Never.
 * crm_mon of 2.1.5, with an agent that cannot stop
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.codes import meaning
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import State, troubles, with_agent_error
 

@@ -35,12 +35,11 @@ Never. After correcting the cause, clean up the failure of this one resource.
 * crm_mon of 2.1.5, with agents that fail
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import State, troubles, with_agent_error
 

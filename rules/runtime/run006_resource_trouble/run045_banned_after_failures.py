@@ -34,13 +34,12 @@ Until the cause on that node is corrected.
 * Pacemaker Explained: migration-threshold, failure-timeout
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import INFINITY
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import State, troubles, with_agent_error
 

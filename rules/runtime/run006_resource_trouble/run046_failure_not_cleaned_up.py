@@ -33,10 +33,9 @@ If the failure expires by itself (`failure-timeout`).
 * Pacemaker Explained: migration-threshold, failure-timeout
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import State, troubles
 

@@ -34,10 +34,9 @@ While you replace the configuration of running services.
 
 from itertools import chain
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import State, troubles
 

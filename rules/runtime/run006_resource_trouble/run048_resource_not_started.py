@@ -44,7 +44,6 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -56,7 +55,7 @@ from hadoctor.facts.reasons import words
 from hadoctor.facts.stopped import Explanation
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 from .._trouble import shown, with_agent_error

@@ -49,7 +49,6 @@ property stonith-enabled=false cluster-infrastructure=corosync
 * crm_mon of 2.1.5, with a program removed on one node
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.codes import meaning
 from hadoctor.facts.node.codes import said as told
@@ -57,7 +56,7 @@ from hadoctor.facts.node.copies import by_resource, plain
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import kept_from
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 from .._trouble import shown

@@ -61,7 +61,6 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource, plain
@@ -71,7 +70,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import recurring
 from hadoctor.model.pacemaker.vip import addresses
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 

@@ -34,11 +34,10 @@ While the other node is down on purpose.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.drbd import Drbd
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 NOT_CONNECTED = ("Connecting", "WFConnection", "Timeout", "BrokenPipe")
 

@@ -33,11 +33,10 @@ While you replace the disk.
 * drbdsetup(8), DRBD 8.4 and 9 User's Guide
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.drbd import Drbd
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 BAD = {
     "Inconsistent": "its data is incomplete",

@@ -39,12 +39,11 @@ While fencing is in progress.
 * the daemons, killed on a node whose fence device fails
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources
 
 from .._trouble import shown

@@ -41,7 +41,6 @@ clone dbs db meta promotable=true
 * crm_mon and crm_simulate of 2.1.5
 """
 
-from hadoctor.condition import Condition
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import Instances, by_resource
@@ -51,7 +50,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import UNPROMOTED
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 from .._trouble import shown

@@ -44,14 +44,13 @@ order data-first Optional: data web
 * crm_mon of 2.1.5, with such constraints
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.stopped import Explanation
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 
 from .._trouble import shown

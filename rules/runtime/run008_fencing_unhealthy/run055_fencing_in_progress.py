@@ -30,10 +30,9 @@ Never, but it is over soon. Run `hadoctor diagnose` again.
 * stonith_admin(8)
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
 from . import by_target, shown

@@ -35,7 +35,6 @@ After the cause is corrected and tested: `stonith_admin --cleanup --history NODE
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -44,7 +43,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
 from . import by_target, reason, shown

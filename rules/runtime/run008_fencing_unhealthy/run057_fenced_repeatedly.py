@@ -39,14 +39,13 @@ While you test fencing.
 from collections.abc import Iterator
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
 from . import by_target, shown

@@ -46,7 +46,6 @@ property stonith-enabled=true cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.facts.node.place import evidence
@@ -54,7 +53,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.fence_device import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
 
 

@@ -31,10 +31,9 @@ When the cause is known and gone.
 * the messages of corosync, libknet and sbd
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import logged
 

@@ -30,10 +30,9 @@ When the cause is known and gone.
 * the messages of corosync and libknet
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import logged
 

@@ -28,11 +28,10 @@ While somebody works on the storage.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 
 @rule(

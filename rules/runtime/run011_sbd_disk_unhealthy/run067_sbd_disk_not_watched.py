@@ -42,7 +42,6 @@ While you replace a disk.
 from collections.abc import Iterator
 
 from hadoctor import thing
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.cluster import ClusterState
@@ -52,7 +51,7 @@ from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.fence_device import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import listed, own_name, watches
 

@@ -38,14 +38,13 @@ Never.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.sbd_disks import TO_FENCE, SbdDisks
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import listed, own_name, watches
 

@@ -58,13 +58,12 @@ SBD_STARTMODE=always
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.sbd_disks import LEFT, SbdDisks
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import listed, own_name
 

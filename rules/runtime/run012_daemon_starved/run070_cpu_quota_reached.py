@@ -33,11 +33,10 @@ Never: remove the quota from corosync.service and the slices around it.
 """
 
 from hadoctor.command import sh
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 
 @rule(

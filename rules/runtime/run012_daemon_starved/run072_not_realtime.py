@@ -35,7 +35,6 @@ With `system.sched_rr: no` in corosync.conf, nothing is reported.
 * the daemon, which logs `Could not set SCHED_RR` if it may not
 """
 
-from hadoctor.condition import Condition
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cpu import CpuTime
 from hadoctor.facts.node.log import Log
@@ -43,7 +42,7 @@ from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.wording import percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, rule
+from hadoctor.rule import Condition, Findings, rule
 
 from . import paused
 

@@ -36,7 +36,6 @@ While somebody works on the node.
 """
 
 from hadoctor import thing
-from hadoctor.condition import Condition
 from hadoctor.defect import SetAside
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
@@ -46,7 +45,7 @@ from hadoctor.facts.node.shell import shell_of
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import remaining
 

@@ -47,12 +47,11 @@ property node-health-strategy=only-green cluster-infrastructure=corosync
 """
 
 from hadoctor import thing
-from hadoctor.condition import Condition
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 from . import remaining, strategy, unhealthy
 
