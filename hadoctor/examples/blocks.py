@@ -17,7 +17,8 @@ An example is a fenced block under *Bad* or *Good*:
   (`{"n1": {"Clock": {...}, "sbd": "..."}}`). ```` ```peers n1-n2 ```` begins an example whose
   corosync.conf is `bases/n1-n2.conf`.
 * ```` ```file NAME ```` is a file in the same folder. If NAME ends in corosync.conf, .crm or cib.xml, it is
-  another configuration, checked in the same run.
+  another configuration, checked in the same run. ```` ```file NAME with=two-nodes ```` begins an example
+  whose corosync.conf is that base.
 
 Blocks without text between them belong to one example.
 """
@@ -89,6 +90,9 @@ def read(text: str, known: Mapping[str, Example] | None = None) -> list[Example]
                 has_facts = False
             found[-1] = found[-1]._replace(peers=body)
         elif language == "file":
+            if conf := re.search(r" with=(\S+)", info):
+                found.append(base(conf[1]))
+                has_facts = False
             whole = completed(base(words[1]).text, body) if words[1:] else body
             found[-1] = found[-1]._replace(files={**found[-1].files, words[0]: whole})
         else:

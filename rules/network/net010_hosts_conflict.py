@@ -14,12 +14,7 @@ Never.
 
 ## Bad
 
-```corosync shop-two-nodes
-totem {
-    version: 2
-}
-```
-```file hosts
+```file hosts with=shop-two-nodes
 127.0.0.1 localhost
 10.0.0.1 node2
 10.0.0.2 node1

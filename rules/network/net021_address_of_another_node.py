@@ -14,12 +14,7 @@ Never.
 
 ## Bad
 
-```corosync shop-two-nodes
-totem {
-    version: 2
-}
-```
-```file ip-addr.json
+```file ip-addr.json with=shop-two-nodes
 [{"ifname": "eth0", "flags": ["UP"], "addr_info": [
   {"family": "inet", "local": "10.0.0.1", "prefixlen": 24},
   {"family": "inet", "local": "10.0.0.2", "prefixlen": 24}]}]
@@ -30,12 +25,7 @@ totem {
 
 ## Good
 
-```corosync shop-two-nodes
-totem {
-    version: 2
-}
-```
-```file ip-addr.json
+```file ip-addr.json with=shop-two-nodes
 [{"ifname": "eth0", "flags": ["UP"], "addr_info": [
   {"family": "inet", "local": "10.0.0.1", "prefixlen": 24},
   {"family": "inet", "local": "10.0.0.9", "prefixlen": 24}]}]

@@ -13,23 +13,13 @@ On a host without systemd, if its init script reads the line.
 
 ## Bad
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file default/corosync
+```file default/corosync with=two-nodes
 START=yes
 ```
 
 ## Good
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file default/corosync
+```file default/corosync with=two-nodes
 #COROSYNC_RUN_DIR=/var/lib/corosync
 ```
 

@@ -14,23 +14,13 @@ Never: corosync doesn't start.
 
 ## Bad
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file default/corosync
+```file default/corosync with=two-nodes
 COROSYNC_OPTIONS="-p"
 ```
 
 ## Good
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file default/corosync
+```file default/corosync with=two-nodes
 COROSYNC_OPTIONS="-c /srv/corosync.conf"
 ```
 

@@ -13,12 +13,7 @@ If the interface is down on purpose, for example during maintenance of a switch.
 
 ## Bad
 
-```corosync shop-two-nodes
-totem {
-    version: 2
-}
-```
-```file ip-addr.json
+```file ip-addr.json with=shop-two-nodes
 [{"ifname": "eth0", "flags": ["BROADCAST"], "addr_info": [
   {"family": "inet", "local": "10.0.0.1", "prefixlen": 24}]}]
 ```
@@ -28,12 +23,7 @@ totem {
 
 ## Good
 
-```corosync shop-two-nodes
-totem {
-    version: 2
-}
-```
-```file ip-addr.json
+```file ip-addr.json with=shop-two-nodes
 [{"ifname": "eth0", "flags": ["BROADCAST", "UP", "LOWER_UP"], "addr_info": [
   {"family": "inet", "local": "10.0.0.1", "prefixlen": 24}]}]
 ```

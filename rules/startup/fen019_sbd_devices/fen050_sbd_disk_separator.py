@@ -12,23 +12,13 @@ Never.
 
 ## Bad
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DEVICE="/dev/disk/by-id/one,/dev/disk/by-id/two,/dev/disk/by-id/three"
 ```
 
 ## Good
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 ```
 

@@ -13,23 +13,13 @@ If only two disks are available, for example the two sides of a mirror.
 
 ## Bad
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two"
 ```
 
 ## Good
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DEVICE="/dev/disk/by-id/one;/dev/disk/by-id/two;/dev/disk/by-id/three"
 ```
 

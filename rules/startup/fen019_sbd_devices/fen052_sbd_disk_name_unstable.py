@@ -13,23 +13,13 @@ If the platform keeps the names stable.
 
 ## Bad
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DEVICE=/dev/sdb
 ```
 
 ## Good
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DEVICE=/dev/disk/by-id/wwn-0x6001405a
 ```
 

@@ -13,12 +13,7 @@ Never.
 
 ## Bad
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DELAY_START=120
 ```
 ```facts
@@ -27,12 +22,7 @@ SBD_DELAY_START=120
 
 ## Good
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DELAY_START=120
 ```
 ```facts

@@ -13,24 +13,14 @@ If the machine takes minutes to boot.
 
 ## Bad
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DEVICE=/dev/disk/by-id/one
 SBD_DELAY_START=5
 ```
 
 ## Good
 
-```corosync two-nodes
-totem {
-    version: 2
-}
-```
-```file sysconfig/sbd
+```file sysconfig/sbd with=two-nodes
 SBD_DEVICE=/dev/disk/by-id/one
 SBD_DELAY_START=yes
 ```
