@@ -14,6 +14,8 @@ from hadoctor.inputs.saved import dump, load
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
 FOLDERS = {"9e0c8af": RELEASED / "facts", "5dcbf26": RELEASED / "5dcbf26" / "facts"}
+FOUND = {"9e0c8af": set(), "5dcbf26": {"TIM005"}}
+"""What each release itself reports. The second pair of nodes had no running time service."""
 FILES = sorted(RELEASED.glob("**/facts/*.json"))
 
 
@@ -43,9 +45,11 @@ def test_they_are_checked_as_one_cluster(release) -> None:
     command = [sys.executable, "-m", "hadoctor", "check", "--format", "json", *map(str, files)]
     done = subprocess.run(command, capture_output=True, text=True)
     report = json.loads(done.stdout)
-    assert done.returncode == 0, done
+    assert done.returncode == int(bool(FOUND[release])), done
     assert len(files) == 2
     assert not [one for one in report["inputs"] if one.get("error")]
     kinds = [one["kind"] for one in report["inputs"]]
     assert sorted(kinds) == sorted(2 * ["corosync.conf", "cib", "node"])
-    assert {one["severity"] for one in report["findings"]} <= {"info"}
+    assert {one["code"] for one in report["findings"] if one["severity"] != "info"} == FOUND[
+        release
+    ]
