@@ -147,11 +147,15 @@ def test_improvements(cluster: Cluster, change: str, wanted: str) -> None:
 
 
 def test_a_weak_key(cluster: Cluster) -> None:
+    """A reload makes all nodes read their keys. If those differ, the nodes fence each other."""
     for node in cluster.nodes:
-        node.sh(f"head -c 256 /dev/zero > {KEY}; corosync-cfgtool -R", check=True)
+        node.sh(f"head -c 256 /dev/zero > {KEY}", check=True)
+    booted = [node.pid for node in cluster.nodes]
+    cluster.nodes[0].sh("corosync-cfgtool -R", check=True)
     cluster.wait_sound(60)
     assert follow(cluster, cluster.nodes[0])
     one_cluster(cluster)
+    assert booted == [node.pid for node in cluster.nodes]
     assert "\0" not in cluster.nodes[1].sh(f"head -c 8 {KEY}").out
 
 
