@@ -47,10 +47,22 @@ def test_kinds_are_complete():
         "pacemaker-controld: info: pacemaker-controld[117] exiting with status 0 (OK)",
         "systemd: corosync.service: Main process exited, code=killed, status=15/TERM",
         "kernel: Out of memory: Killed process 1713 (java) total-vm:15720kB",
+        "crmd: error: Failed to receive meta-data for ocf:heartbeat:galera",
+        "corosync: [TOTEM ] entering GATHER state from 6(failed to receive).",
+        "corosync: [KNET  ] crypto: Packet failed to decrypt with crypto config 1",
+        "pacemaker-controld: info: Transition 37 aborted: Quorum lost | complete=true",
+        "lrmd: debug: operation_finished: vip_stop_0:4743:stderr [ -- empty -- ]",
+        "chronyd: System clock was stepped by -0.000236 seconds",
+        "audit: avc:  denied  { map } for scontext=system_u:system_r:pacemaker_t:s0 permissive=1",
     ],
 )
 def test_ordinary_lines_tell_nothing(line):
     assert read(line) == []
+
+
+def test_newer_pacemaker_archives_in_the_past_tense():
+    (found,) = read("pacemaker-based: error: Archived unusable file cib.xml as cib.auto.lkb4Dc")
+    assert found.kind == "cib-discarded"
 
 
 def test_what_an_agent_says_is_not_about_corosync():
