@@ -10,11 +10,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.model.crm import base as existing
 from hadoctor.model.crm import constrained, fatal, members, monitors, reread
 from hadoctor.model.crm.identify import Identified, identify, named
 from hadoctor.model.crm.ids import Ids
-from hadoctor.model.crm.kinds import CONTAINERS, KINDS, SETTINGS
+from hadoctor.model.crm.kinds import CONTAINERS, KINDS, MEMBERS, SETTINGS
 from hadoctor.model.crm.names import Names
 from hadoctor.model.crm.objects import Object, Objects
 from hadoctor.model.crm.parameters import mend
@@ -45,7 +44,6 @@ def assemble(
     loose: Iterable[Element],
     source: Source,
     dialect: Dialect,
-    base: Element | None = None,
     *,
     pacemaker: Target = PACEMAKERS["2.1"],
     unread: Collection[str] = (),
@@ -53,14 +51,9 @@ def assemble(
     """Combine statements as `crm configure load update` does, or one by one for a session. Their
     elements become parts of the configuration.
 
-    `base`: the configuration into which they are loaded, instead of an empty one. An object that
-    replaces one there gets new ids for its parts, although the shell keeps those of similar
-    elements. `unread`: ids of statements that could not be read; references to them are not
-    reported.
+    `unread`: ids of statements that could not be read; references to them are not reported.
     """
     work = _Work(dialect, pacemaker)
-    if base is not None:
-        existing.load(base, work.objects, work.ids)
     statements = identify(loose, work.ids, dialect.session)
     work.refusals.extend(statements.refusals)
     work.names = Names(
@@ -80,7 +73,7 @@ def assemble(
         work.refusals.extend(reread.check(work.objects, source, dialect.crmsh))
     refusals = sorted(work.refusals, key=lambda each: (each.at.start, each.at.end))
     return Assembly(
-        configuration(work.objects, source, pacemaker, base),
+        configuration(work.objects, source, pacemaker),
         tuple(refusals),
         {each.id: each.element for each in work.objects if not each.is_node},
     )
@@ -141,7 +134,7 @@ class _Work:
         new = Object(element, one.id, one.tag, one.statement)
         known = self.objects.other(one.id)
         if known is not None:
-            existing.replace(known, new, self.objects)
+            _replace(known, new, self.objects)
             new = known
         if new.tag in CONTAINERS:
             self.refusals.extend(members.adopt(new, self.objects, self.names))
@@ -149,3 +142,18 @@ class _Work:
             mend(new.element, self.pacemaker)
         if known is None:
             self.objects.add(new)
+
+
+def _replace(known: Object, new: Object, objects: Objects) -> None:
+    """Replace the object with the same id by a new one; its members become free again."""
+    for child in known.element.children:
+        member = objects.other(child.id) if child.tag in MEMBERS else None
+        if member is not None and member.parent is known:
+            member.parent = None
+    holder = known.parent
+    if holder is not None:
+        holder.element.children = [
+            new.element if child is known.element else child for child in holder.element.children
+        ]
+    known.element, known.tag, known.written = new.element, new.tag, new.written
+    known.changed()

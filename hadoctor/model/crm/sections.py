@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.model.crm.copying import bare
 from hadoctor.model.crm.kinds import KINDS, SECTIONS
 from hadoctor.model.crm.objects import Objects
 from hadoctor.source import Source
@@ -17,20 +16,11 @@ _TAB = re.compile(rb"\S *\t")
 """A text that does not match has none of them in a value; tabs that indent a line do not count."""
 
 
-def configuration(
-    objects: Objects, source: Source, pacemaker: Target, base: Element | None
-) -> Element:
+def configuration(objects: Objects, source: Source, pacemaker: Target) -> Element:
     """Moves top-level objects into their sections, which are created in the order in which they are
     needed."""
-    if base is None:
-        whole = Element("configuration", source, 0, len(source.data), 0)
-        first: tuple[str, ...] = SECTIONS
-    else:
-        whole = bare(base)
-        first = tuple(child.tag for child in base.children if child.tag != "fencing-topology")
-    sections: dict[str, Element] = {}
-    for tag in first:
-        sections[tag] = _section(tag, whole)
+    whole = Element("configuration", source, 0, len(source.data), 0)
+    sections = {tag: _section(tag, whole) for tag in SECTIONS}
     for each in objects:
         if each.parent is not None:
             continue

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.model.crm.dump import deadly, dump
+from hadoctor.model.crm.dump import dump
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.xml import parse
@@ -18,14 +18,9 @@ def configuration(sections: str) -> Element:
     return root
 
 
-def shown(sections: str, crmsh: str = "4.4", *, sort: bool = True, schema: str = "3.9") -> str:
+def shown(sections: str, crmsh: str = "4.4", *, schema: str = "3.9") -> str:
     """The output for a configuration with these sections."""
-    return dump(configuration(sections), CRMSHS[crmsh], sort=sort, schema=schema)
-
-
-def killers(sections: str, crmsh: str = "4.4") -> list[str]:
-    """The ids of the objects on which the shell crashes."""
-    return [element.id for element in deadly(configuration(sections), CRMSHS[crmsh])]
+    return dump(configuration(sections), CRMSHS[crmsh], schema=schema)
 
 
 def resource(inside: str, attributes: str = "") -> str:

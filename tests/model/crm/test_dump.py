@@ -69,9 +69,6 @@ def test_objects_come_by_kind_and_then_by_id() -> None:
         "\tstonith-enabled=false",
     ]
     assert shown(sections).splitlines() == lines
-    lines[0:2], lines[3:5] = ["node 2: b", "node 1: a"], ["primitive z Dummy", "primitive y Dummy"]
-    lines[7:9] = ["order o z c", "location l z inf: a"]
-    assert shown(sections, sort=False).splitlines() == lines
 
 
 def test_an_empty_configuration_prints_nothing() -> None:

@@ -7,7 +7,7 @@ import re
 from hadoctor.model.crm.dump.look import Look, UnprintableError
 from hadoctor.model.crm.dump.objects import Object, objects
 from hadoctor.model.crm.dump.tree import gather_comments, sanitised
-from hadoctor.model.crm.dump.trust import Fate, fates
+from hadoctor.model.crm.dump.trust import in_words
 from hadoctor.model.crm.dump.xml import block
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
@@ -18,31 +18,21 @@ COLOURS = re.compile(r"\$\{\w+\}")
 BREAK = " \\\n\t"
 
 
-def dump(configuration: Element, crmsh: Target, *, sort: bool = True, schema: str = "3.9") -> str:
+def dump(configuration: Element, crmsh: Target, *, schema: str = "3.9") -> str:
     """The output of `crm -D plain configure show`, ending in a newline; empty for an empty
     configuration.
 
-    `sort` is the shell's option sort-elements; `schema` is the version in the CIB's validate-with,
-    which determines the known roles. An object on which the shell crashes is printed as an XML
-    block.
+    `schema` is the version in the CIB's validate-with, which determines the known roles. An object
+    on which the shell crashes is printed as an XML block.
     """
     found, look = _objects(configuration, crmsh)
-    how, references = fates(found, look, schema)
+    trusted, references = in_words(found, look, schema)
     look = look._replace(references=references, masked=True)
-    order = list(range(len(found)))
-    if sort:
-        order.sort(key=lambda i: (found[i].kind.rank, found[i].identity))
-    text = "\n".join(_printed(found[i], look, how[i]) for i in order)
+    order = sorted(range(len(found)), key=lambda i: (found[i].kind.rank, found[i].identity))
+    text = "\n".join(
+        _printed(found[i], look) if trusted[i] else block(found[i].node) for i in order
+    )
     return COLOURS.sub("", text) + "\n" if text else ""
-
-
-def deadly(configuration: Element, crmsh: Target, *, schema: str = "3.9") -> tuple[Element, ...]:
-    """The objects on which the shell crashes while it loads the configuration. It cannot show or
-    edit anything as long as one exists."""
-    found, look = _objects(configuration, crmsh)
-    how, _ = fates(found, look, schema)
-    dead = (item.node.element for item, fate in zip(found, how, strict=True) if fate is Fate.DEATH)
-    return tuple(element for element in dead if element is not None)
 
 
 def _objects(configuration: Element, crmsh: Target) -> tuple[list[Object], Look]:
@@ -53,9 +43,7 @@ def _objects(configuration: Element, crmsh: Target) -> tuple[list[Object], Look]
     return found, Look(crmsh, tuple(names))
 
 
-def _printed(item: Object, look: Look, fate: Fate) -> str:
-    if fate is not Fate.WORDS:
-        return block(item.node)
+def _printed(item: Object, look: Look) -> str:
     try:
         lines = item.kind.write(item.node, look)
     except UnprintableError:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.model.crm.dialect import container_types
 from hadoctor.model.crm.dump.lists import attribute_list
-from hadoctor.model.crm.dump.look import DeadlyError, Look, need
+from hadoctor.model.crm.dump.look import Look, UnprintableError, need
 from hadoctor.model.crm.dump.quoting import pair
 from hadoctor.model.crm.dump.resources import described
 from hadoctor.model.crm.dump.tree import Node
@@ -30,7 +30,7 @@ def bundle(node: Node, look: Look) -> list[str]:
     for child in node.children:
         word = words.get(child.tag)
         if word is None:
-            raise DeadlyError
+            raise UnprintableError  # the shell crashes
         inside = _on_one_line(child) if old else _on_several_lines(child)
         lines.append(attribute_list(word, child, look, inside))
     return lines

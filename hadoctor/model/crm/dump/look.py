@@ -9,11 +9,7 @@ from hadoctor.target import Target
 
 
 class UnprintableError(Exception):
-    """The crm language cannot express it."""
-
-
-class DeadlyError(UnprintableError):
-    """The shell crashes on it, and shows nothing of the whole configuration."""
+    """The crm language cannot express it, or the shell crashes on it."""
 
 
 class Look(NamedTuple):

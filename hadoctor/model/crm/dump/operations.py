@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.model.crm.dump.lists import attribute_list
-from hadoctor.model.crm.dump.look import DeadlyError, Look
+from hadoctor.model.crm.dump.look import Look, UnprintableError
 from hadoctor.model.crm.dump.quoting import pair
 from hadoctor.model.crm.dump.tree import Node
 
@@ -13,7 +13,7 @@ LISTS = {"instance_attributes": "op_params", "meta_attributes": "op_meta"}
 def operations(node: Node, look: Look) -> list[str]:
     """The lines of an `<operations>`; none for an empty one."""
     if node.remarks:
-        raise DeadlyError  # the shell treats each child as an operation
+        raise UnprintableError  # the shell treats each child as an operation, and crashes
     lines = []
     words = []
     if identity := node.get("id"):
@@ -24,7 +24,7 @@ def operations(node: Node, look: Look) -> list[str]:
         lines.append(f"operations {words[0]}")
     for child in node.children:
         if child.tag != "op":
-            raise DeadlyError
+            raise UnprintableError
         lines.extend(_operation(child, look))
     return lines
 
@@ -32,7 +32,7 @@ def operations(node: Node, look: Look) -> list[str]:
 def _operation(node: Node, look: Look) -> list[str]:
     name = node.get("name")
     if not name:
-        raise DeadlyError
+        raise UnprintableError
     words = [f"op {name}"]
     for key, value in node.attributes.items():
         if key not in ("name", "id"):

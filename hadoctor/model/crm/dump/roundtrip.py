@@ -13,7 +13,7 @@ from hadoctor.model.crm.dump.objects import Object
 from hadoctor.model.crm.dump.settings import defaults, properties
 from hadoctor.model.crm.dump.tree import Node, from_element
 from hadoctor.model.crm.read import read
-from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.model.refusal import Refusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse
 
@@ -35,10 +35,6 @@ class Unchanged(Dialect):
         if self.lists.promoted or name not in ("role", "target-role"):
             return text
         return _OLDER.get(text, text)
-
-
-class CannotReadError(Exception):
-    """The shell crashes on its own output."""
 
 
 class World(NamedTuple):
@@ -89,11 +85,9 @@ def _read(text: str, world: World) -> Node | None:
         return None
     statement = script.statements[-1]
     if statement.fault is not None:
-        raise CannotReadError
+        return None
     element = read(statement, world.dialect)
     if isinstance(element, Refusal):
-        if element.stage is Stage.CRASH:
-            raise CannotReadError
         return None
     node = from_element(element)
     for part in node.walk():

@@ -39,22 +39,14 @@ class Remark(NamedTuple):
 
 
 class Node:
-    """An element of the sanitised tree. `parent` is the tag of the enclosing element, `element` the
-    original."""
+    """An element of the sanitised tree. `parent` is the tag of the enclosing element."""
 
-    __slots__ = ("attributes", "children", "element", "parent", "remarks", "tag")
+    __slots__ = ("attributes", "children", "parent", "remarks", "tag")
 
-    def __init__(
-        self,
-        tag: str,
-        attributes: dict[str, str],
-        parent: str = "",
-        element: Element | None = None,
-    ) -> None:
+    def __init__(self, tag: str, attributes: dict[str, str], parent: str = "") -> None:
         self.tag = tag
         self.attributes = attributes
         self.parent = parent
-        self.element = element
         self.children: list[Node] = []
         self.remarks: list[Remark] | None = None
 
@@ -98,7 +90,7 @@ def sanitised(configuration: Element, crmsh: Target) -> Node:
                 for key, value in attributes.items():
                     if not value.isprintable():
                         attributes[key] = handed_out(value)
-            made = Node(name, attributes, tag, child)
+            made = Node(name, attributes, tag)
             node.children.append(made)
             if child.children or child.comments:
                 todo.append((child, made, depth + 1))
