@@ -12,7 +12,7 @@ from hadoctor.generate.write_toml import toml
 from hadoctor.inputs.corosync import subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.judge import Standing, judged, strangers
+from hadoctor.model.firewall.judge import Standing, judge, strangers
 from hadoctor.model.firewall.ruleset import combined
 from hadoctor.model.firewall.services import helpers
 from hadoctor.model.firewall.traffic import Host, packets
@@ -40,7 +40,7 @@ def test_nodes_and_nobody_else(seed: int, pcsd: bool) -> None:
         host = Host(node)
         sent = [*packets(corosync, host), *helpers(corosync, host, pcsd=pcsd, dlm=False)]
         assert sent
-        assert {one.standing for one in judged(rules, sent)} == {Standing.OPEN}
+        assert {judge(rules, one).standing for one in sent} == {Standing.OPEN}
         assert list(strangers(rules, sent)) == []
 
 

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 
 from hadoctor.model.firewall import iptables_match as matches
-from hadoctor.model.firewall.ipset import IpSet, member
 from hadoctor.model.firewall.nft_statement import TARGETS_ON
 from hadoctor.model.firewall.ruleset import Action, Doubt, Rule, Test, Verb
 
@@ -99,19 +98,19 @@ def words(line: str) -> list[str]:
     ]
 
 
-def rule(line: str, family: int, sets: Mapping[str, IpSet], table: str, number: int) -> Rule | None:
+def rule(line: str, family: int, table: str, number: int) -> Rule | None:
     given = words(line)
     if len(given) < 2 or given[0] != "-A":
         return None
-    reader = _Reader(given[2:], family, sets)
+    reader = _Reader(given[2:], family)
     action, untrack = reader.read()
     return Rule(line, tuple(reader.tests), action, table, given[1], number, reader.comment, untrack)
 
 
 class _Reader:
-    def __init__(self, given: list[str], family: int, sets: Mapping[str, IpSet]) -> None:
+    def __init__(self, given: list[str], family: int) -> None:
         self._words, self._at = given, 0
-        self._family, self._sets = family, sets
+        self._family = family
         self._module = ""
         self.tests: list[Test] = []
         self.comment = ""
@@ -147,8 +146,8 @@ class _Reader:
             self.tests.append(Doubt("it matches either port"))
             self._take()
         elif option == "--match-set":
-            name, directions = self._take(), self._take()
-            self.tests.append(member(self._sets, name, directions, self._family, negated))
+            self.tests.append(Doubt("the ipsets are unknown"))
+            self._at += 2
         elif option == "--set" and self._module == "recent":
             # Adds the address to a list; always matches.
             pass

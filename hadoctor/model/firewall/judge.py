@@ -66,10 +66,6 @@ def judge(ruleset: RuleSet, packet: Packet) -> Judgement:
     return Judgement(packet, _standing(decided), decided, reply)
 
 
-def judged(ruleset: RuleSet, packets: Iterable[Packet]) -> tuple[Judgement, ...]:
-    return tuple(judge(ruleset, packet) for packet in packets)
-
-
 def _standing(found: Verdict) -> Standing:
     if isinstance(found, Allowed):
         return Standing.OPEN

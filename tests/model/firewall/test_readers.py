@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from hadoctor.model.firewall import ipset, iptables, nft
+from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, Undecided, verdict
 from hadoctor.model.firewall.ruleset import RuleSet, combined
 from tests.patience import ends
@@ -81,32 +81,10 @@ def test_both_ways_end_alike() -> None:
     assert isinstance(found, Allowed)
 
 
-def test_sets_of_ipset() -> None:
-    sets = ipset.read(
-        "create peers hash:ip family inet hashsize 1024 maxelem 65536\n"
-        "add peers 10.0.0.2\n"
-        "create ports bitmap:port range 5400-5500\nadd ports 5405-5412\n"
-        "create both hash:ip,port family inet hashsize 1024 maxelem 65536\n"
-        "add both 10.0.0.2,udp:5405\n"
-        "create short hash:ip family inet timeout 60\nadd short 10.0.0.2 timeout 5\n"
-        "create odd list:set size 8\nadd odd peers\n"
-    )
-
-    def judged(match: str, peer: str) -> type:
-        text = f"*filter\n:INPUT DROP [0:0]\n-A INPUT -m set {match} -j ACCEPT\nCOMMIT\n"
-        packet = JOIN._replace(source=JOIN.source._replace(value=JOIN.source.value + int(peer)))
-        return type(verdict(iptables.read(text, 4, sets), packet))
-
-    assert judged("--match-set peers src", "0") is Allowed
-    assert judged("--match-set peers src", "1") is Blocked
-    assert judged("! --match-set peers src", "1") is Allowed
-    assert judged("--match-set ports dst", "1") is Allowed
-    assert judged("--match-set both src,dst", "0") is Allowed
-    assert judged("--match-set both src,dst", "1") is Blocked
-    assert judged("--match-set both src", "0") is Undecided
-    assert judged("--match-set short src", "0") is Undecided
-    assert judged("--match-set odd src", "0") is Undecided
-    assert judged("--match-set none src", "0") is Undecided
+@pytest.mark.parametrize("match", ["--match-set peers src", "! --match-set both src,dst"])
+def test_a_rule_with_an_ipset_is_undecided(match: str) -> None:
+    text = f"*filter\n:INPUT DROP [0:0]\n-A INPUT -m set {match} -j ACCEPT\nCOMMIT\n"
+    assert isinstance(verdict(iptables.read(text, 4), JOIN), Undecided)
 
 
 def test_addresses_types_of_ip6tables() -> None:
