@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import sys
 from collections.abc import Iterator
@@ -12,10 +11,10 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 import typer
 
 from hadoctor.cli.completion import one_of
+from hadoctor.cli.console import Console, print_json
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.ineffective import name_ineffective
 from hadoctor.cli.options import Color, Ignore
-from hadoctor.cli.output import colored
 from hadoctor.cli.parsed import DEFAULTS, Options
 from hadoctor.report.text import printable
 
@@ -24,7 +23,6 @@ if TYPE_CHECKING:
     from hadoctor.drill.outcome import Outcome
     from hadoctor.drill.run import Plan
     from hadoctor.drill.sight import Sight
-    from hadoctor.report.frame import Piece
 
 LIMIT = 120.0
 MOST = 3600.0
@@ -77,12 +75,12 @@ def drill(
     _Session(options, limit, allow_down=allow_down).run(node, dry_run=dry_run, yes=yes)
 
 
-class _Session:
+class _Session(Console):
     def __init__(self, options: Options, limit: float, *, allow_down: bool) -> None:
         from hadoctor.probe.machine import Machine
 
+        super().__init__(options)
         self.options = options
-        self.human = options.format == "human"
         self.limit = limit
         self.allow_down = allow_down
         self.world = Machine()
@@ -92,6 +90,7 @@ class _Session:
         from hadoctor.cli.prompts import yes_or_no
         from hadoctor.drill.sight import sight
         from hadoctor.facts import Unknown
+        from hadoctor.report.drill import preview_lines
 
         looked = Looker(self.options).look(progress=True)
         seen = sight(self.world)
@@ -99,7 +98,7 @@ class _Session:
             fail(f"no running cluster found: {seen.why}", Exit.INPUT)
         plan = self._plan(looked, seen, wanted)
         refusals, down = self._refusals(looked, seen, plan)
-        self._show(plan, looked)
+        self.show(preview_lines(plan.node, plan.expected, plan.addresses, _notes(plan, looked)))
         if not dry_run and os.geteuid() != 0:
             refusals.append("a drill needs root")
         if refusals or down or dry_run:
@@ -168,13 +167,6 @@ class _Session:
             for one in down
         ]
 
-    def _show(self, plan: Plan, looked: Diagnosis) -> None:
-        from hadoctor.report.drill import preview_lines
-
-        if self.human:
-            notes = _notes(plan, looked)
-            self._write(preview_lines(plan.node, plan.expected, plan.addresses, notes))
-
     def _stop(self, plan: Plan, refusals: list[str], down: list[str]) -> NoReturn:
         """Ends before anything is changed."""
         if self.human:
@@ -209,7 +201,7 @@ class _Session:
         from hadoctor.report.drill import outcome_lines, outcome_object
 
         if self.human:
-            self._write(outcome_lines(outcome))
+            self.show(outcome_lines(outcome))
         else:
             self._json(plan, outcome_object(outcome))
 
@@ -217,19 +209,12 @@ class _Session:
         from hadoctor.report.drill import preview_object
 
         found = {"node": plan.node, "from": plan.own, "expected": preview_object(plan.expected)}
-        json.dump({**found, **more}, sys.stdout, indent=2)
-        print()
+        print_json({**found, **more})
 
     def _say(self, text: str) -> None:
         # The terminal may be gone; the drill continues to its end.
         with contextlib.suppress(OSError):
-            print(printable(text), file=sys.stdout if self.human else sys.stderr, flush=True)
-
-    def _write(self, lines: Iterator[list[Piece]]) -> None:
-        from hadoctor.report.terminal import write
-
-        write(lines, sys.stdout, color=colored(self.options.color))
-        sys.stdout.flush()
+            self.say(text)
 
 
 def _holder(held: dict[str, str]) -> str:

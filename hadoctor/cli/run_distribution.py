@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import json
 import sys
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import NoReturn
 
 from hadoctor.cli import output
+from hadoctor.cli.console import Console, print_json
 from hadoctor.cli.exit import Exit
 from hadoctor.cli.observe import Looker
-from hadoctor.cli.output import colored, write_outputs
+from hadoctor.cli.output import write_outputs
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
 from hadoctor.cli.run_check import exit_code, outputs, rule_set
@@ -29,9 +29,7 @@ from hadoctor.remote.survey import Visit
 from hadoctor.repair.plan import Plan
 from hadoctor.report import distribution
 from hadoctor.report.json import document
-from hadoctor.report.plan import Lines, machine
-from hadoctor.report.terminal import write
-from hadoctor.report.text import printable
+from hadoctor.report.plan import machine
 
 _FAILED = {
     Status.UNCHANGED: "FAILED, nothing was changed",
@@ -69,13 +67,13 @@ def run_distribution(options: Options, on: Sequence[str], wanted: Wanted) -> NoR
     sys.exit(Exit.UNDONE if run.failed else exit_code(run.looked.report, options))
 
 
-class _Run:
+class _Run(Console):
     """The latest look at the cluster, and what was installed so far."""
 
     def __init__(self, looker: Looker, wanted: Wanted) -> None:
+        super().__init__(looker.options)
         self.looker = looker
         self.wanted = wanted
-        self.human = looker.options.format == "human"
         self.looked = looker.look()
         self.results: dict[Transfer, Result] = {}
 
@@ -192,13 +190,6 @@ class _Run:
             output.write(self.looked, self.looker.options, sys.stdout)
             self.say("")
 
-    def show(self, lines: Lines) -> None:
-        if self.human:
-            write(lines, sys.stdout, color=colored(self.looker.options.color))
-
-    def say(self, text: str) -> None:
-        print(printable(text), file=sys.stdout if self.human else sys.stderr, flush=True)
-
 
 def _json(
     run: _Run, planned: Sequence[Proposal], steps: Sequence[Remaining], others: dict[str, Plan]
@@ -219,4 +210,4 @@ def _json(
         "afterwards": [one._asdict() for one in steps],
         "other_repairs": {name: machine(one) for name, one in others.items()},
     }
-    print(json.dumps({**document(run.looked.report), "distribution": found}, indent=2))
+    print_json({**document(run.looked.report), "distribution": found})

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import sys
 import time
@@ -11,9 +10,10 @@ from collections.abc import Iterator
 from enum import Enum
 from typing import TYPE_CHECKING, NamedTuple, NoReturn
 
+from hadoctor.cli.console import Console, print_json
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.observe import Looker, possible_repairs
-from hadoctor.cli.output import colored, write, write_outputs
+from hadoctor.cli.output import write, write_outputs
 from hadoctor.cli.parsed import Options
 from hadoctor.cli.progress import working
 from hadoctor.cli.prompts import still_there, yes_or_no
@@ -34,11 +34,11 @@ from hadoctor.repair.step import Disruption, Repair
 from hadoctor.repair.undo import recover
 from hadoctor.repair.urgency import by_urgency
 from hadoctor.repair.way_back import of_repair
+from hadoctor.report import plan as plan_report
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
     from hadoctor.engine.run import Report
-    from hadoctor.report.frame import Piece
 
 ROUNDS = 10
 """After a repair hadoctor plans again, as it may reveal more. Repairs that undo each other end here."""
@@ -97,7 +97,7 @@ def run_repairs(options: Options, wanted: Wanted) -> NoReturn:
         session.say("the cluster is busy; waiting for it to finish")
         looked = session.look_at_rest()
     planned = session.plan(looked)
-    session.show(planned)
+    session.show(plan_report.document(planned))
     problems = any(one.severity > Severity.INFO for one in looked.report.findings)
     if session.human and problems and not (planned.repairs or planned.procedures):
         session.say("--fix has no repair for this: follow the 'fix' lines above")
@@ -109,7 +109,7 @@ def run_repairs(options: Options, wanted: Wanted) -> NoReturn:
             if recovered:
                 looked = session.look_at_rest()
                 planned = session.plan(looked)
-                session.show(planned)
+                session.show(plan_report.document(planned))
             looked, planned = session.rounds(looked, planned)
     if not session.human:
         _json(looked, planned, session.outcomes)
@@ -135,13 +135,13 @@ def _exit(session: Session, looked: Diagnosis, options: Options) -> int:
     return exit_code(looked.report, options)
 
 
-class Session:
+class Session(Console):
     """What was asked, applied and rolled back in one run."""
 
     def __init__(self, looker: Looker, wanted: Wanted) -> None:
+        super().__init__(looker.options)
         self.looker = looker
         self.wanted = wanted
-        self.human = looker.options.format == "human"
         self.selected = {code for scope in SCOPES for code, _ in looker.rules.names(scope)}
         _, self.rules = rule_set(looker.options._replace(select=()))
         self.journal = Journal()
@@ -194,7 +194,7 @@ class Session:
         for number in range(ROUNDS):
             todo = tuple(one for one in planned.repairs if one not in tried)
             if number and todo:
-                self.show(Plan(todo, ()))
+                self.show(plan_report.document(Plan(todo, ())))
             came = [self._one(one) for one in todo]
             # If the plan has changed, it may fit again when the cluster has settled. Try that only once.
             late = [one for one, of in zip(todo, came, strict=True) if of is _Came.OTHERWISE]
@@ -265,27 +265,10 @@ class Session:
         else:
             self.say(f"  FAILED, and rollback failed too: {entry.why}")
 
-    def show(self, planned: Plan) -> None:
-        if self.human:
-            from hadoctor.report.plan import document
-
-            self._write(document(planned))
-
-    def say(self, text: str) -> None:
-        """On standard output, or on standard error if that has JSON."""
-        print(printable(text) if text else "", file=sys.stdout if self.human else sys.stderr)
-
-    def _write(self, lines: Iterator[list[Piece]]) -> None:
-        from hadoctor.report.terminal import write
-
-        write(lines, sys.stdout, color=colored(self.looker.options.color))
-        sys.stdout.flush()
-
 
 def _json(looked: Diagnosis, planned: Plan, outcomes: list[Applied]) -> None:
     """The final report, with the plan and its results."""
     from hadoctor.report.json import document
-    from hadoctor.report.plan import machine
 
     repaired = [
         {
@@ -296,6 +279,5 @@ def _json(looked: Diagnosis, planned: Plan, outcomes: list[Applied]) -> None:
         }
         for one in outcomes
     ]
-    found = {**document(looked.report), "plan": machine(planned), "repaired": repaired}
-    json.dump(found, sys.stdout, indent=2)
-    print()
+    found = {**document(looked.report), "plan": plan_report.machine(planned), "repaired": repaired}
+    print_json(found)
