@@ -7,10 +7,14 @@ the owner's id for the rest. If an id is taken, -0, -1, ... is appended.
 from __future__ import annotations
 
 import re
+from typing import TYPE_CHECKING
 
 from hadoctor.model.crm.dialect import container_types
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import Target
+
+if TYPE_CHECKING:
+    from hadoctor.model.crm.dump.tree import Node
 
 _SUFFIX = {
     "instance_attributes": "instance_attributes",
@@ -81,7 +85,7 @@ class Ids:
 
     def make(self, element: Element, owner: str) -> str:
         """An unused id for an element that belongs to the object or list `owner`."""
-        made = _proposal(element, owner)
+        made = proposal(element, owner)
         if made in self._taken:
             made = self._free(made)
         if self._dots:
@@ -128,7 +132,7 @@ class Ids:
         return referring
 
 
-def _proposal(element: Element, owner: str) -> str:
+def proposal(element: Element | Node, owner: str) -> str:
     tag = element.tag
     if owner[:1].isdecimal() and tag != "node" and _NUMBER.match(owner):
         owner = f"num-{owner}"

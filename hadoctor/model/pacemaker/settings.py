@@ -16,8 +16,6 @@ from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 
 BOOTSTRAP = "cib-bootstrap-options"
-MOST = 1000000
-"""The highest score, which is INFINITY."""
 Find = Callable[[str], Element | None]
 
 

@@ -6,10 +6,10 @@ taken yet. Only if there is none does it generate one.
 
 from __future__ import annotations
 
-import re
 from collections import deque
 
 from hadoctor.model.crm.dump.tree import Node
+from hadoctor.model.crm.ids import proposal
 from hadoctor.target import Target
 
 ALIKE = {
@@ -31,20 +31,6 @@ WITHOUT = frozenset(
     | {"resource_ref", "obj_ref", "crmsh-ref"}
 )
 """Elements that need no id."""
-
-SUFFIXES = {
-    "instance_attributes": "instance_attributes",
-    "meta_attributes": "meta_attributes",
-    "utilization": "utilization",
-    "rule": "rule",
-    "expression": "expression",
-    "date_expression": "expression",
-    "duration": "duration",
-    "date_spec": "date_spec",
-    "read": "read",
-    "write": "write",
-    "deny": "deny",
-}
 
 Looks = tuple[str | None, ...]
 """The tag of an element and the values that determine similarity."""
@@ -97,16 +83,7 @@ class Ids:
             self._taken.add(id(found))
 
     def _make(self, node: Node, prefix: str) -> str:
-        if re.match(r"\d+\Z", prefix) and node.tag != "node":
-            prefix = f"num-{prefix}"
-        identity = prefix
-        if node.tag == "nvpair":
-            identity = f"{prefix}-{node.get('name')}"
-        elif node.tag == "op":
-            interval = node.get("interval")
-            identity = f"{prefix}-{node.get('name')}" + (f"-{interval}" if interval else "")
-        elif suffix := SUFFIXES.get(node.tag):
-            identity = f"{prefix}-{suffix}"
+        identity = proposal(node, prefix)
         if self._crmsh.since("4.6.2"):
             identity = identity.replace("#", ".")
         if identity not in self._used:

@@ -22,7 +22,6 @@ _KINDS = {
     "attr": "attribute",
     "attribute": "attribute",
 }
-_FORM = "xpath:XPATH | ref:ID | type:TAG [attr:NAME]"
 _OLD = ("xpath", "ref", "tag", "attribute")
 
 
@@ -35,14 +34,14 @@ def read_acl_group(cursor: Cursor) -> Element:
 
 
 def _read_assigned(cursor: Cursor, tag: str) -> Element:
-    made = _begin(cursor, tag)
+    made = cursor.begin_object(tag)
     while cursor.more:
         made.children.append(_named(cursor, "role", cursor.identifier("the id of a role")))
     return made
 
 
 def read_user(cursor: Cursor) -> Element:
-    made = _begin(cursor, "acl_user")
+    made = cursor.begin_object("acl_user")
     while cursor.more:
         if found := cursor.match(_ROLE):
             made.children.append(_named(cursor, "role_ref", cursor.part(found)))
@@ -52,7 +51,7 @@ def read_user(cursor: Cursor) -> Element:
 
 
 def read_role(cursor: Cursor) -> Element:
-    made = _begin(cursor, "acl_role")
+    made = cursor.begin_object("acl_role")
     if not cursor.dialect.lists.permissions:
         while cursor.more:
             made.children.append(_read_old_right(cursor))
@@ -60,13 +59,6 @@ def read_role(cursor: Cursor) -> Element:
     cursor.describe(made)
     while cursor.more:
         made.children.extend(_read_permission(cursor))
-    return made
-
-
-def _begin(cursor: Cursor, tag: str) -> Element:
-    made = cursor.begin(tag, 0)
-    made.attributes["id"] = cursor.identifier()
-    made.head_end = cursor.words[cursor.at - 1].end
     return made
 
 

@@ -21,7 +21,7 @@ def read_alert(cursor: Cursor) -> Element:
     made.attributes["id"] = cursor.identifier()
     cursor.need(_ANY, "the path of the agent")
     made.attributes["path"] = cursor.whole()
-    made.head_end = cursor.words[cursor.at - 1].end
+    cursor.end_head(made)
     cursor.describe(made)
     recipients = 0
     while cursor.more:

@@ -18,9 +18,7 @@ _META_ENDS = frozenset(("network", "storage", "primitive"))
 
 
 def read_bundle(cursor: Cursor) -> Element:
-    made = cursor.begin("bundle", 0)
-    made.attributes["id"] = cursor.identifier()
-    made.head_end = cursor.words[cursor.at - 1].end
+    made = cursor.begin_object("bundle")
     cursor.describe(made)
     parts = container_types(cursor.dialect.crmsh) + _PARTS
     while cursor.more:

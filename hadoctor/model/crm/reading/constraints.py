@@ -16,7 +16,7 @@ _LOSS_POLICY = re.compile(r"loss-policy=(stop|demote|fence|freeze)", re.IGNORECA
 
 
 def read_colocation(cursor: Cursor) -> Element:
-    made = _begin(cursor, "rsc_colocation")
+    made = cursor.begin_object("rsc_colocation")
     score = cursor.match(SCORE) or no_score(cursor, "a score with ':'", "SCORE: RSC RSC")
     set_score(made, cursor.part(score))
     if found := _last(cursor, _NODE_ATTRIBUTE):
@@ -26,7 +26,7 @@ def read_colocation(cursor: Cursor) -> Element:
 
 
 def read_order(cursor: Cursor) -> Element:
-    made = _begin(cursor, "rsc_order")
+    made = cursor.begin_object("rsc_order")
     if found := cursor.match(SCORE):
         set_kind(cursor, made, cursor.part(found))
     if last := _last(cursor, _SYMMETRICAL):
@@ -37,19 +37,12 @@ def read_order(cursor: Cursor) -> Element:
 
 
 def read_ticket(cursor: Cursor) -> Element:
-    made = _begin(cursor, "rsc_ticket")
+    made = cursor.begin_object("rsc_ticket")
     ticket = cursor.need(SCORE, "a ticket with ':'", "TICKET: RSC")
     made.attributes["ticket"] = cursor.part(ticket)
     if last := _last(cursor, _LOSS_POLICY):
         made.attributes["loss-policy"] = last
     _read_resources(cursor, made, ("rsc",), "role", "loss-policy=stop|demote|fence|freeze")
-    return made
-
-
-def _begin(cursor: Cursor, tag: str) -> Element:
-    made = cursor.begin(tag, 0)
-    made.attributes["id"] = cursor.identifier()
-    made.head_end = cursor.words[cursor.at - 1].end
     return made
 
 

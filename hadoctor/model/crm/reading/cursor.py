@@ -131,6 +131,17 @@ class Cursor:
         last = self.words[max(self.at - 1, first)].end
         return Element(tag, self.source, self.words[first].start, last)
 
+    def begin_object(self, tag: str) -> Element:
+        """The element of the statement, with the id that stands here."""
+        made = self.begin(tag, 0)
+        made.attributes["id"] = self.identifier()
+        self.end_head(made)
+        return made
+
+    def end_head(self, element: Element) -> None:
+        """Let the head of the element have the words up to here."""
+        element.head_end = self.words[self.at - 1].end
+
     def end(self, element: Element) -> Element:
         """Let the element have the words up to here."""
         element.end = max(element.head_end, self.words[self.at - 1].end)

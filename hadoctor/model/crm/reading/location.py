@@ -16,10 +16,9 @@ _FORM = "SCORE: NODE | rule ..."
 
 
 def read_location(cursor: Cursor) -> Element:
-    made = cursor.begin("rsc_location", 0)
-    made.attributes["id"] = cursor.identifier()
+    made = cursor.begin_object("rsc_location")
     _read_target(cursor, made)
-    made.head_end = cursor.words[cursor.at - 1].end
+    cursor.end_head(made)
     while found := cursor.match(_ATTRIBUTE):
         value = cursor.part(found, 2, named=True)
         role = cursor.dialect.role(value.text, found[1])

@@ -26,21 +26,19 @@ def read_template(cursor: Cursor) -> Element:
 
 
 def _basic(cursor: Cursor, tag: str) -> Element:
-    made = cursor.begin(tag, 0)
-    made.attributes["id"] = cursor.identifier()
+    made = cursor.begin_object(tag)
     if tag == "primitive" and (found := cursor.match(_TEMPLATE)):
         made.attributes["template"] = cursor.part(found)
     else:
         read_agent(cursor, made)
-    _end_head(cursor, made)
+    cursor.end_head(made)
     cursor.describe(made)
     read_sections(cursor, made, RESOURCE, "params", operations=True)
     return made
 
 
 def read_group(cursor: Cursor) -> Element:
-    made = cursor.begin("group", 0)
-    made.attributes["id"] = cursor.identifier()
+    made = cursor.begin_object("group")
     members: dict[str, Element] = {}
     while (text := cursor.text) and "=" not in text and text.lower() not in PARAMS:
         if text in members:
@@ -48,7 +46,7 @@ def read_group(cursor: Cursor) -> Element:
             cursor.fail(f"duplicate member '{text}' in group '{group}'")
         cursor.at += 1
         members[text] = reference(cursor, cursor.whole())
-    _end_head(cursor, made)
+    cursor.end_head(made)
     cursor.describe(made)
     read_sections(cursor, made, PARAMS, "params")
     made.children.extend(members.values())
@@ -64,10 +62,9 @@ def read_master(cursor: Cursor) -> Element:
 
 
 def _container(cursor: Cursor, tag: str) -> Element:
-    made = cursor.begin(tag, 0)
-    made.attributes["id"] = cursor.identifier()
+    made = cursor.begin_object(tag)
     child = reference(cursor, cursor.resource())
-    _end_head(cursor, made)
+    cursor.end_head(made)
     cursor.describe(made)
     read_sections(cursor, made, PARAMS, "params")
     made.children.append(child)
@@ -78,7 +75,3 @@ def reference(cursor: Cursor, value: Value) -> Element:
     made = Element(REFERENCE, cursor.source, value.start, value.end)
     made.attributes["id"] = value
     return made
-
-
-def _end_head(cursor: Cursor, made: Element) -> None:
-    made.head_end = cursor.words[cursor.at - 1].end

@@ -14,7 +14,7 @@ def read_tag(cursor: Cursor) -> Element:
     made = cursor.begin("tag", 0)
     found = cursor.need(_TAG, "the id of a tag")
     made.attributes["id"] = cursor.part(found)
-    made.head_end = cursor.words[cursor.at - 1].end
+    cursor.end_head(made)
     while cursor.more:
         value = cursor.resource()
         reference = cursor.begin("obj_ref", cursor.at - 1)
