@@ -22,20 +22,6 @@ REFERABLE = frozenset({"utilization", "rule", "operations"})
 """Lists whose id is shown if it is referenced. References to other lists are stored under a name
 that the shell never looks up."""
 
-_OLDER = {"Promoted": "Master", "Unpromoted": "Slave"}
-
-
-class Unchanged(Dialect):
-    """When crmsh 5 reads its own output, it does not replace the older role names by the newer
-    ones."""
-
-    __slots__ = ()
-
-    def role(self, text: str, name: str = "role") -> str:
-        if self.lists.promoted or name not in ("role", "target-role"):
-            return text
-        return _OLDER.get(text, text)
-
 
 class World(NamedTuple):
     """What the objects of a configuration need to know about each other."""

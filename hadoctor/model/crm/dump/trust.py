@@ -47,9 +47,9 @@ def _tried(item: Object, world: World) -> bool:
 
 
 def _world(found: list[Object], resources: dict[str, Node], look: Look, schema: str) -> World:
-    from hadoctor.model.crm.dialect import lists_of
-    from hadoctor.model.crm.dump.roundtrip import Unchanged, World
+    from hadoctor.model.crm.dialect import Dialect, lists_of
+    from hadoctor.model.crm.dump.roundtrip import World
 
-    dialect = Unchanged(look.crmsh, look.nodes, lists=lists_of(schema))
+    dialect = Dialect(look.crmsh, look.nodes, lists=lists_of(schema), keeps_roles=True)
     nodes = {item.identity: item.node for item in found if item.node.tag == "node"}
     return World(look, dialect, resources, nodes, set(), {}, {})
