@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 REJECTED = "corosync rejects the whole file"
 IGNORED = "corosync accepts the key but ignores it"
@@ -34,12 +34,17 @@ def must_be(name: str, expected: str, value: str) -> str:
     return f"{name} must be {expected}, not '{value}'"
 
 
+def listed(words: Iterable[str], most: int = 5) -> str:
+    """`a`, `a and b`, `a, b and c`; longer lists end with a count."""
+    found = list(words)
+    if len(found) > most:
+        found[most - 1 :] = [f"{len(found) - most + 1} more"]
+    return " and ".join([", ".join(found[:-1]), found[-1]]) if len(found) > 1 else "".join(found)
+
+
 def quoted(names: Sequence[str], most: int = 3) -> str:
     """`'a', 'b' and 5 more`"""
-    shown = [f"'{name}'" for name in names]
-    if len(shown) > most:
-        shown[most - 1 :] = [f"{len(shown) - most + 1} more"]
-    return " and ".join(filter(None, (", ".join(shown[:-1]), *shown[-1:])))
+    return listed((f"'{name}'" for name in names), most)
 
 
 def either(words: Sequence[str]) -> str:

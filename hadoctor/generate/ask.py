@@ -19,6 +19,7 @@ from hadoctor.generate.read_nodes import HOST, NAME
 from hadoctor.generate.toml_places import Places
 from hadoctor.generate.values import Form, Values, is_address
 from hadoctor.model.address import parse
+from hadoctor.phrase import either
 
 Ask = Callable[[str, str], str]
 """Asks a question with its default and returns the answer."""
@@ -70,7 +71,7 @@ def ask_all(ask: Ask, known: Known, answers: Answers | None = None) -> Data:
     questions = Questions(ask, {} if answers is None else answers)
     until = questions.until
     cluster: Data = {"name": until("name", "Cluster name", "cluster", _form(CLUSTER))}
-    transport = until("transport", f"Transport, {_or(TRANSPORTS)}", "knet", _word(TRANSPORTS))
+    transport = until("transport", f"Transport, {either(TRANSPORTS)}", "knet", _word(TRANSPORTS))
     if transport != "knet":
         cluster["transport"] = transport
     nodes = _nodes(questions, known, 8 if transport == "knet" else 1)
@@ -84,7 +85,7 @@ def ask_all(ask: Ask, known: Known, answers: Answers | None = None) -> Data:
     if addresses:
         found["addresses"] = addresses
     found["fencing"] = _fencing(questions, [str(node["name"]) for node in nodes])
-    question = f"Firewall, {_or(FIREWALLS)}"
+    question = f"Firewall, {either(FIREWALLS)}"
     firewall = until("firewall", question, known.firewall, _word(FIREWALLS))
     found["host"] = {"firewall": firewall}
     if firewall != NONE:
@@ -103,11 +104,7 @@ def _each(form: Form) -> Check:
 
 
 def _word(words: tuple[str, ...]) -> Check:
-    return lambda text: "" if text in words else f"'{text}' is not {_or(words)}"
-
-
-def _or(words: tuple[str, ...]) -> str:
-    return ", ".join(words[:-1]) + f" or {words[-1]}"
+    return lambda text: "" if text in words else f"'{text}' is not {either(words)}"
 
 
 def _nodes(questions: Questions, known: Known, most: int) -> list[Data]:

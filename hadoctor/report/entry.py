@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from hadoctor.edit import apply
 from hadoctor.engine.discretion import Nearby
 from hadoctor.finding import Applicability
+from hadoctor.phrase import listed
 from hadoctor.report.frame import HANG, Mark, Piece, frame, gutter, line_text
 from hadoctor.report.text import printable
 from hadoctor.source import Evidence
@@ -70,11 +71,7 @@ def also(covered: Iterable[Reported]) -> str:
 def line_numbers(numbers: Iterable[int]) -> str:
     """`line 6`; `lines 6, 12 and 20`."""
     words = [str(number) for number in sorted(set(numbers))]
-    if len(words) == 1:
-        return f"line {words[0]}"
-    if len(words) > MOST_LINES:
-        words[MOST_LINES - 1 :] = [f"{len(words) - MOST_LINES + 1} more"]
-    return f"lines {', '.join(words[:-1])} and {words[-1]}"
+    return f"line {words[0]}" if len(words) == 1 else f"lines {listed(words, MOST_LINES)}"
 
 
 def has_lines(at: Span) -> bool:

@@ -40,7 +40,7 @@ from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import Option, Place, Type
 from hadoctor.model.pacemaker.options import option, rows
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.phrase import either, must_be
+from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 
@@ -61,7 +61,7 @@ def invalid_property_value(pacemaker: Pacemaker) -> Findings:
         meant = suggest(value, _words(known))
         default = f" ({known.default})" if known.default else ""
         yield Finding(
-            must_be(setting.name, _wanted(known), value),
+            must_be(setting.name, known.expected, value),
             setting.at,
             why=f"Pacemaker uses the default{default} and only logs the error",
             severity=None if known.type in DECIDES else Severity.WARNING,
@@ -73,9 +73,3 @@ def invalid_property_value(pacemaker: Pacemaker) -> Findings:
 
 def _words(option: Option) -> list[str]:
     return ["true", "false"] if option.type is Type.BOOLEAN else list(option.words)
-
-
-def _wanted(option: Option) -> str:
-    if option.type is Type.WORD:
-        return either(option.words)
-    return "true or false" if option.type is Type.BOOLEAN else option.type.value

@@ -55,7 +55,7 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.device import off
 from hadoctor.model.numbers import strtol
 from hadoctor.model.option import Kind, Option
-from hadoctor.phrase import must_be
+from hadoctor.phrase import either, must_be
 from hadoctor.rule import Condition, Findings, rule
 
 WHY = "corosync starts, but corosync-qdevice does not"
@@ -144,4 +144,4 @@ def _either(option: Option) -> str:
     words = [
         word for word in option.words if word not in ("2nodelms", "test", "yes", "no", "1", "0")
     ]
-    return " or ".join(filter(None, (", ".join(words[:-1]), words[-1])))
+    return either(words)

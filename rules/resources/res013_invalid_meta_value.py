@@ -41,7 +41,7 @@ from hadoctor.model.pacemaker.option import Option, Place, Type
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
 from hadoctor.model.pacemaker.settings import Setting
-from hadoctor.phrase import NOT_USED, either, must_be
+from hadoctor.phrase import NOT_USED, must_be
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import suggest
 from hadoctor.thing import resources
@@ -63,7 +63,7 @@ def invalid_meta_value(pacemaker: EachResource) -> Findings:
         if not option.reads(setting.value, pacemaker.target):
             instead = option.unreadable or option.default.partition(";")[0]
             meant = _meant(option, setting.value)
-            message = must_be(setting.name, _expected(option), setting.value)
+            message = must_be(setting.name, option.expected, setting.value)
             found = _finding(owner, setting, message, instead, meant)
             yield found._replace(about=() if resource is None else resources(resource.id))
         elif setting.name == "target-role" and resource is not None:
@@ -102,12 +102,6 @@ def _settings(pacemaker: Pacemaker) -> Iterator[tuple[str, Place, Setting, Resou
 def _may_promote(resource: Resource) -> bool:
     """Whether the resource, or one that contains it or that it contains, can be promoted."""
     return any(one.promotable is not False for one in resource.walk())
-
-
-def _expected(option: Option) -> str:
-    if option.type is Type.WORD:
-        return either(option.words)
-    return "true or false" if option.type is Type.BOOLEAN else option.type.value
 
 
 def _meant(option: Option, text: str) -> str | None:

@@ -2,15 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
-
-def listed(words: Iterable[str], most: int = 5) -> str:
-    """`a`, `a and b`, `a, b and c`; longer lists end with a count."""
-    found = list(words)
-    if len(found) > most:
-        found[most - 1 :] = [f"{len(found) - most + 1} more"]
-    return " and ".join([", ".join(found[:-1]), found[-1]]) if len(found) > 1 else "".join(found)
+from hadoctor.phrase import listed as listed
 
 
 def amount(number: float) -> str:

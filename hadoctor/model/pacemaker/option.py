@@ -7,6 +7,7 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
+from hadoctor.phrase import either
 from hadoctor.target import Target
 
 
@@ -88,6 +89,13 @@ class Option(NamedTuple):
     def path(self) -> str:
         """`stonith-enabled`, `meta.target-role`, `op.timeout`: what `hadoctor explain` takes."""
         return self.name if self.place is Place.PROPERTY else f"{self.place.value}.{self.name}"
+
+    @property
+    def expected(self) -> str:
+        """What a value must be, for a message."""
+        if self.type is Type.WORD:
+            return either(self.words)
+        return "true or false" if self.type is Type.BOOLEAN else self.type.value
 
     def known_to(self, pacemaker: Target) -> bool:
         return (not self.since or pacemaker.since(self.since)) and (

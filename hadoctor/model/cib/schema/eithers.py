@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor import phrase
 from hadoctor.finding import Note
 from hadoctor.model.cib.schema.shape import Either, Group
 from hadoctor.model.refusal import Refusal, Stage
@@ -40,7 +41,7 @@ def _either(
     group = max(either.groups, key=lambda g: _likeness(g, here))
     if not here.intersection(group.key):
         about = " ".join(sorted(group.needs))
-        forms = _listed([_form(g) for g in either.groups])
+        forms = phrase.either([_form(g) for g in either.groups])
         message = f"<{element.tag}> without {forms}"
         yield Refusal(Stage.SCHEMA, message, element.span), about
         return
@@ -58,7 +59,7 @@ def _either(
                 message = f"<{element.tag}> without {quoted(name)}"
             yield Refusal(Stage.SCHEMA, message, element.span), name
     if group.some and not here.intersection(group.some):
-        names = _listed([quoted(name) for name in group.some])
+        names = phrase.either([quoted(name) for name in group.some])
         yield Refusal(Stage.SCHEMA, f"<{element.tag}> without {names}", element.span), names
 
 
@@ -92,9 +93,5 @@ def quoted(name: str) -> str:
 def _form(group: Group) -> str:
     names = [quoted(name) for name in group.needs]
     if group.some:
-        names.append(_listed([quoted(name) for name in group.some]))
+        names.append(phrase.either([quoted(name) for name in group.some]))
     return " with ".join(names)
-
-
-def _listed(entries: list[str]) -> str:
-    return entries[0] if len(entries) == 1 else ", ".join(entries[:-1]) + " or " + entries[-1]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.model.cib.schema.eithers import quoted
 from hadoctor.model.cib.schema.shape import (
     MANY,
     Attribute,
@@ -42,11 +43,11 @@ def _date(expression: Element, schema: Release) -> Iterator[Refusal]:
         yield from _in_range(expression, schema, present)
     for name in needs:
         if name not in present:
-            message = f"operation '{kind}' without {_quoted(name)}"
+            message = f"operation '{kind}' without {quoted(name)}"
             yield Refusal(Stage.SCHEMA, message, expression.span)
     for name in ("start", "end", "<duration>", "<date_spec>"):
         if name in present - allowed:
-            message = f"{_quoted(name)} cannot be combined with operation '{kind}'"
+            message = f"{quoted(name)} cannot be combined with operation '{kind}'"
             part = expression.first(name.strip("<>"))
             at = part.span if name.startswith("<") and part else expression.place(name)
             yield Refusal(Stage.SCHEMA, message, at)
@@ -67,10 +68,6 @@ def _in_range(expression: Element, schema: Release, present: set[str]) -> Iterat
             yield Refusal(Stage.SCHEMA, message, expression.span)
     elif not present & {"start", "end"}:
         yield Refusal(Stage.SCHEMA, "range without 'start' or 'end'", expression.span)
-
-
-def _quoted(name: str) -> str:
-    return name if name.startswith("<") else f"'{name}'"
 
 
 def _fields(both: str, since: str = "0", until: str = "99") -> tuple[Attribute, ...]:
