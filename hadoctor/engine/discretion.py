@@ -32,8 +32,8 @@ def discreet(finding: Finding) -> Finding:
 
 
 def reveals(fix: Fix) -> bool:
-    """Whether the new text of a fix repeats a secret. Stars are no option there: a program that
-    applied the edits would destroy it."""
+    """Whether the new text of a fix repeats a secret. It cannot be masked there, because a program
+    that applies the edits would overwrite the secret with stars."""
     for edit in fix.edits:
         text = shown(edit.text.encode("latin-1"))
         at = edit.span

@@ -32,8 +32,8 @@ _LEFT_OUT = (
     + _NAME
     + rb"[\"'])",
 )
-"""The values that are no part of a fingerprint. This belongs to the stored format, so it does not
-follow `util.secret` when that learns more secrets."""
+"""The values that are left out of a fingerprint. This is part of the stored format, so it must not
+change when more secrets are added to `util.secret`."""
 
 
 def fingerprint(reported: Reported) -> str:
