@@ -106,8 +106,6 @@ def _hosts(names: Iterable[str]) -> frozenset[str]:
 
 
 def _partner(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
-    if not confs:
-        return None
     from hadoctor.model.clusters import clusters
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 

@@ -3,11 +3,11 @@ and notices later changes."""
 
 from __future__ import annotations
 
-import hashlib
 import re
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from hadoctor.repair.disk import digest
 from hadoctor.util.formats import FOLDER
 
 NAME = "SHA256SUMS"
@@ -16,7 +16,7 @@ _LINE = re.compile(r"([0-9a-f]{64})  (\.gitignore|[A-Za-z0-9][A-Za-z0-9_.-]{0,12
 
 def manifest(files: Mapping[str, bytes]) -> bytes:
     """In the format of sha256sum, which can verify it."""
-    lines = (f"{_sum(files[name])}  {name}\n" for name in sorted(files))
+    lines = (f"{digest(files[name])}  {name}\n" for name in sorted(files))
     return (FOLDER.comment + "".join(lines)).encode()
 
 
@@ -46,7 +46,7 @@ def change(there: Mapping[str, bytes | None], files: Mapping[str, bytes], before
 
     def ours(name: str) -> bool:
         data = there[name]
-        return data is not None and (_sum(data) == sums.get(name) or data == files.get(name))
+        return data is not None and (digest(data) == sums.get(name) or data == files.get(name))
 
     old = [name for name in sums if name in there and name not in files]
     return Change(
@@ -55,7 +55,3 @@ def change(there: Mapping[str, bytes | None], files: Mapping[str, bytes], before
         tuple(name for name in old if not ours(name)),
         tuple(name for name in files if name in there and not ours(name)),
     )
-
-
-def _sum(data: bytes) -> str:
-    return hashlib.sha256(data).hexdigest()

@@ -7,7 +7,7 @@ import stat
 import tarfile
 import zipfile
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import IO, Any, NamedTuple, cast
 
@@ -79,18 +79,6 @@ def is_archive(head: bytes) -> bool:
     except UnpackError:
         return False
     return head.startswith(ZIP) or start[257:263] in (b"ustar\0", b"ustar ")
-
-
-def files(data: bytes, wanted: Callable[[str], bool], limit: int) -> dict[str, bytes]:
-    """The wanted regular files of a small archive, by name. `limit` is for their total size."""
-    found, total = {}, 0
-    for entry in entries(io.BytesIO(data), Budget(len(data))):
-        if entry.kind == "file" and wanted(entry.name):
-            total += entry.size + len(entry.name)
-            if total > limit:
-                raise UnpackError(f"larger than {limit // MIB} MiB when unpacked")
-            found[entry.name] = b"".join(entry.content)
-    return found
 
 
 def entries(file: IO[bytes], budget: Budget) -> Iterator[Entry]:

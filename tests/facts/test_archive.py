@@ -11,7 +11,7 @@ from contextlib import suppress
 
 import pytest
 
-from hadoctor.inputs.archive import files, is_archive
+from hadoctor.inputs.archive import Budget, entries, is_archive
 from hadoctor.inputs.compression import MIB, TruncatedError, UnpackError, decompress
 
 COMPRESSORS = [gzip.compress, bz2.compress, lzma.compress]
@@ -34,7 +34,8 @@ def zipped(content, method=zipfile.ZIP_DEFLATED):
 
 
 def everything(data):
-    return files(data, lambda _: True, MIB)
+    found = entries(io.BytesIO(data), Budget(len(data)))
+    return {one.name: b"".join(one.content) for one in found if one.kind == "file"}
 
 
 @pytest.mark.parametrize("compress", COMPRESSORS)
@@ -68,7 +69,6 @@ def test_zip():
 
 REFUSED = {
     "unpacks to more than": entry("a", size=2**40),
-    "larger than 1 MiB": entry("a", size=2 * MIB),
     "negative": entry("a") + entry("b", size=-1024),
     "damaged": entry("a") + b"x" * 512 + entry("b"),
     "header": entry("a" * 20_000),
