@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.daemon.fixtures import CORPUS
-from tests.rules.test_fleet import conf
+from tests.rules.fleets import conf
 
 pytestmark = pytest.mark.real
 

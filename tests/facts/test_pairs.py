@@ -7,7 +7,7 @@ import pytest
 from hadoctor.facts.pairs import pairs
 from hadoctor.inputs.files import subjects
 from hadoctor.target import DEFAULTS
-from tests.rules.test_fleet import conf
+from tests.rules.fleets import conf
 
 
 def corosync(name, prefix, net=0):

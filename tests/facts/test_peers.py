@@ -23,7 +23,7 @@ from hadoctor.report import human
 from hadoctor.report.summary import judged_for
 from hadoctor.rule import Findings, rule
 from tests.examples import check, saved
-from tests.rules.test_fleet import conf
+from tests.rules.fleets import conf
 
 SHOP = conf("shop", "10.0.0.1", "10.0.0.2", "10.0.0.3")
 WEB = conf("web", "10.0.1.1", "10.0.1.2")

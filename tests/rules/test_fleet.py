@@ -1,11 +1,9 @@
-"""Several files in one run: which ones belong to one cluster, where they disagree, and what
-clusters share."""
+"""Several files in one run: which ones belong to one cluster, and where they disagree."""
 
 from __future__ import annotations
 
 import io
 import json
-import re
 from importlib import resources
 from pathlib import Path
 
@@ -13,77 +11,29 @@ import pytest
 from jsonschema import Draft202012Validator
 
 from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import Report, Settings, run
+from hadoctor.engine.run import Settings, run
 from hadoctor.facts.fleet import Fleet
 from hadoctor.facts.subject import COROSYNC, FLEET
 from hadoctor.finding import Severity
-from hadoctor.inputs.files import from_bytes, subjects
-from hadoctor.model.clusters import derived, groups, unique
+from hadoctor.inputs.files import subjects
 from hadoctor.model.corosync import Corosync
 from hadoctor.report import human
 from hadoctor.report import json as as_json
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
-from hadoctor.target import DEFAULTS, TARGETS, Targets
-from tests.daemon.fixtures import CORPUS
-from tests.test_corpus import VERDICTS, recorded
-
-ACROSS = ("CLU001", "CLU003", "CLU014", "CLU015", "CLU016")
-TEXT = """\
-totem {{
-    version: 2
-    {name}
-    {totem}
-}}
-nodelist {{
-{nodes}
-}}
-quorum {{
-    provider: corosync_votequorum
-    {quorum}
-}}
-"""
-NODE = "    node {{\n        ring0_addr: {0}\n        name: {1}\n        nodeid: {2}\n    }}"
-
-
-def conf(
-    name: str, *addresses: str, totem: str = "", quorum: str = "", prefix: str | None = None
-) -> str:
-    before = name if prefix is None else prefix
-    nodes = [NODE.format(a, f"{before}{n}", n) for n, a in enumerate(addresses, 1)]
-    named = f"cluster_name: {name}" if name else ""
-    return TEXT.format(name=named, totem=totem, nodes="\n".join(nodes), quorum=quorum)
-
-
-def report_on(*texts: str, target: str = "3.1", settings: Settings | None = None) -> Report:
-    given = [
-        from_bytes(f"{n}/corosync.conf", text.encode(), Targets(TARGETS[target]))
-        for n, text in enumerate(texts)
-    ]
-    report = run(given, chosen(), Targets(TARGETS[target]), settings or Settings())
-    assert not report.broken
-    return report
-
-
-def found(report: Report, *codes: str) -> list[tuple[str, str, list[str]]]:
-    """Code, place and further places of the findings about several files."""
-    return [
-        (r.code, r.finding.at.source.name, [n.at.source.name for n in r.finding.notes])
-        for r in report.findings
-        if r.code in (codes or ACROSS)
-    ]
-
-
-def differences(report: Report) -> list[set[str]]:
-    """The option and the values in each CLU001 finding, whatever its wording."""
-    pattern = r"[a-z_]+(?:\.\w+)+(?= )|(?<=')[^' ]+(?=')"
-    return [
-        set(re.findall(pattern, r.finding.message)) for r in report.findings if r.code == "CLU001"
-    ]
-
-
-SHOP = conf("shop", "10.0.0.1", "10.0.0.2")
-WEB = conf("web", "10.0.1.1", "10.0.1.2")
+from hadoctor.target import DEFAULTS, TARGETS
+from tests.rules.fleets import (
+    NET,
+    NODE,
+    SHOP,
+    TEXT,
+    WEB,
+    conf,
+    differences,
+    found,
+    report_on,
+    summary,
+)
 
 
 def test_a_file_without_its_nodelist_is_not_another_cluster() -> None:
@@ -271,125 +221,6 @@ def test_versions() -> None:
     assert found(report_on(*texts, none)) == [("CLU003", "0/corosync.conf", ["1/corosync.conf"])]
 
 
-UDP = "transport: udp\n interface {{\n linknumber: 0\n mcastaddr: {}\n mcastport: {}\n }}"
-
-
-@pytest.mark.parametrize("port", [5404, 5405, 5406])
-def test_multicast_address_in_two_clusters(port: int) -> None:
-    one = conf("shop", "10.0.0.1", totem=UDP.format("239.1.1.1", 5405))
-    two = conf("web", "10.0.1.1", totem=UDP.format("239.1.1.1", port))
-    assert found(report_on(one, two)) == [("CLU015", "1/corosync.conf", ["0/corosync.conf"])]
-
-
-@pytest.mark.parametrize(("address", "port"), [("239.1.1.1", 5407), ("239.1.1.2", 5405)])
-def test_multicast_apart(address: str, port: int) -> None:
-    one = conf("shop", "10.0.0.1", totem=UDP.format("239.1.1.1", 5405))
-    two = conf("web", "10.0.1.1", totem=UDP.format(address, port))
-    assert not found(report_on(one, two))
-    assert not found(report_on(one, two.replace("transport: udp", "transport: knet")))
-
-
-def test_multicast_address_derived_from_the_name() -> None:
-    # `ab` and `b`-something: ord('a') * 2 + ord('b') == ord('b') * 2 + ord('`').
-    one, two = (
-        conf(name, f"10.0.{n}.1", totem="transport: udp") for n, name in enumerate(("ab", "b`"))
-    )
-    report = report_on(one, two)
-    assert found(report) == [("CLU015", "1/corosync.conf", ["0/corosync.conf"])]
-    assert "derived from the name" in next(
-        r.finding.message for r in report.findings if r.code == "CLU015"
-    )
-
-
-def test_derived_addresses_are_those_of_the_daemon() -> None:
-    looked = 0
-    for target, name in VERDICTS.items():
-        for row in recorded(name):
-            theirs = {
-                (value, row["cmap"][path.replace("mcastaddr", "mcastport")])
-                for path, value in (row.get("cmap") or {}).items()
-                if path.startswith("totem.interface.") and path.endswith(".mcastaddr")
-            }
-            data = (CORPUS / row["file"]).read_bytes()
-            file = Corosync(parse(Source(row["file"], data), TARGETS[target]), TARGETS[target])
-            if row["started"] and file.transport == "udp":
-                looked += 1
-                assert {(str(g.what), g.port) for g in groups(file)} == theirs, row["file"]
-    assert looked > 50
-    assert str(derived("x", 0, 4)) == "239.192.0.120"
-    assert str(derived("x", 0, 6)) == "ff15::78"
-    assert derived("\xe4", 0, 4) is None
-
-
-NET = "device {\n model: net\n votes: 1\n net {\n host: q\n }\n }"
-
-
-@pytest.mark.parametrize(
-    ("totem", "quorum", "severity"),
-    [
-        ("", "", Severity.INFO),
-        ("", NET, Severity.WARNING),
-        ("transport: udp\n interface {\n mcastport: %d\n }", "", Severity.WARNING),
-    ],
-)
-def test_one_name_for_two_clusters(totem: str, quorum: str, severity: Severity) -> None:
-    texts = [
-        conf(
-            "ha",
-            f"10.0.{n}.1",
-            prefix=f"node{n}x",
-            totem=totem % (5405 + 10 * n) if totem else "",
-            quorum=quorum,
-        )
-        for n in (0, 1)
-    ]
-    report = report_on(*texts)
-    assert found(report) == [("CLU016", "1/corosync.conf", ["0/corosync.conf"])]
-    assert [r.severity for r in report.findings if r.code == "CLU016"] == [severity]
-
-
-def test_the_same_name_and_derived_address_is_said_once() -> None:
-    texts = [conf("ha", f"10.0.{n}.1", prefix=f"n{n}x", totem="transport: udp") for n in (0, 1)]
-    assert [code for code, _, _ in found(report_on(*texts))] == ["CLU015"]
-
-
-@pytest.mark.parametrize(
-    ("address", "other", "severity"),
-    [
-        ("10.0.0.1", "", Severity.WARNING),
-        ("192.0.2.1", "", Severity.WARNING),
-        ("fd00::1", "", Severity.WARNING),
-        ("8.8.8.8", "", Severity.ERROR),
-        ("8.8.8.8", "interface {\n linknumber: 0\n mcastport: 5500\n }", Severity.WARNING),
-        ("127.0.0.1", "", None),
-        ("node1", "", None),
-    ],
-)
-def test_address_in_two_clusters(address: str, other: str, severity: Severity | None) -> None:
-    report = report_on(conf("shop", address), conf("web", address, totem=other))
-    assert [r.severity for r in report.findings if r.code == "CLU014"] == (
-        [severity] if severity else []
-    )
-    if severity:
-        assert found(report) == [("CLU014", "1/corosync.conf", ["0/corosync.conf"])]
-
-
-def test_the_same_hosts_in_two_clusters() -> None:
-    texts = [conf(name, "10.0.0.1", "10.0.0.2", prefix="node") for name in ("shop", "web")]
-    report = report_on(*texts)
-    assert [r.severity for r in report.findings if r.code == "CLU014"] == [Severity.ERROR]
-
-
-def test_what_is_private() -> None:
-    from hadoctor.model.address import Literal
-    from hadoctor.model.address import parse as read
-
-    for text, is_unique in (("172.32.0.1", True), ("172.31.0.1", False), ("2001:db9::1", True)):
-        parsed = read(text)
-        assert isinstance(parsed, Literal)
-        assert unique(parsed) is is_unique
-
-
 def test_files_without_names_are_told_apart_by_their_addresses() -> None:
     texts = [conf("", a, prefix="node") for a in ("10.0.0.1", "10.0.0.1", "10.0.0.2", "127.0.0.1")]
     assert [len(c.files) for c in report_on(*texts).clusters] == [2, 1, 1]
@@ -460,9 +291,3 @@ def test_both_places_are_framed() -> None:
     text = stream.getvalue()
     assert "1/corosync.conf:8:21: warning CLU014 '10.0.0.1' of cluster 'web'" in text
     assert "┆ 0/corosync.conf" in text
-
-
-def summary(report: Report) -> str:
-    stream = io.StringIO()
-    human.render(report, stream)
-    return next(line for line in stream.getvalue().splitlines() if "target:" in line)
