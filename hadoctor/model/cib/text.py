@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.syntax.element import Element
 
-_VALUE = str.maketrans(
+VALUE_ESCAPES = str.maketrans(
     {
         "&": "&amp;",
         "<": "&lt;",
@@ -43,7 +43,9 @@ def render(element: Element, indent: int = 2) -> str:
 
 def _attributes(element: Element) -> str:
     names = sorted(element.attributes, key=lambda name: name != "id")
-    return "".join(f' {name}="{element.attributes[name].text.translate(_VALUE)}"' for name in names)
+    return "".join(
+        f' {name}="{element.attributes[name].text.translate(VALUE_ESCAPES)}"' for name in names
+    )
 
 
 def _inside(element: Element) -> list[Element | str]:

@@ -42,7 +42,7 @@ _OWNER = {
 }
 """The prefix for the parts of an object without an id."""
 
-_WITHOUT = frozenset(
+WITHOUT = frozenset(
     {
         "operations",
         "fencing-topology",
@@ -77,7 +77,7 @@ class Ids:
     def __init__(self, crmsh: Target) -> None:
         self._taken: set[str] = set()
         self._dots = crmsh.since("4.6.2")
-        self._without = _WITHOUT | {*container_types(crmsh)}
+        self._without = WITHOUT | {*container_types(crmsh)}
 
     def take(self, text: str) -> None:
         if text:

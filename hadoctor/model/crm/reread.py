@@ -82,7 +82,7 @@ _OTHERS = frozenset({"primitive", "group"})
 def _death(each: Object, crmsh: Target) -> str:
     from hadoctor.model.crm.dialect import Dialect
     from hadoctor.model.crm.dump.look import Look, UnprintableError
-    from hadoctor.model.crm.dump.objects import KINDS
+    from hadoctor.model.crm.dump.objects import WRITERS
     from hadoctor.model.crm.dump.tree import from_element
     from hadoctor.model.crm.read import read
     from hadoctor.syntax.crm import parse
@@ -91,7 +91,7 @@ def _death(each: Object, crmsh: Target) -> str:
         return ""  # it prints an error and continues
     what = f"{each.keyword} '{each.id}'"
     try:
-        lines = KINDS[each.tag].write(from_element(each.made), Look(crmsh))
+        lines = WRITERS[each.tag](from_element(each.made), Look(crmsh))
     except UnprintableError:
         return f"the crm shell crashes on {what}: its language cannot express it"
     printed = Source("", " ".join(lines).encode("utf-8", "surrogateescape"))

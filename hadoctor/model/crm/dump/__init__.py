@@ -28,7 +28,7 @@ def dump(configuration: Element, crmsh: Target, *, schema: str = "3.9") -> str:
     found, look = _objects(configuration, crmsh)
     trusted, references = in_words(found, look, schema)
     look = look._replace(references=references, masked=True)
-    order = sorted(range(len(found)), key=lambda i: (found[i].kind.rank, found[i].identity))
+    order = sorted(range(len(found)), key=lambda i: (found[i].rank, found[i].identity))
     text = "\n".join(
         _printed(found[i], look) if trusted[i] else block(found[i].node) for i in order
     )
@@ -45,7 +45,7 @@ def _objects(configuration: Element, crmsh: Target) -> tuple[list[Object], Look]
 
 def _printed(item: Object, look: Look) -> str:
     try:
-        lines = item.kind.write(item.node, look)
+        lines = item.write(item.node, look)
     except UnprintableError:
         return block(item.node)
     text = BREAK.join(lines)

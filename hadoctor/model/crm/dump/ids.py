@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import deque
 
 from hadoctor.model.crm.dump.tree import Node
-from hadoctor.model.crm.ids import proposal
+from hadoctor.model.crm.ids import WITHOUT, proposal
 from hadoctor.target import Target
 
 ALIKE = {
@@ -25,11 +25,7 @@ ALIKE = {
 """The attributes that must be equal for two elements to be similar. For other tags, the tag is
 enough."""
 
-WITHOUT = frozenset(
-    {"operations", "fencing-topology", "network", "docker", "rkt", "podman", "storage"}
-    | {"select", "select_attributes", "select_fencing", "select_nodes", "select_resources"}
-    | {"resource_ref", "obj_ref", "crmsh-ref"}
-)
+_WITHOUT = WITHOUT | {"podman", "rkt"}
 """Elements that need no id."""
 
 Looks = tuple[str | None, ...]
@@ -51,7 +47,7 @@ class Ids:
         while todo:
             node, old, prefix = todo.pop()
             found = self._alike(node, old)
-            if node.tag not in WITHOUT and "id-ref" not in node.attributes:
+            if node.tag not in _WITHOUT and "id-ref" not in node.attributes:
                 self._identify(node, found, prefix)
             if node.tag == "node" and "uname" in node.attributes:
                 prefix = node.attributes["uname"]

@@ -15,45 +15,42 @@ from hadoctor.model.crm.dump.resources import cluster_node, container, primitive
 from hadoctor.model.crm.dump.settings import DEFAULT_ID, defaults, properties, tag
 from hadoctor.model.crm.dump.topology import topology
 from hadoctor.model.crm.dump.tree import Node
+from hadoctor.model.crm.kinds import KINDS
 
 Writer = Callable[[Node, Look], list[str]]
 
 
-class Kind(NamedTuple):
-    rank: int
-    """Kinds of equal rank are sorted together by id."""
-    write: Writer
-
-
-KINDS = {
-    "node": Kind(0, cluster_node),
-    "template": Kind(1, primitive),
-    "primitive": Kind(2, primitive),
-    "bundle": Kind(3, bundle),
-    "group": Kind(4, container),
-    "master": Kind(5, container),
-    "clone": Kind(6, container),
-    "tag": Kind(7, tag),
-    "rsc_location": Kind(8, location),
-    "rsc_colocation": Kind(8, colocation),
-    "rsc_order": Kind(8, order),
-    "rsc_ticket": Kind(9, ticket),
-    "fencing-topology": Kind(9, topology),
-    "cluster_property_set": Kind(10, properties),
-    "rsc_defaults": Kind(11, defaults),
-    "op_defaults": Kind(12, defaults),
-    "acl_role": Kind(13, holder),
-    "acl_target": Kind(14, holder),
-    "acl_group": Kind(14, holder),
-    "acl_user": Kind(14, holder),
-    "alert": Kind(15, alert),
+WRITERS: dict[str, Writer] = {
+    "node": cluster_node,
+    "template": primitive,
+    "primitive": primitive,
+    "bundle": bundle,
+    "group": container,
+    "master": container,
+    "clone": container,
+    "tag": tag,
+    "rsc_location": location,
+    "rsc_colocation": colocation,
+    "rsc_order": order,
+    "rsc_ticket": ticket,
+    "fencing-topology": topology,
+    "cluster_property_set": properties,
+    "rsc_defaults": defaults,
+    "op_defaults": defaults,
+    "acl_role": holder,
+    "acl_target": holder,
+    "acl_group": holder,
+    "acl_user": holder,
+    "alert": alert,
 }
 """By the element's tag, or for the `<meta_attributes>` of defaults by the tag of its parent."""
 
 
 class Object(NamedTuple):
     node: Node
-    kind: Kind
+    rank: int
+    """Objects of equal rank are sorted together by id."""
+    write: Writer
     identity: str
 
 
@@ -61,14 +58,17 @@ def objects(root: Node) -> list[Object]:
     """In the order in which the shell reads them: by kind, otherwise as in the CIB."""
     found: list[Object] = []
     for node in root.walk():
-        kind = KINDS.get(node.tag)
-        if kind is None:
+        write = WRITERS.get(node.tag)
+        if write is None:
             continue
+        rank = KINDS[node.tag].rank
         if node.tag in ("rsc_defaults", "op_defaults"):
-            found.extend(Object(s, kind, s.get("id") or "") for s in node.all("meta_attributes"))
+            found.extend(
+                Object(s, rank, write, s.get("id") or "") for s in node.all("meta_attributes")
+            )
         elif node is not root:
-            found.append(Object(node, kind, _identity(node)))
-    found.sort(key=lambda item: item.kind.rank)
+            found.append(Object(node, rank, write, _identity(node)))
+    found.sort(key=lambda item: item.rank)
     return found
 
 

@@ -7,7 +7,8 @@ from hadoctor.model.crm.dump.lists import attribute_list
 from hadoctor.model.crm.dump.look import Look, need
 from hadoctor.model.crm.dump.operations import operations
 from hadoctor.model.crm.dump.quoting import BARE, pair
-from hadoctor.model.crm.dump.tree import MEMBERS, Node
+from hadoctor.model.crm.dump.tree import Node
+from hadoctor.model.crm.kinds import MEMBERS
 
 NODE_LISTS = {"instance_attributes": "attributes", "utilization": "utilization"}
 PRIMITIVE_LISTS = {

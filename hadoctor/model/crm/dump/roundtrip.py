@@ -58,7 +58,7 @@ def reads_back(item: Object, lines: list[str], world: World) -> bool:
 def _counterpart(item: Object) -> Node:
     """The element to take ids from. Settings are looked up as a whole in their parent, all other
     objects by their parts."""
-    if item.kind.write not in (properties, defaults):
+    if item.write not in (properties, defaults):
         return item.node
     top = Node("", {})
     top.children = [item.node]

@@ -12,11 +12,11 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.model.crm.dialect import node_types
+from hadoctor.model.crm.kinds import MEMBERS
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
 
 CONTAINERS = frozenset({"group", "clone", "master", "bundle", "ms"})
-MEMBERS = frozenset({"primitive", "group"})
 
 DEFAULTS = {
     "resource_set": {"sequential": "true", "require-all": "true"},

@@ -40,7 +40,7 @@ def _tried(item: Object, world: World) -> bool:
     from hadoctor.model.crm.dump.roundtrip import reads_back
 
     try:
-        lines = item.kind.write(item.node, world.look._replace(references=world.references))
+        lines = item.write(item.node, world.look._replace(references=world.references))
         return reads_back(item, lines, world)
     except UnprintableError:
         return False

@@ -2,17 +2,9 @@
 
 from __future__ import annotations
 
+from hadoctor.model.cib.text import VALUE_ESCAPES
 from hadoctor.model.crm.dump.tree import Node
 
-_ESCAPES = {
-    "&": "&amp;",
-    "<": "&lt;",
-    ">": "&gt;",
-    '"': "&quot;",
-    "\n": "&#10;",
-    "\t": "&#9;",
-    "\r": "&#13;",
-}
 INDENT = "  "
 
 
@@ -64,8 +56,7 @@ def text(top: Node) -> str:
 
 
 def _value(value: str, hexadecimal: bool) -> str:
-    if any(char in value for char in _ESCAPES):
-        value = "".join(_ESCAPES.get(char, char) for char in value)
+    value = value.translate(VALUE_ESCAPES)
     if value.isascii():
         return value
     if hexadecimal:

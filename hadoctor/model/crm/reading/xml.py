@@ -2,34 +2,13 @@
 
 from __future__ import annotations
 
+from hadoctor.model.crm.kinds import KINDS
 from hadoctor.model.crm.reading.cursor import Cursor, StatementError
 from hadoctor.model.refusal import Refusal, Stage
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
 
-ELEMENTS = (
-    "node",
-    "primitive",
-    "group",
-    "clone",
-    "master",
-    "bundle",
-    "rsc_location",
-    "rsc_colocation",
-    "rsc_order",
-    "rsc_ticket",
-    "template",
-    "cluster_property_set",
-    "rsc_defaults",
-    "op_defaults",
-    "acl_target",
-    "acl_group",
-    "acl_user",
-    "acl_role",
-    "fencing-topology",
-    "tag",
-    "alert",
-)
+ELEMENTS = tuple(tag for tag in KINDS if tag != "op")
 
 
 def read_xml(cursor: Cursor) -> Element:
