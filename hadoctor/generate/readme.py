@@ -29,7 +29,7 @@ def readme(
     known: Sequence[str] = (),
 ) -> str:
     """`allowed`: findings permitted by --allow; `known`: what diagnose will report on the healthy cluster."""
-    steps: list[Lines] = [_copy(cluster), _key(cluster), _install(cluster), _resources(cluster)]
+    steps: list[Lines] = [_copy(), _key(cluster), _install(cluster), _resources(cluster)]
     lines = [f"# Cluster {cluster.name}: {', '.join(node.name for node in cluster.nodes)}", ""]
     lines += [*_preface(cluster), *_preparations(cluster)]
     for number, step in enumerate([*steps, _prove(cluster, known)], 1):
@@ -86,7 +86,7 @@ def _agents(cluster: Description) -> list[str]:
     return list(dict.fromkeys(found)) or ["none yet"]
 
 
-def _copy(cluster: Description) -> Lines:
+def _copy() -> Lines:
     yield "Copy this folder to every node."
     yield "Check: `sha256sum -c SHA256SUMS` prints OK there for each file."
     yield ""

@@ -90,14 +90,14 @@ class Places:
             found = (*found, part)
         return found
 
-    def _pair(self, table: Path) -> None:
+    def _pair(self, table: Path, depth: int = 0) -> None:
         start = self._at
         path = (*table, *self._dotted())
         self._keys.setdefault(path, start)
         self._skip(_BLANK)
         self._take("=")
         self._skip(_BLANK)
-        self._value(path)
+        self._value(path, depth)
 
     def _dotted(self) -> Path:
         parts: list[str] = []
@@ -112,7 +112,7 @@ class Places:
             if not self._take("."):
                 return tuple(parts)
 
-    def _value(self, path: Path, depth: int = 0) -> None:
+    def _value(self, path: Path, depth: int) -> None:
         self._values.setdefault(path, self._at)
         if depth > 50:
             self._at = len(self._text)
@@ -144,12 +144,7 @@ class Places:
             start = self._at
             if self._take("}") or start >= len(self._text):
                 return
-            here = (*path, *self._dotted())
-            self._keys.setdefault(here, start)
-            self._skip(_BLANK)
-            self._take("=")
-            self._skip(_BLANK)
-            self._value(here, depth + 1)
+            self._pair(path, depth + 1)
             self._skip(_SPACE)
             self._take(",")
             if self._at == start:

@@ -76,7 +76,7 @@ def differences(cluster: Cluster) -> Iterator[Difference]:
             most = counts.most_common(1)[0][0]
             other = next(a for a in answers if a.value == most)
             for mine in answers:
-                if mine.value != most and not _maybe_equal(key, mine, other):
+                if mine.value != most and not _maybe_equal(mine, other):
                     yield Difference(*key, mine, other, places(key, mine), places(key, other))
 
 
@@ -191,7 +191,7 @@ def _missing(file: Corosync, entry: Entry) -> bool:
     return path in file.cmap.entries or file.absent(path)
 
 
-def _maybe_equal(key: Key, mine: Answer, other: Answer) -> bool:
+def _maybe_equal(mine: Answer, other: Answer) -> bool:
     """Two host names may resolve to the same address: only the node can tell. The same word that two
     releases read differently is not a difference of the files."""
     if mine.entry is None or other.entry is None or not mine.entry.option:

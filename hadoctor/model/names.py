@@ -42,7 +42,7 @@ def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
         if fault.pair is None or fault.section is None:
             continue
         path = around[id(fault.section)][1] if id(fault.section) in around else ""
-        part, at = _spoiler(fault, fault.pair, fault.section, around)
+        part, at = _spoiler(fault.pair, fault.section, around)
         if part in ("key", "short") or at.start not in seen:
             seen.add(at.start)
             text = at.source.text[at.start : at.end]
@@ -59,7 +59,7 @@ def dotted(schema: Schema, path: str) -> Option | None:
 
 
 def _spoiler(
-    fault: CmapFault, pair: Pair, inside: Section, around: dict[int, tuple[Section, str]]
+    pair: Pair, inside: Section, around: dict[int, tuple[Section, str]]
 ) -> tuple[str, Span]:
     if illegal(pair.key) or not pair.key.strip(":"):
         return "key", pair.key_span if pair.key else pair.span

@@ -68,7 +68,7 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
                 yield Finding(
                     f"colocation with '{resource.id}' instead of its group '{group.id}'",
                     member.at,
-                    why=_why(constraint, member, resource),
+                    why=_why(member),
                     severity=Severity.INFO,
                     fix=fix(
                         f"use '{group.id}'", set_value(member.element, member.attribute, group.id)
@@ -85,7 +85,7 @@ def _in_other_group(constraint: Constraint, resource: Resource, pacemaker: Pacem
     return all(one is None or one is resource or one.top is not resource.top for one in others)
 
 
-def _why(constraint: Colocation, member: Member, resource: Resource) -> str:
+def _why(member: Member) -> str:
     if member.attribute == "with-rsc":
         return "it does not cover the group members that come later"
     return "if it cannot run, the group members before it run without it"

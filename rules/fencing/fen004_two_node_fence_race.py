@@ -42,11 +42,9 @@ from hadoctor.finding import Finding, Fix, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import add_pair, fix
 from hadoctor.model.pacemaker.fence_device import (
-    KDUMP,
-    RESERVATION,
     FenceDevice,
-    fence_devices,
     priority_delay,
+    racing,
     two_nodes,
 )
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -58,11 +56,7 @@ def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
     known = corosync if isinstance(corosync, Corosync) else None
     if not pacemaker.whole or pacemaker.fencing is not True or not two_nodes(pacemaker, known):
         return
-    devices = [
-        device
-        for device in fence_devices(pacemaker)
-        if device.type not in (*RESERVATION, KDUMP) and not device.disabled
-    ]
+    devices = racing(pacemaker)
     if not devices or any(device.may_delay for device in devices) or priority_delay(pacemaker):
         return
     if known is not None and known.votes.device:

@@ -44,11 +44,9 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.fence_device import (
     DELAYS,
-    KDUMP,
-    RESERVATION,
     FenceDevice,
-    fence_devices,
     priority_delay,
+    racing,
     two_nodes,
 )
 from hadoctor.model.pacemaker.host_map import delays
@@ -63,11 +61,7 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
         return
     if priority_delay(pacemaker) or (known is not None and known.votes.device):
         return
-    devices = [
-        d
-        for d in fence_devices(pacemaker)
-        if d.type not in (*RESERVATION, KDUMP) and not d.disabled
-    ]
+    devices = racing(pacemaker)
     sizes = {_fixed(device) for device in devices}
     if len(sizes) != 1 or not devices or len(devices) > 2:
         return

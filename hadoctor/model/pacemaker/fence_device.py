@@ -148,6 +148,15 @@ def two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:
     return len(pacemaker.members) == 2
 
 
+def racing(pacemaker: Pacemaker) -> list[FenceDevice]:
+    """The devices with which two nodes can fence each other at the same time."""
+    return [
+        device
+        for device in fence_devices(pacemaker)
+        if device.type not in (*RESERVATION, KDUMP) and not device.disabled
+    ]
+
+
 def priority_delay(pacemaker: Pacemaker) -> Setting | None:
     """priority-fencing-delay, if it is above 0."""
     setting = pacemaker.property("priority-fencing-delay")

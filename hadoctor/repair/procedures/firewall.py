@@ -166,7 +166,7 @@ def narrower(
                 if away
                 else "Run this on every node. It allows the other nodes:",
                 "$ " + all_or_nothing(*narrow(table, door.rule, gates(theirs)), *away),
-                *_rest(found, door.rule, more, by_service),
+                *_rest(found, more, by_service),
                 cures=tuple(
                     r
                     for r in context.found
@@ -235,7 +235,7 @@ def _away(found: Keeper, rule: Rule, more: tuple[str, ...], by_service: bool) ->
         yield sh("{} -t {} -D {}", found.tool, name, words(rule.text)[1:])
 
 
-def _rest(found: Keeper, rule: Rule, more: tuple[str, ...], by_service: bool) -> Iterator[str]:
+def _rest(found: Keeper, more: tuple[str, ...], by_service: bool) -> Iterator[str]:
     """The remaining steps."""
     if by_service:
         yield "Also allow other hosts that use pcsd, pacemaker_remote, DLM, booth or qnetd on this node."

@@ -9,8 +9,6 @@ from hadoctor.facts.node.services import Services
 from hadoctor.model.pacemaker.sbd import NO_WATCHDOG, Variable
 
 FOLDER = "/sys/class/watchdog"
-STOPPED = ("RUN018", "RUN020")
-"""Without a watchdog sbd does not start, nor does Pacemaker."""
 
 
 def starts(services: Services) -> bool:
