@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hadoctor.model.crm import constrained, fatal, members, monitors, reread
 from hadoctor.model.crm.identify import Identified, identify, named
 from hadoctor.model.crm.ids import Ids
-from hadoctor.model.crm.kinds import CONTAINERS, KINDS, MEMBERS, SETTINGS
+from hadoctor.model.crm.kinds import CONTAINERS, KINDS, SETTINGS
 from hadoctor.model.crm.names import Names
 from hadoctor.model.crm.objects import Object, Objects
 from hadoctor.model.crm.parameters import mend
@@ -132,28 +132,8 @@ class _Work:
 
     def _other(self, one: Identified, element: Element) -> None:
         new = Object(element, one.id, one.tag, one.statement)
-        known = self.objects.other(one.id)
-        if known is not None:
-            _replace(known, new, self.objects)
-            new = known
         if new.tag in CONTAINERS:
             self.refusals.extend(members.adopt(new, self.objects, self.names))
         elif new.tag in {"primitive", "template"}:
             mend(new.element, self.pacemaker)
-        if known is None:
-            self.objects.add(new)
-
-
-def _replace(known: Object, new: Object, objects: Objects) -> None:
-    """Replace the object with the same id by a new one; its members become free again."""
-    for child in known.element.children:
-        member = objects.other(child.id) if child.tag in MEMBERS else None
-        if member is not None and member.parent is known:
-            member.parent = None
-    holder = known.parent
-    if holder is not None:
-        holder.element.children = [
-            new.element if child is known.element else child for child in holder.element.children
-        ]
-    known.element, known.tag, known.written = new.element, new.tag, new.written
-    known.changed()
+        self.objects.add(new)
