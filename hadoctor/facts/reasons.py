@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import Enum
-from typing import NamedTuple
 
 from hadoctor.phrase import quoted
+from hadoctor.util.record import NamedTuple
 
 
 class Kind(Enum):

@@ -5,9 +5,10 @@ from __future__ import annotations
 import os
 import re
 from functools import cache
-from typing import Any, NamedTuple
+from typing import Any
 
 from hadoctor.util.package_data import read_text
+from hadoctor.util.record import NamedTuple
 
 
 class Wording(NamedTuple):

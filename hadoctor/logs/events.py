@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
-from typing import NamedTuple
 
 from hadoctor.logs.catalogue import kinds
 from hadoctor.logs.records import Record
 from hadoctor.logs.times import wall_time
+from hadoctor.util.record import NamedTuple
 from hadoctor.util.secret import masked
 
 PERIOD = 72 * 3600

@@ -7,9 +7,9 @@ import re
 from bisect import bisect
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate
-from typing import NamedTuple
 
 from hadoctor.logs.times import line_time
+from hadoctor.util.record import NamedTuple
 
 LINE_MAX = 2000
 _SYSLOG = re.compile(r"(?:\d\S+|\w+ +\d+ \S+) \S+ ([^\s\[:]+)(?:\[(\d+)\])?: ")

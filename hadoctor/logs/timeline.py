@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
-from typing import NamedTuple
 
 from hadoctor.logs.catalogue import kinds
 from hadoctor.logs.events import ECHO, PERIOD, Event
+from hadoctor.util.record import NamedTuple
 
 
 class Entry(NamedTuple):

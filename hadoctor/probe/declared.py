@@ -12,9 +12,10 @@ import re
 from collections.abc import Iterator
 from functools import cache
 from importlib import import_module
-from typing import Any, NamedTuple
+from typing import Any
 
 from hadoctor.util.package_data import list_folder, read_text
+from hadoctor.util.record import NamedTuple
 
 
 class Recorded(NamedTuple):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -17,6 +17,7 @@ from hadoctor.probe.shared import SharedAnswers
 from hadoctor.probe.texts import Texts
 from hadoctor.probe.watched import Watched
 from hadoctor.probe.world import World
+from hadoctor.util.record import NamedTuple
 
 
 class Asked(NamedTuple):

@@ -9,11 +9,11 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterable
-from typing import NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.probe.log_tasks import journal, log_file
 from hadoctor.probe.world import World
+from hadoctor.util.record import NamedTuple
 
 KEY_MAX = 4096
 """The number of bytes that corosync 3 uses of a key."""

@@ -8,9 +8,10 @@ mislead a root shell.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from typing import Any, NamedTuple, Protocol, TypeVar
+from typing import Any, Protocol, TypeVar
 
 from hadoctor.facts import Missing, Unknown
+from hadoctor.util.record import NamedTuple
 
 T = TypeVar("T")
 Item = TypeVar("Item")

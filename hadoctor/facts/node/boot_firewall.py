@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from hadoctor.facts.node.firewall import Firewall
+from hadoctor.util.record import NamedTuple
 
 
 class BootFirewall(NamedTuple):

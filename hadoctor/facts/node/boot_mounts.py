@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from hadoctor.model.fstab import BootMount
+from hadoctor.util.record import NamedTuple
 
 
 class BootMounts(NamedTuple):

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from typing import NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running import RunningMap
@@ -20,6 +19,7 @@ from hadoctor.model.clusters import derived
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.option import Option
+from hadoctor.util.record import NamedTuple
 
 COMPARED = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
 SECRETS = ("totem.key",)

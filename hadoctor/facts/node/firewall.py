@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.ruleset import RuleSet, combined
+from hadoctor.util.record import NamedTuple
 
 
 class Firewall(NamedTuple):

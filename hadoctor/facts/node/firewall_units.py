@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from hadoctor.model.firewall.managers import Zone
+from hadoctor.util.record import NamedTuple
 
 
 class FirewallUnit(NamedTuple):

@@ -3,14 +3,13 @@ that only have Pacemaker's record of them."""
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.absent import Absent, absent
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.util.record import NamedTuple
 
 
 class Membership(NamedTuple):

@@ -3,7 +3,7 @@ knows what it has started. Processes in containers and other process namespaces 
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class Process(NamedTuple):

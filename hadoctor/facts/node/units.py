@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 KINDS = ("service", "socket", "timer", "path")
 """Kinds of units that start a service: the service itself, or another unit with its name."""

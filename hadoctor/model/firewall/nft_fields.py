@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import Any
 
 from hadoctor.model.firewall.pool import Numbers
 from hadoctor.model.firewall.ruleset import Condition, Field, Test
 from hadoctor.model.firewall.words import PROTOCOLS
+from hadoctor.util.record import NamedTuple
 
 
 class Asked(NamedTuple):

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import Any
 
 from hadoctor.model.firewall.nft_fields import asked
 from hadoctor.model.firewall.nft_match import Sets, element, family_of, match
 from hadoctor.model.firewall.ruleset import Action, Choice, Doubt, Test, Verb
+from hadoctor.util.record import NamedTuple
 
 NEXT = Action(Verb.NEXT)
 _VERBS = {

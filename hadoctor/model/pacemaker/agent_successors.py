@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from types import MappingProxyType
-from typing import NamedTuple
+
+from hadoctor.util.record import NamedTuple
 
 
 class Retired(NamedTuple):

@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import NamedTuple
+
+from hadoctor.util.record import NamedTuple
 
 _PART = re.compile(r"\\.|[^\\]", re.DOTALL)
 _NAME = re.compile(r"[a-zA-Z0-9_.-]+")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
@@ -11,6 +10,7 @@ from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import banned_from, bans
 from hadoctor.source import Span
+from hadoctor.util.record import NamedTuple
 
 
 class Unusable(NamedTuple):
