@@ -25,7 +25,6 @@ from hadoctor.cli.options import (
     Select,
     Target,
 )
-from hadoctor.cli.output import outlast_reader
 from hadoctor.cli.parsed import DEFAULTS, Options
 from hadoctor.repair.step import Disruption
 
@@ -154,7 +153,6 @@ def diagnose(
         run_watch(options, nodes, interval or INTERVAL)
     from hadoctor.cli.observe import run_diagnose
 
-    outlast_reader()
     run_diagnose(options, nodes, bundles or ())
 
 
