@@ -67,6 +67,7 @@ def clues() -> dict[str, int]:
     return {one.clue: kind.context for kind in kinds().values() for one in kind.wordings}
 
 
+@cache
 def vocabulary() -> set[str]:
     """The words that messages are recognised by."""
     patterns = re.sub(r"\\.", " ", " ".join(kind.pattern for kind in kinds().values()))

@@ -9,8 +9,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator
-from functools import cache
+from functools import cache, lru_cache
 from importlib import import_module
 from typing import Any
 
@@ -34,6 +33,7 @@ def declared(name: str) -> tuple[Any, ...]:
     return tuple(entry for module in _modules() for entry in getattr(module, name, ()))
 
 
+@lru_cache(maxsize=256)
 def allowed(line: str) -> bool:
     """Whether a module declares this command line."""
     program = line.partition(" ")[0]
@@ -45,10 +45,13 @@ def allowed(line: str) -> bool:
     )
 
 
-def _modules() -> Iterator[object]:
+@cache
+def _modules() -> list[object]:
     """Only those that declare something: others need psutil, which may be missing."""
     folder = os.path.dirname(__file__)
-    for name in list_folder(folder):
-        text = read_text(os.path.join(folder, name)) if name.endswith(".py") else ""
-        if "\nPROBES = " in text or "\nREADS = " in text:
-            yield import_module(f"{__package__}.{name[:-3]}")
+    names = (name for name in list_folder(folder) if name.endswith(".py"))
+    return [
+        import_module(f"{__package__}.{name[:-3]}")
+        for name in names
+        if re.search(r"\n(?:PROBES|READS) = ", read_text(os.path.join(folder, name)))
+    ]

@@ -41,6 +41,8 @@ def decode(line: bytes) -> Any:
 
 def _plain(value: Any) -> Any:
     """The form that `facts.serialize.load` reads."""
+    if isinstance(value, (str, int)):
+        return value
     if isinstance(value, Unknown):
         return dump_unknown(value)
     if isinstance(value, bytes):
