@@ -23,13 +23,8 @@ def ask_all(on: Sequence[str], meanwhile: Callable[[], object] = lambda: None) -
             fail(f"--on takes NODE or USER@NODE, separated by commas, not {one!r}", Exit.USAGE)
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
-    with working("waiting for the nodes"), Progress(0) as progress:
-
-        def ended(name: str, total: int) -> None:
-            progress.total = total
-            progress.ended(name)
-
-        found = survey(destinations, _password, ended, meanwhile)
+    with working("waiting for the nodes"), Progress() as progress:
+        found = survey(destinations, _password, progress.ended, meanwhile)
     if not found.visits:
         say_unreachable(found.unreachable)
         sys.exit(Exit.INPUT)

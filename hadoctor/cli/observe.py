@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Sequence
 from functools import partial
+from importlib import import_module
 from typing import TYPE_CHECKING, NoReturn
 
 from hadoctor.cli.exit import Exit, fail, say
@@ -44,18 +45,25 @@ class Looker:
 
             return diagnose(snapshots, self.rules, self.settings)
 
+    def _prepare(self) -> None:
+        """Loads what comes after the probes, while they wait."""
+        self.rules.load()
+        for module in ("diagnosis.run", "inputs.installed", "report.diagnosis"):
+            import_module(f"hadoctor.{module}")
+
     def _this_node(self, progress: bool) -> Snapshots:
-        from hadoctor.diagnosis.snapshots import this_node
-        from hadoctor.inputs.installed import installed
         from hadoctor.probe.machine import Machine
-        from hadoctor.probe.node import ask, probes
+        from hadoctor.probe.node import ask
 
         if progress:
-            with Progress(len(tuple(probes()))) as shown:
-                asked = ask(Machine(one_look=True), shown.ended, meanwhile=self.rules.load)
+            with Progress() as shown:
+                asked = ask(Machine(one_look=True), shown.ended, meanwhile=self._prepare)
         else:
             with working("checking the node"):
-                asked = ask(Machine(one_look=True), meanwhile=self.rules.load)
+                asked = ask(Machine(one_look=True), meanwhile=self._prepare)
+        from hadoctor.diagnosis.snapshots import this_node
+        from hadoctor.inputs.installed import installed
+
         targets = parse(self.options.target, installed(asked.node))
         return this_node(asked.node, targets, max(asked.seconds.values(), default=0.0))
 
@@ -64,7 +72,7 @@ class Looker:
         from hadoctor.diagnosis.snapshots import Snapshots, member
         from hadoctor.inputs.installed import installed
 
-        found = ask_all(on, self.rules.load)
+        found = ask_all(on, self._prepare)
         members = tuple(
             member(one.name, one.node, parse(self.options.target, installed(one.node)))
             for one in found.visits

@@ -61,18 +61,17 @@ def _show(text: str) -> None:
 class Progress:
     """Writes to standard error where that is a terminal, and wipes its line at the end."""
 
-    def __init__(self, total: int) -> None:
-        self.total = total
+    def __init__(self) -> None:
         self.done = 0
         self.shown = sys.stderr.isatty()
 
     def __enter__(self) -> Progress:
         return self
 
-    def ended(self, name: str) -> None:
+    def ended(self, name: str, total: int) -> None:
         self.done += 1
         if self.shown:
-            _show(f"checked {self.done} of {self.total} ({name})")
+            _show(f"checked {self.done} of {total} ({name})")
 
     def __exit__(
         self,

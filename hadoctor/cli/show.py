@@ -98,9 +98,9 @@ def _print_own() -> None:
     from hadoctor.cli.progress import Progress
     from hadoctor.inputs.saved import dump
     from hadoctor.probe.machine import Machine
-    from hadoctor.probe.node import ask, probes
+    from hadoctor.probe.node import ask
 
-    with Progress(len(tuple(probes()))) as progress:
+    with Progress() as progress:
         asked = ask(Machine(one_look=True), progress.ended)
     sys.stdout.write(dump(asked.node) + "\n")
 

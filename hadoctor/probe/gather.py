@@ -55,11 +55,11 @@ def attempt(ask: Callable[[], T]) -> T | Unknown:
 def gather(
     world: World,
     probes: Iterable[Probe],
-    progress: Callable[[str], None] = lambda _: None,
+    progress: Callable[[str, int], None] = lambda name, total: None,
     whole: float = WHOLE,
     meanwhile: Callable[[], object] = lambda: None,
 ) -> Gathered:
-    """`progress` is called with the name of each finished probe."""
+    """`progress` is called with the name of each finished probe, and the number of probes."""
     probes = tuple(probes)
     facts: dict[type, Any] = {}
     seconds: dict[str, float] = {}
@@ -90,7 +90,7 @@ def gather(
         while len(seconds) < len(probes) and ended.wait(max(0.0, deadline - time.monotonic())):
             for name in seconds.keys() - told:
                 told.add(name)
-                progress(name)
+                progress(name, len(probes))
         known = dict(facts)
         taken = dict(seconds)
     for probe in probes:

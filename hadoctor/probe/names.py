@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from concurrent.futures import ThreadPoolExecutor
-
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.names import Answer, Names
 from hadoctor.model.address import Name, parse
@@ -25,6 +23,8 @@ def names(world: World) -> Names | Unknown:
     several = list(dict.fromkeys(n.lower() for n in wanted if isinstance(parse(n), Name)))[:MOST]
     if world.instant or not several:
         return Names(tuple(_ask(world, name) for name in several))
+    from concurrent.futures import ThreadPoolExecutor
+
     with ThreadPoolExecutor(16) as pool:
         return Names(tuple(pool.map(lambda name: _ask(world, name), several)))
 

@@ -32,14 +32,18 @@ def probes(*, together: bool = False) -> Iterator[Probe]:
 
 def ask(
     world: World,
-    progress: Callable[[str], None] = lambda _: None,
+    progress: Callable[[str, int], None] = lambda name, total: None,
     *,
     together: bool = False,
     meanwhile: Callable[[], object] = lambda: None,
 ) -> Asked:
-    """The current state of the node. `progress` is called with the name of each finished probe,
-    `meanwhile` once, to use the time that they wait."""
-    before = attempt(lambda: glance(world))
+    """The current state of the node. `progress` is called as by `gather`, `meanwhile` once, to use
+    the time that the probes wait."""
+    # The modules of the probes are imported while crm_mon runs.
+    first = gather(
+        world, [Probe(ClusterState, "glance", glance)], meanwhile=partial(declared, "PROBES")
+    )
+    before = first.facts[ClusterState]
     shared = SharedAnswers()
     in_order = sorted(probes(together=together), key=lambda one: not one.waits)
     watched = {probe: Watched(world, shared) for probe in in_order}
