@@ -60,7 +60,7 @@ def gather(
     meanwhile: Callable[[], object] = lambda: None,
 ) -> Gathered:
     """`progress` is called with the name of each finished probe, and the number of probes."""
-    probes = tuple(probes)
+    started: list[Probe] = []
     facts: dict[type, Any] = {}
     seconds: dict[str, float] = {}
     ended = threading.Condition()
@@ -79,6 +79,7 @@ def gather(
             ended.notify()
 
     for probe in probes:
+        started.append(probe)
         if world.instant:
             work(probe)
         else:
@@ -87,13 +88,13 @@ def gather(
     meanwhile()
     told: set[str] = set()
     with ended:
-        while len(seconds) < len(probes) and ended.wait(max(0.0, deadline - time.monotonic())):
+        while len(seconds) < len(started) and ended.wait(max(0.0, deadline - time.monotonic())):
             for name in seconds.keys() - told:
                 told.add(name)
-                progress(name, len(probes))
+                progress(name, len(started))
         known = dict(facts)
         taken = dict(seconds)
-    for probe in probes:
+    for probe in started:
         late = Unknown(f"no answer within {whole:g} s", Missing.NO_ANSWER)
         known.setdefault(probe.kind, late)
     return Gathered(known, taken)

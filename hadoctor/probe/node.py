@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
@@ -18,6 +19,9 @@ from hadoctor.probe.texts import Texts
 from hadoctor.probe.watched import Watched
 from hadoctor.probe.world import World
 from hadoctor.util.record import NamedTuple
+
+HEAD_START = 0.2
+"""At most, in seconds."""
 
 
 class Asked(NamedTuple):
@@ -47,14 +51,24 @@ def ask(
     shared = SharedAnswers()
     in_order = sorted(probes(together=together), key=lambda one: not one.waits)
     watched = {probe: Watched(world, shared) for probe in in_order}
-    guarded = (probe._replace(ask=partial(one.fact, probe.ask)) for probe, one in watched.items())
-    gathered = gather(world, guarded, progress, meanwhile=meanwhile)
+    gathered = gather(world, _guarded(watched), progress, meanwhile=meanwhile)
     facts = {**gathered.facts, Gaps: _gaps(watched, gathered.facts)}
     if isinstance(state := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = attempt(lambda: confirmed(world, state, before))
     found = facts.pop(Texts)
     by_name = {} if isinstance(found, Unknown) else found.by_name
     return Asked(NodeSnapshot(_name(world), world.now(), by_name, facts), dict(gathered.seconds))
+
+
+def _guarded(watched: dict[Probe, Watched]) -> Iterator[Probe]:
+    """The probes that wait get a head start. Otherwise they would compete with all others for their
+    first reading, and then wait while the processors are idle."""
+    ahead = [one for probe, one in watched.items() if probe.waits]
+    deadline = time.monotonic() + HEAD_START
+    for probe, one in watched.items():
+        while ahead and not probe.waits:
+            ahead.pop().idle.wait(deadline - time.monotonic())
+        yield probe._replace(ask=partial(one.fact, probe.ask))
 
 
 def _gaps(watched: dict[Probe, Watched], facts: dict[type, Any]) -> Gaps:

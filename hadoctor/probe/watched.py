@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from copy import copy
 from functools import partial
+from threading import Event
 from typing import Any, cast
 
 from hadoctor.facts import Missing, Unknown
@@ -33,10 +34,13 @@ class Watched:
         self.needed: list[Unknown] = []
         self.gaps: list[Unknown] = []
         self.doubts = _DOUBTS
+        self.idle = Event()
+        """Set when the probe pauses or ends."""
 
     def fact(self, ask: Callable[[World], Any], _: World) -> Any:
         """Runs a probe."""
         found = ask(cast("World", self))
+        self.idle.set()
         return self.needed[0] if self.needed else found
 
     def note(self, answer: Any) -> Any:
@@ -63,6 +67,10 @@ class Watched:
         if not allowed(line := " ".join(command)):
             raise ValueError(f"no READS declares '{line}'")
         return self._ask("run", *command, limit=limit)
+
+    def pause(self, seconds: float) -> None:
+        self.idle.set()
+        self._world.pause(seconds)
 
     def on_node(self, task: Callable[..., Any], *arguments: Any) -> Any:
         if isinstance(self._world, Direct):

@@ -13,6 +13,7 @@ from hadoctor.facts.serialize import LoadError, load
 from hadoctor.facts.unreachable import Failure
 from hadoctor.logs.catalogue import vocabulary
 from hadoctor.probe.pacemaker import COMMAND, GLANCE
+from hadoctor.probe.stack import NAMES
 from hadoctor.probe.texts import CONF_PATH
 from hadoctor.probe.world import LIMIT, SIZE_MAX, FileStat, ProcessInfo, Ran, Space
 from hadoctor.remote.connection import Connection, invalid
@@ -29,6 +30,7 @@ COMMON = (
     ("reads", [CONF_PATH], SIZE_MAX),
     ("reads", ["/proc/sys/kernel/hostname"], 256),
     ("stat", "/run/systemd/system"),
+    ("processes", sorted(NAMES)),
 )
 """The requests that many probes begin with. They are sent once, while the clock is measured."""
 IN_ORDER = (("run", COMMAND, GLANCE), ("run", ("ip", "-j", "addr"), LIMIT))
