@@ -1,4 +1,4 @@
-"""Calls the functions of an agent, each in its own thread, until the near side is gone.
+"""Calls the functions of an agent, none waiting for another, until the near side is gone.
 
 An agent is a module with `QUESTIONS`, its functions by name, and `finish()`, which is called
 once however the connection ends.
@@ -14,6 +14,7 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
+from queue import Queue
 from types import ModuleType
 from typing import Any
 
@@ -52,13 +53,17 @@ class _Server:
     def __init__(self, questions: dict[str, Callable[..., Any]]) -> None:
         self._questions = questions
         self._writing = threading.Lock()
+        self._requests: Queue[list[Any]] = Queue()
+        self._idle = threading.Semaphore(0)
 
     def listen(self, end: int) -> None:
         try:
             for line in sys.stdin.buffer:
                 signal.alarm(PATIENCE)
                 if line.endswith(b"]\n"):
-                    _start(self._answer, *decode(line))
+                    self._requests.put(decode(line))
+                    if not self._idle.acquire(blocking=False):
+                        _start(self._work)
         finally:
             os.write(end, b".")
 
@@ -66,6 +71,12 @@ class _Server:
         while True:
             self._send(b"\n")
             time.sleep(HEARTBEAT)
+
+    def _work(self) -> None:
+        """Stays for further requests, as starting a thread takes longer than most answers."""
+        while True:
+            self._answer(*self._requests.get())
+            self._idle.release()
 
     def _answer(self, number: int, name: str, arguments: list[Any]) -> None:
         try:
