@@ -69,10 +69,11 @@ class Looker:
 
     def _all_nodes(self, on: Sequence[str]) -> Snapshots:
         from hadoctor.cli.all_nodes import ask_all
+
+        found = ask_all(on, self._prepare)
         from hadoctor.diagnosis.snapshots import Snapshots, member
         from hadoctor.inputs.installed import installed
 
-        found = ask_all(on, self._prepare)
         members = tuple(
             member(one.name, one.node, parse(self.options.target, installed(one.node)))
             for one in found.visits

@@ -9,8 +9,9 @@ from hadoctor.diagnosis.snapshots import this_node
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.settings import Settings
 from hadoctor.remote.connection import LostError, connect
+from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.survey import Visit
-from hadoctor.remote.world import PROGRAM, Remote
+from hadoctor.remote.world import Remote
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.repair.urgency import by_urgency
 from hadoctor.target import Targets

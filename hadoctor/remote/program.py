@@ -10,6 +10,8 @@ from typing import Any
 
 LOADER = "hadoctor.remote.agent.loader"
 SERVER = "hadoctor.remote.agent.server"
+PROGRAM = "hadoctor.remote.agent.questions"
+"""The agent for the probes."""
 _IMPORT = re.compile(
     r"^from (hadoctor\.(?!util\.record\b)[\w.]+) import (\([^)]*|.*)", re.MULTILINE
 )

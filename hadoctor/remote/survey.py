@@ -1,4 +1,7 @@
-"""Looks at all nodes of a cluster at once. Each has its own thread, so none waits for another."""
+"""Looks at all nodes of a cluster at once. Each has its own thread, so none waits for another.
+
+The probes are only imported while the first agent starts.
+"""
 
 from __future__ import annotations
 
@@ -9,18 +12,19 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from functools import cache, partial
 from queue import SimpleQueue
-from typing import Any, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from hadoctor.facts.node.offset import ClockOffset
 from hadoctor.facts.unreachable import Failure, Unreachable
-from hadoctor.inputs.snapshot import NodeSnapshot
-from hadoctor.probe.configuration import parsed
-from hadoctor.probe.node import ask
 from hadoctor.remote.failure import LostError, last_line
-from hadoctor.remote.nodelist import NODES_MAX, Entry, Host, entries, host
+from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.reach import Connections
 from hadoctor.remote.route import Route, is_host
-from hadoctor.remote.world import PROGRAM, Remote
+
+if TYPE_CHECKING:
+    from hadoctor.inputs.snapshot import NodeSnapshot
+    from hadoctor.remote.nodelist import Entry, Host
+    from hadoctor.remote.world import Remote
 
 T = TypeVar("T")
 AT_ONCE = 16
@@ -88,9 +92,9 @@ class _Surveyor:
         try:
             for route in self._given:
                 self._start(route.host or os.uname().nodename, partial(self._first, route))
-            parsed(
-                b"totem {\n}\n"
-            )  # Builds the parser for the nodelist while the first agent starts.
+            from hadoctor.probe.configuration import parsed
+
+            parsed(b"totem {\n}\n")  # Builds the parser for the nodelist.
             while self._ended < self._started and not self._entries:
                 self._calls.get()()
             meanwhile()
@@ -131,6 +135,8 @@ class _Surveyor:
 
     def _add(self, listed: list[Entry], first: Host, route: Route) -> None:
         """Starts on the nodes of a nodelist that are not known yet."""
+        from hadoctor.remote.nodelist import NODES_MAX
+
         if len(listed) > NODES_MAX:
             self._unnamed(f"the nodelist has more than {NODES_MAX} nodes")
         known = {word for entry in self._entries for word in (entry.name, *entry.addresses)}
@@ -166,6 +172,9 @@ class _Surveyor:
 
     def _first(self, route: Route) -> Visit | None:
         with self._connections.reach([route]) as connection:
+            from hadoctor.remote.nodelist import entries, host
+            from hadoctor.remote.world import Remote
+
             world = Remote(connection)
             found, listed = host(world), entries(world)
             own = found.among(one for one in listed if is_host(one.name))
@@ -174,6 +183,9 @@ class _Surveyor:
             return self._look(world, name) if name else None
 
     def _listed(self, entry: Entry, listed: list[Entry], first: Host, route: Route) -> Visit | None:
+        from hadoctor.remote.nodelist import host
+        from hadoctor.remote.world import Remote
+
         routes = _routes(entry, route)
         while True:
             with self._connections.reach(routes) as connection:
@@ -195,6 +207,8 @@ class _Surveyor:
                 raise LostError(Failure.WRONG_HOST, f"ssh to it reaches {wrong}", hint)
 
     def _look(self, world: Remote, name: str) -> Visit:
+        from hadoctor.probe.node import ask
+
         with self._probing:
             node = ask(world, together=True).node
         # Half of the facts would look like a node on which half of the programs are broken.

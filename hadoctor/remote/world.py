@@ -21,7 +21,6 @@ from hadoctor.remote.failure import AgentError, LateError, LostError, last_line
 
 T = TypeVar("T")
 Item = TypeVar("Item")
-PROGRAM = "hadoctor.remote.agent.questions"
 SLACK = 10.0
 """Seconds for an answer, beyond the limit of its command."""
 AT_ONCE = 16

@@ -11,9 +11,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.unreachable import Failure
 from hadoctor.remote import connection
 from hadoctor.remote.failure import LostError
+from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.route import READY, Route
 from hadoctor.remote.survey import survey
-from hadoctor.remote.world import PROGRAM, Remote
+from hadoctor.remote.world import Remote
 from tests.remote.standin import RUN, conf
 
 pytestmark = pytest.mark.real

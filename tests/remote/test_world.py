@@ -17,8 +17,9 @@ from hadoctor.probe.machine import Machine
 from hadoctor.probe.world import SIZE_MAX, Mounts, ProcessorTimes
 from hadoctor.remote import program, route
 from hadoctor.remote.connection import connect
+from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.route import Route
-from hadoctor.remote.world import PROGRAM, Remote
+from hadoctor.remote.world import Remote
 from tests.lab.polling import until
 
 pytestmark = pytest.mark.real
