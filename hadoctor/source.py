@@ -30,6 +30,11 @@ class Source:
     def __repr__(self) -> str:
         return f"Source({self.name!r}, {len(self.data)} bytes)"
 
+    @property
+    def file(self) -> Source:
+        """The user's text, if this one was derived from it."""
+        return self
+
     @cached_property
     def text(self) -> str:
         """The bytes as characters U+0000..U+00FF: an index here is a byte offset."""

@@ -107,9 +107,15 @@ CRMSHS = {
     "4.6": Target("4.6", (4, 6, 2)),
     "5": Target("5", (5, 1, 0)),
 }
+PCSS = {
+    "0.9": Target("0.9", (0, 9, 169)),
+    "0.10": Target("0.10", (0, 10, 18)),
+    "0.11": Target("0.11", (0, 11, 5)),
+    "0.12": Target("0.12", (0, 12, 0)),
+}
 
 
-PROGRAMS = {"corosync": TARGETS, "pacemaker": PACEMAKERS, "crmsh": CRMSHS}
+PROGRAMS = {"corosync": TARGETS, "pacemaker": PACEMAKERS, "crmsh": CRMSHS, "pcs": PCSS}
 _LATER = {
     ("corosync", "3.1"): (3, 1, 10),
     ("pacemaker", "2.1"): (2, 1, 11),
@@ -142,6 +148,7 @@ class Targets(NamedTuple):
     corosync: Target = DEFAULT
     pacemaker: Target = PACEMAKERS["2.1"]._replace(origin="default")
     crmsh: Target = CRMSHS["4.4"]._replace(origin="default")
+    pcs: Target = PCSS["0.11"]._replace(origin="default")
 
     def with_(self, program: str, text: str) -> Targets:
         """With the series or release that the user chose. Raises KeyError if there is none."""

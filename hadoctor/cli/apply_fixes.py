@@ -124,7 +124,7 @@ class Fixer:
         if isinstance(subject, Input) or subject.source is None or subject.saved:
             return subject
         path, kind = subject.source.name, subject.input.kind
-        data = subject.read or subject.source.data
+        data = subject.read or subject.source.file.data
         if subject.allows is never:
             self.lines.append(
                 f"{printable(path)}: not fixed: compressed files, templates and files in another"

@@ -73,7 +73,7 @@ def _read(path: str) -> str:
 
 def _started(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     from hadoctor.generate.start_from import start_from
-    from hadoctor.target import DEFAULTS, PROGRAMS
+    from hadoctor.target import DEFAULTS
 
     unreadable: list[str] = []
     with working("reading the existing cluster"):
@@ -84,7 +84,7 @@ def _started(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
         fail(list(dict.fromkeys(unreadable)) or f"{start}: {found}", Exit.INPUT)
     versions = {
         program: getattr(targets, program).name
-        for program in PROGRAMS
+        for program in ("corosync", "pacemaker", "crmsh")
         if getattr(targets, program).name != getattr(DEFAULTS, program).name
     }
     return {**found.data, **({"versions": versions} if versions else {})}, found.lost

@@ -3,7 +3,7 @@ always continues."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING
 
@@ -17,10 +17,11 @@ from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group, groups
 from hadoctor.facts.node.gaps import Gaps
-from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject
+from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject, with_parts
 from hadoctor.finding import Finding, Reported, Unchecked, guided
 from hadoctor.inputs.language import CONF, NOTATIONS
 from hadoctor.rule import Rule
+from hadoctor.source import Span
 from hadoctor.target import DEFAULTS, Target, Targets
 
 if TYPE_CHECKING:
@@ -44,9 +45,9 @@ def run(
     findings as soon as they are final; the report has them too."""
     from hadoctor import __version__
 
-    given = tuple(inputs)
+    given = tuple(with_parts(inputs))
     subjects = tuple(one for one in given if isinstance(one, Subject))
-    seen = [one.input if isinstance(one, Subject) else one for one in given]
+    seen = list(dict.fromkeys(one.input if isinstance(one, Subject) else one for one in given))
     judge = _Judge(rules, settings, subjects)
     clusters: tuple[ClusterFiles, ...] = ()
     nodes: list[tuple[str, ...]] = []
@@ -121,10 +122,19 @@ def _clusters(fleet: Group) -> tuple[ClusterFiles, ...]:
     return tuple(ClusterFiles(cluster.name, cluster.paths) for cluster in clusters)
 
 
+def _in_file(unchecked: Unchecked) -> Span:
+    if unchecked.at.source.file is unchecked.at.source:
+        return unchecked.at
+    from hadoctor.syntax.derived import origin
+
+    return origin(unchecked.at)
+
+
 class _Judge:
     """Applies rules to groups, and collects the results."""
 
-    def __init__(self, rules: RuleSet, settings: Settings, subjects: Iterable[Subject]) -> None:
+    def __init__(self, rules: RuleSet, settings: Settings, subjects: Sequence[Subject]) -> None:
+        self.derived = any(one.source and one.source.file is not one.source for one in subjects)
         self.allows = {one.input.path: one.allows for one in subjects if one.allows}
         self.rules = rules
         self.settings = settings
@@ -162,7 +172,7 @@ class _Judge:
                     here.append(self._reported(rule, answer))
                 elif isinstance(answer, Unchecked):
                     why = Nearby((answer.at,)).sentence(answer.why)
-                    self.skipped.append(Skipped(rule.code, rule.name, why, name, answer.at))
+                    self.skipped.append(Skipped(rule.code, rule.name, why, name, _in_file(answer)))
                 elif isinstance(answer, Unknown):
                     listed = (one.severity for one in here[before:])
                     cut = max(listed, default=rule.severity) if answer == CUT_OFF else None
@@ -195,6 +205,11 @@ class _Judge:
         return [one._replace(at=self.nodes.named(one.at, prefix)) for one in found]
 
     def _reported(self, rule: Rule, finding: Finding) -> Reported:
+        if self.derived:
+            from hadoctor.syntax.derived import relocated
+
+            # A secret that a variable has supplied is near the finding only in the derived text.
+            finding = relocated(discreet(finding))
         fix, allows = finding.fix, self.allows.get(finding.at.source.name)
         if fix and allows and not all(map(allows, fix.edits)):
             finding = finding._replace(fix=guided(fix.title))

@@ -37,7 +37,7 @@ from hadoctor.target import DEFAULTS, Targets
 from hadoctor.util.package_data import read_text
 
 BASES = Path(__file__).parent / "bases"
-NAMES = {"corosync": "corosync.conf", "crm": "example.crm", "cib": "cib.xml"}
+NAMES = {"corosync": "corosync.conf", "crm": "example.crm", "cib": "cib.xml", "pcs": "example.pcs"}
 """The languages of examples, and the names of their files."""
 _FENCE = re.compile(r"^```(\w+)([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 _SECTION = re.compile(r"^(\w+) \{\n.*?^\}\n", re.MULTILINE | re.DOTALL)

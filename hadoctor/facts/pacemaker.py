@@ -6,7 +6,7 @@ from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from hadoctor.finding import Blocks, Finding
+from hadoctor.finding import Blocks, Finding, Unchecked
 from hadoctor.model.refusal import Refusal, Topic
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
@@ -19,7 +19,7 @@ class PacemakerFile(NamedTuple):
 
     source: Source
     notation: str
-    """`crm` or `cib`."""
+    """Its row in `NOTATIONS`, such as `crm`, `cib` or `pcs`."""
     refusals: tuple[Refusal, ...]
     targets: Targets
     accepted: bool
@@ -38,6 +38,8 @@ class PacemakerFile(NamedTuple):
     """Names that a fragment uses but does not define: they may exist in the cluster."""
     altered: Finding | None = None
     """Why the file as it is cannot be loaded, if it is a template or `source` was restored from it."""
+    not_understood: tuple[Unchecked, ...] = ()
+    """Commands or lines that a tolerant reader has skipped."""
 
     def findings(self, topic: Topic) -> Iterator[Finding]:
         """The rejections about a topic, as findings."""

@@ -67,6 +67,8 @@ class Subject(NamedTuple):
     """Which edits cannot damage the file, if it is more than a plain configuration."""
     apart: bool = False
     """Whether the corosync.conf of its cluster may have been left out of the run."""
+    parts: tuple[Subject, ...] = ()
+    """The other configurations in the same file."""
 
     @property
     def prefix(self) -> str:
@@ -77,6 +79,13 @@ class Subject(NamedTuple):
     def whole(self) -> bool:
         """Whether it is a program's configuration (not a file in uidgid.d)."""
         return self.language != NODE and self.input.kind != "uidgid.d"
+
+
+def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]:
+    """Each configuration on its own."""
+    for subject in subjects:
+        yield subject
+        yield from subject.parts if isinstance(subject, Subject) else ()
 
 
 def once_each(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[Subject | Input]:
@@ -93,5 +102,5 @@ def noted(subjects: Iterator[Subject | Input], seen: list[Subject]) -> Iterator[
     """Passes everything on, and keeps the subjects."""
     for subject in subjects:
         if isinstance(subject, Subject):
-            seen.append(subject)
+            seen += subject, *subject.parts
         yield subject

@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 from importlib import import_module
 
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject
-from hadoctor.finding import Edit
-from hadoctor.inputs.language import NOTATIONS
+from hadoctor.inputs.language import NOTATIONS, PCS
 from hadoctor.model.pacemaker.cib_release import for_cib, for_crm
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.ties import has_properties
 from hadoctor.source import Source
+from hadoctor.syntax.derived import changes_words
 from hadoctor.syntax.element import Element, TooLargeError
 from hadoctor.syntax.remarks import MARK, Remark
 from hadoctor.target import Targets
@@ -40,7 +39,7 @@ def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
         source=file.source,
         remarks=tuple(remarks),
         targets=file.targets,
-        allows=_changes_words if file.session or source.data.startswith(b"#!") else None,
+        allows=changes_words if file.session or kind == PCS or source.data[:2] == b"#!" else None,
     )
 
 
@@ -64,7 +63,7 @@ def from_crm(source: Source, targets: Targets) -> Read:
     partial = _is_partial(loaded.configuration)
     has_nodes = any(nodes.children for nodes in loaded.configuration.all("nodes"))
     if partial and not has_nodes:
-        file = _fragment(file, loaded.configuration)
+        file = fragment(file, loaded.configuration)
     pacemaker = Pacemaker(
         loaded.configuration,
         targets.pacemaker,
@@ -83,13 +82,7 @@ def from_crm(source: Source, targets: Targets) -> Read:
     return file, pacemaker, remarks
 
 
-def _changes_words(edit: Edit) -> bool:
-    """In a script, only plain words are changed or added: a new line would be run as a command, a
-    command without its arguments does something else, and other characters need quoting."""
-    return bool(edit.text and re.fullmatch(r"[\w .:=/-]+", edit.span.text + edit.text, re.ASCII))
-
-
-def _fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
+def fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
     """Without the errors that arise only if the text is loaded into an empty cluster."""
     elsewhere = tuple(one.at for one in file.refusals if one.elsewhere)
     if not elsewhere:
@@ -128,7 +121,7 @@ def from_xml(source: Source, given: Targets) -> Read | str:
         source, "cib", loaded.refusals, targets, accepted=loaded.accepted, cib=loaded.cib
     )
     if loaded.fragment and loaded.configuration is not None:
-        file = _fragment(file, loaded.configuration)
+        file = fragment(file, loaded.configuration)
     remarks = _remarks(loaded.root) if MARK in source.data and loaded.root else ()
     if loaded.configuration is None:
         return file, None, remarks

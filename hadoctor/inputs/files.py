@@ -10,17 +10,14 @@ import os
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.facts import Facts
-from hadoctor.facts.subject import Input, Subject, never
+from hadoctor.facts.subject import Input, Subject
+from hadoctor.inputs.configuration import configuration
 from hadoctor.inputs.foreign import COMPANIONS
 from hadoctor.inputs.language import (
     BACKUP,
     CONF,
     FACTS,
-    NOTATIONS,
     TEMPLATES,
-    Recognised,
-    may_be_typeset,
     recognise,
     template_tag,
     too_large,
@@ -28,7 +25,6 @@ from hadoctor.inputs.language import (
 from hadoctor.inputs.reading import read_bytes
 from hadoctor.source import Source
 from hadoctor.target import Targets
-from hadoctor.util.secret import mentioned
 
 if TYPE_CHECKING:
     from hadoctor.inputs.folders import Unread
@@ -79,10 +75,10 @@ def given(
     if found.kind == BACKUP:
         for member, content in found.members:
             inside = recognise(member, content)._replace(compressed=True)
-            yield _configuration(f"{name}/{member}", inside, targets, None)
+            yield configuration(f"{name}/{member}", inside, targets, None)
         return
     if found.kind != FACTS:
-        yield _configuration(name, found, targets, beside)
+        yield configuration(name, found, targets, beside)
         return
     from hadoctor.facts.serialize import LoadError
     from hadoctor.inputs.installed import installed
@@ -105,60 +101,7 @@ def from_bytes(
 ) -> Subject | Input:
     """One configuration from memory. `beside`: the folder with the other files that belong to it;
     `kind`: its language, if already known."""
-    return _configuration(name, recognise(name, data, kind), targets, beside)
-
-
-def _configuration(
-    name: str, found: Recognised, targets: Targets, beside: str | None
-) -> Subject | Input:
-    if found.kind not in NOTATIONS:
-        return Input(name, found.kind or "unknown", found.why or "not a single configuration")
-    tag = template_tag(name, found.restored, found.kind)
-    if tag and tag[1]:
-        from hadoctor.inputs.altered import template
-
-        return template(Source(name, found.restored).span(tag[0], tag[0] + 2), found.kind, targets)
-    if found.alterations or may_be_typeset(found):
-        subject = _restored(name, found, targets, beside)
-    else:
-        subject = _subject(Source(name, found.data), found.kind, targets, beside)
-    if isinstance(subject, Input) or subject.source is None:
-        return subject
-    # The reader of crm text drops colour codes wherever they are.
-    shifted = subject.read is None and subject.source.data != found.data
-    return subject._replace(allows=never) if tag or shifted or found.compressed else subject
-
-
-def _restored(
-    name: str, found: Recognised, targets: Targets, beside: str | None
-) -> Subject | Input:
-    from hadoctor.inputs import altered
-
-    file, data, characters = Source(name, found.data), found.restored, ""
-    if found.kind == CONF:
-        if why := too_large(CONF, found.data):
-            return Input(name, CONF, why)
-        if not altered.rejected(file, targets.corosync):
-            return _subject(file, CONF, targets, beside)
-    if not data.isascii():
-        data, characters = altered.without_look_alikes(data, found.kind, targets)
-    subject = _subject(Source(name, data), found.kind, targets, beside)
-    if isinstance(subject, Input) or data == found.data:
-        return subject
-    return altered.with_cause(subject, file, found.alterations, characters)
-
-
-def _subject(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
-    if kind == CONF:
-        from hadoctor.inputs import corosync
-
-        # An authkey or hosts file next to a file with another name may belong to something else.
-        near = beside if os.path.basename(source.name).startswith(CONF) else None
-        return corosync.subject(source, targets.corosync, near)
-    from hadoctor.inputs import cib
-
-    subject = cib.subject(source, kind, targets)
-    return subject if beside is None else _with_place(subject, beside)
+    return configuration(name, recognise(name, data, kind), targets, beside)
 
 
 def _file(path: str, targets: Targets) -> Iterator[Subject | Input]:
@@ -176,23 +119,6 @@ def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Inpu
         yield Input(path, "uidgid.d", why) if why else uidgid(Source(path, data), targets.corosync)
     else:
         yield from given(path, data, targets, folder)
-
-
-def _with_place(found: Subject | Input, folder: str) -> Subject | Input:
-    """A Pacemaker configuration with the SBD settings next to it and its own location."""
-    from hadoctor.inputs import sbd
-
-    if isinstance(found, Input):
-        return found
-    known = sbd.beside(folder)
-    if found.source is not None and mentioned(found.source.data):
-        from hadoctor.facts.kinds import SecretsFile
-        from hadoctor.inputs.repository import exposed
-
-        path = os.path.join(folder, os.path.basename(found.source.name))
-        known[SecretsFile] = SecretsFile(not os.path.islink(path) and exposed(path))
-    apart = any(os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATES))
-    return found._replace(facts=found.facts.merged(Facts(known)), beside=folder, apart=apart)
 
 
 def _folder(

@@ -54,12 +54,6 @@ _OUTPUTS = (
     ),
     _Output("(class=", r"(?m)^[ \t]*Resource: \S+ \(class=", "output of pcs config", _GIVE_CIB),
     _Output(
-        "pcs ",
-        r"(?m)^[ \t]*(?:sudo )?pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) ",
-        "pcs commands",
-        _GIVE_CIB,
-    ),
-    _Output(
         " Constraints:",
         r"(?m)^ *(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:",
         "output of pcs constraint",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.facts import Unknown
 from hadoctor.inputs.snapshot import NodeSnapshot
-from hadoctor.target import DEFAULTS, PROGRAMS, Targets
+from hadoctor.target import DEFAULTS, Targets
 
 
 def installed(node: NodeSnapshot, given: Targets = DEFAULTS) -> Targets:
@@ -16,4 +16,5 @@ def installed(node: NodeSnapshot, given: Targets = DEFAULTS) -> Targets:
     identity = node.facts.get(Identity, Unknown("not asked"))
     if isinstance(identity, Unknown):
         return chosen
-    return chosen.with_found({name: getattr(identity, name) for name in PROGRAMS}, "node")
+    found = {name: getattr(identity, name) for name in ("corosync", "pacemaker", "crmsh")}
+    return chosen.with_found(found, "node")

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 CONF = "corosync.conf"
 CRM = "crm"
 CIB = "cib"
+PCS = "pcs"
 FACTS = "facts"
 BACKUP = "backup"
 SIZE_MAX = 64 * 1024 * 1024
@@ -45,6 +46,7 @@ _CRM_ONLY = (
     r"|(?:property|rsc_defaults|op_defaults)[ \t][^\n]*?[\w-]=|fencing_topology[ \t]+\S"
     r"|(?:colocation|collocation)[ \t]+\S+[ \t]+(?:[+-]?\w+:|\w+[ \t]*$))"
 )
+_PCS = r"(?m)^[ \t]*pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
 _STATEMENT = rf"(?i)[ \t]*{_KEYWORD}[ \t]+(?!\{{)[^\s=]"
 _SECTION = r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[\s:]*\{"
 _ANY_SECTION = r"(?m)^[ \t]*([A-Za-z_]\w*)[\s:]*(?:\{[ \t]*)?\{[^\n{}:]*$"
@@ -293,6 +295,10 @@ def _is_crm(text: str) -> bool:
     return bool(re.search(_CRM_ONLY, text) or ("crm" in text and re.search(_COMMAND, text)))
 
 
+def _is_pcs(text: str) -> bool:
+    return "pcs " in text and bool(re.search(_PCS, text))
+
+
 def _runs_crm(text: str) -> bool:
     """Whether a text has `crm configure` commands outside comments."""
     return "crm" in text and bool(re.search(_COMMAND, foreign.without_comments(text[:_ENDS])))
@@ -332,4 +338,7 @@ NOTATIONS = {
     CONF: Notation(re.compile(_SECTION).search, ("corosync",), "corosync will not start with"),
     CRM: Notation(_is_crm, _SHELL, "the crm shell rejects", "cib.from_crm", _CRM_NAMES, True),
     CIB: Notation(_is_cib, ("pacemaker",), "Pacemaker rejects", "cib.from_xml"),
+    PCS: Notation(
+        _is_pcs, ("pacemaker", "pcs"), "pcs rejects", "pcs.from_commands", (".pcs",), commands=True
+    ),
 }

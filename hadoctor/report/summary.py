@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from hadoctor.report.fold import Shown
 
 _NAMED = 5
-_PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh"}
+_PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh", "pcs": "pcs"}
 _ORIGINS = {"cib": "the CIB's ", "installed": "installed ", "default": "default "}
 
 

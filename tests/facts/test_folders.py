@@ -45,7 +45,6 @@ UNREAD = {
     "crm.config": (CRM, "by name"),
     "drbd_cfg": (CIB, "by name"),
     "README.md": (b"Write this:\n" + CONF, "embedded"),
-    "setup.sh": (b"#!/bin/sh\npcs -f a.xml resource create a Dummy\n", "pcs commands"),
     "RUNBOOK.md": (b"```sh\n$ sudo pcs resource create a Dummy\n```\n", "pcs commands"),
     "tasks.yml": (b"- name: x\n  command: crm configure primitive a Dummy\n", "Ansible"),
 }

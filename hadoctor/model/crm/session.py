@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from copy import copy
 from typing import NamedTuple
 
 from hadoctor.model.crm.kinds import KINDS
@@ -90,7 +91,7 @@ def unwrap(source: Source) -> Unwrapped:
 
 def _reading(source: Source, text: str) -> Source:
     """The bytes stay the same for reports; only the reader sees the blanks."""
-    reading = Source(source.name, source.data)
+    reading = copy(source)
     reading.text = text
     return reading
 

@@ -1,0 +1,110 @@
+"""Facts from one text whose notation is known."""
+
+from __future__ import annotations
+
+import os
+
+from hadoctor.facts import Facts
+from hadoctor.facts.subject import Input, Subject, never
+from hadoctor.inputs.embedded import Part
+from hadoctor.inputs.language import (
+    CONF,
+    NOTATIONS,
+    TEMPLATES,
+    Recognised,
+    may_be_typeset,
+    template_tag,
+    too_large,
+)
+from hadoctor.source import Source
+from hadoctor.target import Targets
+from hadoctor.util.secret import mentioned
+
+
+def configuration(
+    name: str, found: Recognised, targets: Targets, beside: str | None
+) -> Subject | Input:
+    if found.kind not in NOTATIONS:
+        return Input(name, found.kind or "unknown", found.why or "not a single configuration")
+    tag = template_tag(name, found.restored, found.kind)
+    if tag and tag[1]:
+        from hadoctor.inputs.altered import template
+
+        return template(Source(name, found.restored).span(tag[0], tag[0] + 2), found.kind, targets)
+    if found.alterations or may_be_typeset(found):
+        subject = _restored(name, found, targets, beside)
+    else:
+        subject = _subject(Source(name, found.data), found.kind, targets, beside)
+    if isinstance(subject, Input) or subject.source is None:
+        return subject
+    # The reader of crm text drops colour codes wherever they are.
+    shifted = subject.read is None and subject.source.file.data != found.data
+    return subject._replace(allows=never) if tag or shifted or found.compressed else subject
+
+
+def _restored(
+    name: str, found: Recognised, targets: Targets, beside: str | None
+) -> Subject | Input:
+    from hadoctor.inputs import altered
+
+    file, data, characters = Source(name, found.data), found.restored, ""
+    if found.kind == CONF:
+        if why := too_large(CONF, found.data):
+            return Input(name, CONF, why)
+        if not altered.rejected(file, targets.corosync):
+            return _subject(file, CONF, targets, beside)
+    if not data.isascii():
+        data, characters = altered.without_look_alikes(data, found.kind, targets)
+    subject = _subject(Source(name, data), found.kind, targets, beside)
+    if isinstance(subject, Input) or data == found.data:
+        return subject
+    return altered.with_cause(subject, file, found.alterations, characters)
+
+
+def _subject(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
+    """The first configuration in a text, with the others as its parts."""
+    parts = [Part(source, kind)]
+    found = [_part(*part, targets, beside) for part in parts]
+    first, *others = [one for one in found if isinstance(one, Subject)] or found
+    if isinstance(first, Input):
+        return first
+    return first._replace(parts=tuple(one for one in others if isinstance(one, Subject)))
+
+
+def _part(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
+    subject = _read(source, kind, targets, beside)
+    if isinstance(subject, Input) or source.file is source:
+        return subject
+    from hadoctor.syntax.derived import relocated_remark
+
+    return subject._replace(remarks=tuple(map(relocated_remark, subject.remarks)))
+
+
+def _read(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
+    if kind == CONF:
+        from hadoctor.inputs import corosync
+
+        # An authkey or hosts file next to a file with another name may belong to something else.
+        near = beside if os.path.basename(source.name).startswith(CONF) else None
+        return corosync.subject(source, targets.corosync, near)
+    from hadoctor.inputs import cib
+
+    subject = cib.subject(source, kind, targets)
+    return subject if beside is None else _with_place(subject, beside)
+
+
+def _with_place(found: Subject | Input, folder: str) -> Subject | Input:
+    """A Pacemaker configuration with the SBD settings next to it and its own location."""
+    from hadoctor.inputs import sbd
+
+    if isinstance(found, Input):
+        return found
+    known = sbd.beside(folder)
+    if found.source is not None and mentioned(found.source.data):
+        from hadoctor.facts.kinds import SecretsFile
+        from hadoctor.inputs.repository import exposed
+
+        path = os.path.join(folder, os.path.basename(found.source.name))
+        known[SecretsFile] = SecretsFile(not os.path.islink(path) and exposed(path))
+    apart = any(os.path.lexists(os.path.join(folder, CONF + end)) for end in ("", *TEMPLATES))
+    return found._replace(facts=found.facts.merged(Facts(known)), beside=folder, apart=apart)

@@ -1,0 +1,45 @@
+"""The words of a command after its name, and what can be wrong with them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from hadoctor.source import Span
+from hadoctor.syntax.pcs import Invocation, Pair, Word
+
+
+class NotUnderstoodError(Exception):
+    """The command is skipped and listed as not checked. `why` is for the user."""
+
+    def __init__(self, why: str, at: Span) -> None:
+        super().__init__(why)
+        self.why = why
+        self.at = at
+
+
+def needed(command: Invocation, number: int, what: str) -> Word:
+    """An argument without which the command means nothing."""
+    if number >= len(command.words):
+        raise NotUnderstoodError(f"{what} is missing", command.at)
+    return command.words[number]
+
+
+def pairs(words: Iterable[Word]) -> list[Pair]:
+    found = []
+    for word in words:
+        pair = word.pair()
+        if pair is None or not pair.name.text:
+            raise NotUnderstoodError("expected NAME=VALUE", word.at)
+        found.append(pair)
+    return found
+
+
+def sections(words: Sequence[Word], *keywords: str) -> list[tuple[Word | None, list[Word]]]:
+    """The words before the first keyword, then each keyword with the words after it."""
+    found: list[tuple[Word | None, list[Word]]] = [(None, [])]
+    for word in words:
+        if word.text in keywords:
+            found.append((word, []))
+        else:
+            found[-1][1].append(word)
+    return found

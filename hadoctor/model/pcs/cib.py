@@ -1,0 +1,134 @@
+"""The configuration while commands change it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from hadoctor.model.refusal import Refusal
+from hadoctor.source import Source, Span
+from hadoctor.syntax.element import Budget, Element, Value
+from hadoctor.syntax.pcs import Pair, Word
+from hadoctor.target import Targets
+
+REFERENCES = ("resource_ref", "obj_ref", "role")
+"""Elements whose `id` names another element."""
+Attributes = Mapping[str, Word | str | None]
+"""A word has a place, a text is made by pcs, and None is left out."""
+
+
+class OldForm(NamedTuple):
+    """A form that pcs rejects from a release on."""
+
+    at: Span
+    what: str
+    gone: str
+    """The first series without it, such as `0.10`."""
+    instead: str
+    """The new form, for people."""
+    replacement: str = ""
+    """The words that can take the place of `at`, if it is as simple as that."""
+
+
+class Notices(NamedTuple):
+    """What reading has noticed about the commands themselves."""
+
+    refusals: list[Refusal]
+    """What every release of pcs rejects."""
+    old_forms: list[OldForm]
+    elsewhere: list[Span]
+    """Names that a command changes but the text does not define: they may exist in the cluster."""
+
+
+class Cib:
+    """Elements are added and removed only here, so that they can be found by id."""
+
+    def __init__(self, source: Source, targets: Targets) -> None:
+        self.source = source
+        self.targets = targets
+        self.notices = Notices([], [], [])
+        self.configuration = Element("configuration", source, 0, 0)
+        self._budget = Budget(source)
+        self._ids: dict[str, Element] = {}
+        self._parents: dict[Element, Element] = {}
+        self._numbers: dict[str, int] = {}
+        for tag in ("crm_config", "nodes", "resources", "constraints"):
+            self.section(tag)
+
+    def section(self, tag: str) -> Element:
+        found = self.configuration.first(tag)
+        return self.add(self.configuration, tag, self.source.span(0, 0)) if found is None else found
+
+    def find(self, id_: str, *tags: str) -> Element | None:
+        found = self._ids.get(id_)
+        return found if found is not None and (not tags or found.tag in tags) else None
+
+    def parent(self, element: Element) -> Element:
+        return self._parents[element]
+
+    def new_id(self, wanted: str) -> str:
+        """A valid id that is not in use, as pcs makes it."""
+        id_ = wanted = re.sub(r"\A[^A-Za-z_]|[^\w.-]", "", wanted, flags=re.ASCII)
+        while id_ in self._ids:
+            self._numbers[wanted] = self._numbers.get(wanted, 0) + 1
+            id_ = f"{wanted}-{self._numbers[wanted]}"
+        return id_
+
+    def add(
+        self,
+        parent: Element,
+        tag: str,
+        at: Span,
+        attributes: Attributes | None = None,
+        *,
+        head_end: int | None = None,
+        index: int | None = None,
+    ) -> Element:
+        """`at` is the whole element, and findings show it up to `head_end`."""
+        element = Element(tag, self.source, at.start, at.end, head_end)
+        self._budget.spend(tag, len(attributes or ()))
+        self.update(element, attributes or {})
+        self.move(element, parent, index)
+        return element
+
+    def update(self, element: Element, attributes: Attributes) -> None:
+        """Sets attributes; None removes one."""
+        self._forget(element)
+        for name, value in attributes.items():
+            if value is None:
+                element.attributes.pop(name, None)
+            else:
+                element.attributes[name] = Value(value) if isinstance(value, str) else value.value
+        if element.id and element.tag not in REFERENCES:
+            self._ids.setdefault(element.id, element)
+
+    def move(self, element: Element, parent: Element, index: int | None = None) -> None:
+        """`index` counts the children without the element itself."""
+        if element in self._parents:
+            self._parents[element].children.remove(element)
+        parent.children.insert(len(parent.children) if index is None else index, element)
+        self._parents[element] = parent
+
+    def remove(self, element: Element) -> None:
+        self._parents.pop(element).children.remove(element)
+        for one in element.walk():
+            self._forget(one)
+        self._numbers.clear()
+
+    def _forget(self, element: Element) -> None:
+        if self._ids.get(element.id) is element:
+            del self._ids[element.id]
+
+    def set_pairs(self, around: Element, pairs: Iterable[Pair]) -> None:
+        """Changes a list of settings. An empty value removes its pair."""
+        known = {one.get("name"): one for one in around.all("nvpair")}
+        for name, value, at in pairs:
+            old = known.pop(name.text, None)
+            index = None if old is None else around.children.index(old)
+            if old is not None:
+                self.remove(old)
+            if value.text:
+                id_ = self.new_id(f"{around.id}-{name.text}") if old is None else old.id
+                made: Attributes = {"id": id_, "name": name, "value": value}
+                known[name.text] = self.add(around, "nvpair", at, made, index=index)

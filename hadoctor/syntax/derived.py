@@ -1,0 +1,119 @@
+"""A text that is put together from another one, and knows where each of its bytes came from.
+
+The commands in a runbook, a template with values filled in, and the corosync.conf that `pcs cluster
+setup` writes are such texts. Readers and rules treat them like any other source. The engine then moves
+each finding to its place in the user's file.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable
+from itertools import accumulate
+from typing import NamedTuple
+
+from hadoctor.finding import Edit, Finding, guided
+from hadoctor.source import Source, Span
+from hadoctor.syntax.remarks import Remark
+
+
+class Piece(NamedTuple):
+    """`text`, with one character per byte, stands for the bytes from `start` to `end` of the base."""
+
+    text: str
+    start: int
+    end: int
+
+
+def copy(source: Source, start: int, end: int) -> Piece:
+    return Piece(source.data[start:end].decode("latin-1"), start, end)
+
+
+def added(text: str, at: int) -> Piece:
+    """Text that the base does not have."""
+    return Piece(text, at, at)
+
+
+class Derived(Source):
+    """The pieces may be in any order, and may repeat parts of the base."""
+
+    def __init__(self, base: Source, pieces: Iterable[Piece]) -> None:
+        self.base = base
+        self._pieces = [one for one in pieces if one.text] or [added("", 0)]
+        self._starts = [0, *accumulate(len(one.text) for one in self._pieces[:-1])]
+        self._copied = [
+            len(one.text) == one.end - one.start and one == copy(base, one.start, one.end)
+            for one in self._pieces
+        ]
+        super().__init__(base.name, "".join(one.text for one in self._pieces).encode("latin-1"))
+
+    @property
+    def file(self) -> Source:
+        return self.base.file
+
+    def in_base(self, start: int, end: int) -> Span:
+        first = max(0, bisect_right(self._starts, start) - 1)
+        last = max(first, bisect_left(self._starts, end) - 1)
+        begins = self._moved(first, start, self._pieces[first].start)
+        ends = self._moved(last, end, self._pieces[last].end)
+        return Span(self.base, begins, ends if ends >= begins else self._pieces[first].end)
+
+    def _moved(self, number: int, offset: int, otherwise: int) -> int:
+        piece = self._pieces[number]
+        moved = piece.start + max(0, offset - self._starts[number])
+        return min(moved, piece.end) if self._copied[number] else otherwise
+
+    def edit_of_base(self, edit: Edit) -> Edit | None:
+        """None unless the edit is within text that was copied."""
+        _, start, end = edit.span
+        # An insertion belongs to the word before it.
+        first = max(0, bisect_right(self._starts, start if end > start else start - 1) - 1)
+        last = max(first, bisect_left(self._starts, end) - 1)
+        begins = self._moved(first, start, 0)
+        span = Span(self.base, begins, begins + end - start)
+        same = self.base.data[span.start : span.end] == self.data[start:end]
+        return Edit(span, edit.text) if same and all(self._copied[first : last + 1]) else None
+
+
+def origin(span: Span) -> Span:
+    """The same place in the user's file."""
+    while isinstance(span.source, Derived):
+        span = span.source.in_base(span.start, span.end)
+    return span
+
+
+def changes_words(edit: Edit) -> bool:
+    """In a script or document, only plain words are changed or added: a new line would be run as a
+    command, a command without its arguments does something else, and other characters need quoting."""
+    return bool(edit.text and re.fullmatch(r"[\w .:=/-]+", edit.span.text + edit.text, re.ASCII))
+
+
+def _edit_of_file(edit: Edit) -> Edit | None:
+    moved: Edit | None = edit
+    while moved and isinstance(source := moved.span.source, Derived):
+        moved = source.edit_of_base(moved) if changes_words(moved) else None
+    return moved
+
+
+def relocated(finding: Finding) -> Finding:
+    """The finding at its places in the user's files. A fix that cannot be made there keeps its title."""
+    fix = finding.fix
+    if fix and fix.edits:
+        edits = tuple(filter(None, map(_edit_of_file, fix.edits)))
+        fix = fix._replace(edits=edits) if len(edits) == len(fix.edits) else guided(fix.title)
+    return finding._replace(
+        at=origin(finding.at),
+        notes=tuple(note._replace(at=origin(note.at)) for note in finding.notes),
+        fix=fix,
+        mirror=finding.mirror and relocated(finding.mirror),
+    )
+
+
+def relocated_remark(remark: Remark) -> Remark:
+    source = remark.at.source
+    starts = source.line_starts
+    first, last = (min(line, len(starts)) for line in (remark.first, remark.last))
+    end = starts[last - 1] + len(source.line_bytes(last))
+    lines = origin(Span(source, starts[first - 1], end))
+    return Remark(remark.text, origin(remark.at), lines.line, lines.last.line)
