@@ -1,5 +1,7 @@
 """Addresses as the daemon reads them: getaddrinfo(3), restricted to the family that ip_version
 selects.
+
+netaddr is only used here, and only imported for texts that are not plain IPv4 addresses.
 """
 
 from __future__ import annotations
@@ -19,9 +21,9 @@ class Literal(NamedTuple):
     def __str__(self) -> str:
         if self.family == 4:
             return ".".join(str(self.value >> shift & 255) for shift in (24, 16, 8, 0))
-        from socket import AF_INET6, inet_ntop
+        from netaddr import IPAddress
 
-        return inet_ntop(AF_INET6, self.value.to_bytes(16, "big"))
+        return str(IPAddress(self.value, 6))
 
     @property
     def multicast(self) -> bool:
@@ -82,17 +84,17 @@ def _plain_ipv4(text: str) -> int | None:
 
 
 def _ipv6(text: str) -> Literal | Name | None:
-    from socket import AF_INET6, inet_pton
+    from netaddr import AddrFormatError, IPAddress
 
     address, mark, scope = text.partition("%")
     try:
-        found = inet_pton(AF_INET6, address)
-    except (OSError, ValueError):
+        found = IPAddress(address, 6)
+    except (AddrFormatError, ValueError):
         return None
     if mark:
         # The scope is the name of an interface; only the node knows whether it exists.
         return Name(text) if scope else None
-    return Literal(6, int.from_bytes(found, "big"))
+    return Literal(6, int(found))
 
 
 def _inet_aton(text: str) -> int | None:
