@@ -14,9 +14,11 @@ from hadoctor.util.compat import tomllib
 ROOT = Path(__file__).resolve().parent.parent
 OLDEST = "3.10"
 COMPILED = ("psutil",)
+PARTLY_COMPILED = ("PyYAML",)
+"""These have no portable wheel, but work without their compiled part."""
 UNUSED = re.compile(
     r"(^|/)\.|__pycache__|^bin/|\.dist-info/RECORD|^netaddr/(tests/|eui/.*\.(txt|idx)$)"
-    r"|^pygments/lexers/(?!__init__|_mapping|special)"
+    r"|^pygments/lexers/(?!__init__|_mapping|special)|^_yaml/|\.so$"
 )
 
 
@@ -44,6 +46,8 @@ def _download(requirements: Iterable[str], folder: Path) -> None:
     # Without their markers, which pip would evaluate for the Python that runs it.
     wanted = [one.partition(";")[0] for one in requirements if not one.startswith(COMPILED)]
     pip = [sys.executable, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"]
-    portable = [f"--python-version={OLDEST}", "--platform=any", "--only-binary=:all:"]
-    target = [f"--target={folder}", "--no-compile", "--no-warn-conflicts"]
-    subprocess.run([*pip, *portable, *target, *wanted], check=True)
+    pip += [f"--python-version={OLDEST}", "--only-binary=:all:"]
+    pip += [f"--target={folder}", "--no-compile", "--no-warn-conflicts"]
+    for platform, compiled in (("any", False), ("manylinux2014_x86_64", True)):
+        these = [one for one in wanted if one.startswith(PARTLY_COMPILED) == compiled]
+        subprocess.run([*pip, f"--platform={platform}", *these], check=True)

@@ -4,5 +4,6 @@
 * corosync.conf: `corosync` builds a `tree` with the help of `lines`, `reader` and `indentation`.
 * crm text and CIB XML become the same `element`s: `crm` with `crm_lines` and `crm_words`, `xml` with
   `xml_faults`.
+* `yaml` gives the tree of a playbook, with PyYAML.
 * `remarks` finds the comments for hadoctor, in all languages.
 """
