@@ -1,0 +1,1 @@
+"""The real pcs, as an oracle for what hadoctor reads and writes in its notation."""
