@@ -6,6 +6,7 @@ import os
 
 from hadoctor.facts import Facts
 from hadoctor.facts.subject import Input, Subject, never
+from hadoctor.inputs import embedded
 from hadoctor.inputs.embedded import Part
 from hadoctor.inputs.language import (
     CONF,
@@ -63,8 +64,8 @@ def _restored(
 
 def _subject(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
     """The first configuration in a text, with the others as its parts."""
-    parts = [Part(source, kind)]
-    found = [_part(*part, targets, beside) for part in parts]
+    parts = embedded.parts(source) or [Part(source, kind)]
+    found = [_part(part.source, part.kind, targets, beside) for part in parts]
     first, *others = [one for one in found if isinstance(one, Subject)] or found
     if isinstance(first, Input):
         return first

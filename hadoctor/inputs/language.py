@@ -7,8 +7,8 @@ import re
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from hadoctor.inputs import foreign
-from hadoctor.source import suggest
+from hadoctor.inputs import embedded, foreign
+from hadoctor.source import Source, suggest
 from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
@@ -195,6 +195,8 @@ def _identify(name: str, text: str) -> Recognised:
     if _is_xml(text) and not (named == CONF and re.search(_SECTION, text)):
         other = foreign.xml(text)
         return Recognised("" if other else CIB, other)
+    if within := _within(name, text):
+        return Recognised(within)
     if other := _foreign(text, named):
         return Recognised("", other)
     kind = named or _language(text.replace("\xc2\xa0", " "))
@@ -209,6 +211,13 @@ def _identify(name: str, text: str) -> Recognised:
         return Recognised("", foreign.other_file(base, text))
     other = "" if named else foreign.around(base, text, commands=NOTATIONS[kind].commands)
     return Recognised("" if other else kind, other)
+
+
+def _within(name: str, text: str) -> str:
+    """The notation of the first configuration in a script, a document or a playbook."""
+    if foreign.structured(text):
+        return ""
+    return next((part.kind for part in embedded.parts(Source(name, text.encode("latin-1")))), "")
 
 
 def _foreign(text: str, named: str) -> str:
