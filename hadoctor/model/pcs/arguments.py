@@ -7,6 +7,9 @@ from collections.abc import Iterable, Sequence
 from hadoctor.source import Span
 from hadoctor.syntax.pcs import Invocation, Pair, Word
 
+MADE_UP = -2
+"""The `name_start` of a word that is not in the text."""
+
 
 class NotUnderstoodError(Exception):
     """The command is skipped and listed as not checked. `why` is for the user."""
@@ -43,3 +46,26 @@ def sections(words: Sequence[Word], *keywords: str) -> list[tuple[Word | None, l
         else:
             found[-1][1].append(word)
     return found
+
+
+def in_order(given: Iterable[Pair]) -> list[Pair]:
+    """By name, as most commands store them. Of two with the same name, the later one is left."""
+    by_name = {one.name.text: one for one in given}
+    return [by_name[name] for name in sorted(by_name)]
+
+
+def implied(name: str, value: str, at: Span) -> Pair:
+    """The setting that a keyword or option stands for, as `--disabled` does for `target-role`."""
+    return Pair(Word(name, at, MADE_UP), Word(value, at, MADE_UP), at)
+
+
+def option(command: Invocation, name: str) -> Word | None:
+    """The value of an option."""
+    found = command.options.get(name)
+    if found is not None and found.value is None:
+        raise NotUnderstoodError(f"{name} needs a value", found.at)
+    return None if found is None else found.value
+
+
+def spanning(first: Word, rest: Sequence[Word | Pair]) -> Span:
+    return Span(first.at.source, first.at.start, (rest[-1] if rest else first).at.end)

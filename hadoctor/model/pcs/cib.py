@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from hadoctor.model.refusal import Refusal
-from hadoctor.source import Source, Span
+from hadoctor.model.pcs.arguments import MADE_UP
+from hadoctor.model.refusal import Refusal, Stage, Topic
+from hadoctor.source import Source, Span, suggest
 from hadoctor.syntax.element import Budget, Element, Value
 from hadoctor.syntax.pcs import Pair, Word
 from hadoctor.target import Targets
 
 REFERENCES = ("resource_ref", "obj_ref", "role")
 """Elements whose `id` names another element."""
+RESOURCES = ("primitive", "group", "clone", "master", "bundle")
+_COMPARISONS = 200_000
+"""The search for misspelt names ends after that many, so that it stays linear."""
 Attributes = Mapping[str, Word | str | None]
 """A word has a place, a text is made by pcs, and None is left out."""
 
@@ -41,6 +45,12 @@ class Notices(NamedTuple):
     """Names that a command changes but the text does not define: they may exist in the cluster."""
 
 
+def _value(given: Word | str) -> Value:
+    if isinstance(given, str):
+        return Value(given)
+    return Value(given.text) if given.name_start == MADE_UP else given.value
+
+
 class Cib:
     """Elements are added and removed only here, so that they can be found by id."""
 
@@ -53,6 +63,7 @@ class Cib:
         self._ids: dict[str, Element] = {}
         self._parents: dict[Element, Element] = {}
         self._numbers: dict[str, int] = {}
+        self._comparisons = _COMPARISONS
         for tag in ("crm_config", "nodes", "resources", "constraints"):
             self.section(tag)
 
@@ -63,6 +74,36 @@ class Cib:
     def find(self, id_: str, *tags: str) -> Element | None:
         found = self._ids.get(id_)
         return found if found is not None and (not tags or found.tag in tags) else None
+
+    def named(self, name: Word, *tags: str) -> Element | None:
+        """The resource that a command needs. If the text does not define it, that is noted."""
+        found = self.find(name.text, *RESOURCES)
+        if found is None:
+            message = f"unknown resource '{name.text}'"
+            near = self._near(name.text)
+            self.notices.refusals.append(
+                Refusal(
+                    Stage.STRUCTURE,
+                    message,
+                    name.at,
+                    about=Topic.REFERENCE,
+                    near=near,
+                    missing=True,
+                )
+            )
+        elif tags and found.tag not in tags:
+            self.refuse(f"'{name.text}' is a {found.tag}, not a {' or '.join(tags)}", name.at)
+            return None
+        return found
+
+    def _near(self, name: str) -> str:
+        self._comparisons -= len(self._ids)
+        if self._comparisons < 0:
+            return ""
+        return suggest(name, [id_ for id_, one in self._ids.items() if one.tag in RESOURCES]) or ""
+
+    def refuse(self, message: str, at: Span, about: Topic | None = None) -> None:
+        self.notices.refusals.append(Refusal(Stage.STRUCTURE, message, at, about=about))
 
     def parent(self, element: Element) -> Element:
         return self._parents[element]
@@ -99,7 +140,7 @@ class Cib:
             if value is None:
                 element.attributes.pop(name, None)
             else:
-                element.attributes[name] = Value(value) if isinstance(value, str) else value.value
+                element.attributes[name] = _value(value)
         if element.id and element.tag not in REFERENCES:
             self._ids.setdefault(element.id, element)
 
@@ -132,3 +173,18 @@ class Cib:
                 id_ = self.new_id(f"{around.id}-{name.text}") if old is None else old.id
                 made: Attributes = {"id": id_, "name": name, "value": value}
                 known[name.text] = self.add(around, "nvpair", at, made, index=index)
+
+    def set_list(
+        self, owner: Element, tag: str, pairs: Sequence[Pair], *, first: bool = False
+    ) -> None:
+        """Changes the owner's first list of this kind. If a value needs a new list, that becomes the
+        last child, or the `first`."""
+        around = owner.first(tag)
+        if around is None:
+            places = [one.at for one in pairs if one.value.text]
+            if not places:
+                return
+            at = self.source.span(min(p.start for p in places), max(p.end for p in places))
+            id_ = self.new_id(f"{owner.id}-{tag}")
+            around = self.add(owner, tag, at, {"id": id_}, index=0 if first else None)
+        self.set_pairs(around, pairs)
