@@ -14,7 +14,7 @@ from typing import Literal
 from hadoctor.util.record import NamedTuple
 
 Release = tuple[int, ...]
-Origin = Literal["chosen", "node", "cib", "installed", "default"]
+Origin = Literal["chosen", "node", "cib", "file", "installed", "default"]
 """Where a target comes from, in order of precedence."""
 
 

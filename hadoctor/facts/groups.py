@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import SbdInUse
-from hadoctor.facts.pairs import pairs
+from hadoctor.facts.pairs import pairs, verbatim
 from hadoctor.facts.subject import (
     CLOUD,
     COROSYNC,
@@ -61,7 +61,7 @@ def groups(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Grou
         yield Group(subject.language, subject.input.path, (subject,), facts)
         if any(agent.startswith("SAP") for agent in agents):
             yield Group(SAP, subject.input.path, (subject,), facts)
-    yield from _fleet([s for s in subjects if s.whole and s.language == COROSYNC])
+    yield from _fleet([s for s in subjects if s.whole and s.language == COROSYNC and verbatim(s)])
     yield from _peers([s for s in subjects if s.saved and s.language == NODE])
     for corosync, cib in paired:
         members = tuple(subject for subject in (cib, corosync) if subject is not None)

@@ -40,6 +40,8 @@ class PacemakerFile(NamedTuple):
     """Why the file as it is cannot be loaded, if it is a template or `source` was restored from it."""
     not_understood: tuple[Unchecked, ...] = ()
     """Commands or lines that a tolerant reader has skipped."""
+    confs: tuple[tuple[Source, bool], ...] = ()
+    """Each corosync.conf that the commands write, and whether it is for corosync 2."""
 
     def findings(self, topic: Topic) -> Iterator[Finding]:
         """The rejections about a topic, as findings."""

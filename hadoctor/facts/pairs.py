@@ -48,7 +48,8 @@ class _Half(NamedTuple):
 def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
     """Each Pacemaker configuration with its corosync.conf, then each corosync.conf without one.
 
-    Files of one node belong together. For other files, the folder, the cluster name and the node
+    The parts of one file belong together, and so do the files of one node. For other files,
+    the folder, the cluster name and the node
     names decide. A configuration that could belong to several clusters gets no partner.
     """
     subjects = list(subjects)
@@ -58,17 +59,20 @@ def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
         yield from ((None, subject) for subject in alone)
         return
     cibs = [_cib(subject) for subject in alone]
-    paired: set[str] = set()
+    paired: set[int] = set()
     for cib in cibs:
         partner = _partner(cib, confs, cibs)
         if partner is None or partner.corosync is None:
             yield None, cib.subject
         else:
-            paired.add(partner.subject.input.path)
+            paired.add(id(partner))
             yield partner.subject, cib.subject
-    yield from (
-        (c.subject, None) for c in confs if c.corosync and c.subject.input.path not in paired
-    )
+    yield from ((c.subject, None) for c in confs if c.corosync and id(c) not in paired)
+
+
+def verbatim(subject: Subject) -> bool:
+    """Whether it is a file as a node could have it, and not made from a template or commands."""
+    return subject.source is None or subject.source.file is subject.source
 
 
 def _conf(subject: Subject) -> _Half:
@@ -106,7 +110,6 @@ def _hosts(names: Iterable[str]) -> frozenset[str]:
 
 
 def _partner(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
-    from hadoctor.model.clusters import clusters
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
     if isinstance(cib.subject.facts.get(Pacemaker), Unknown):
@@ -114,6 +117,17 @@ def _partner(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
     confs = [conf for conf in confs if conf.subject.saved == cib.subject.saved]
     if cib.subject.saved:
         return next(iter(confs), None)
+    if own := [conf for conf in confs if conf.subject.input.path == cib.subject.input.path]:
+        # A guide may set up one cluster in several ways, or several clusters.
+        return own[-1] if len({conf.hosts for conf in own}) == 1 else None
+    files = [conf for conf in confs if verbatim(conf.subject)]
+    # An example in a guide must not cause findings in a configuration file.
+    plain = verbatim(cib.subject) and cib.subject.input.kind != "pcs"
+    return _nearest(cib, files, cibs) or (None if plain else _nearest(cib, confs, cibs))
+
+
+def _nearest(cib: _Half, confs: list[_Half], cibs: list[_Half]) -> _Half | None:
+    from hadoctor.model.clusters import clusters
 
     def rank(conf: _Half) -> tuple[object, ...]:
         signs = not cib.other_name(conf), not cib.other_hosts(conf), bool(cib.hosts & conf.hosts)

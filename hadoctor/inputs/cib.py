@@ -40,7 +40,15 @@ def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
         remarks=tuple(remarks),
         targets=file.targets,
         allows=changes_words if file.session or kind == PCS or source.data[:2] == b"#!" else None,
+        parts=tuple(_written(file)),
     )
+
+
+def _written(file: PacemakerFile) -> Iterator[Subject]:
+    for source, corosync_2 in file.confs:
+        from hadoctor.inputs.corosync import written_by_pcs
+
+        yield written_by_pcs(source, file.targets, corosync_2=corosync_2)
 
 
 def from_crm(source: Source, targets: Targets) -> Read:

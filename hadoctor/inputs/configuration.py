@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 
 from hadoctor.facts import Facts
-from hadoctor.facts.subject import Input, Subject, never
+from hadoctor.facts.subject import Input, Subject, never, with_parts
 from hadoctor.inputs import embedded
 from hadoctor.inputs.embedded import Part
 from hadoctor.inputs.language import (
@@ -66,7 +66,7 @@ def _subject(source: Source, kind: str, targets: Targets, beside: str | None) ->
     """The first configuration in a text, with the others as its parts."""
     parts = embedded.parts(source) or [Part(source, kind)]
     found = [_part(part.source, part.kind, targets, beside) for part in parts]
-    first, *others = [one for one in found if isinstance(one, Subject)] or found
+    first, *others = [one for one in with_parts(found) if isinstance(one, Subject)] or found
     if isinstance(first, Input):
         return first
     return first._replace(parts=tuple(one for one in others if isinstance(one, Subject)))

@@ -12,7 +12,7 @@ from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.remarks import of_document
-from hadoctor.target import Target
+from hadoctor.target import DEFAULT, TARGETS, Target, Targets
 
 ABSENT = {
     AuthkeyFile: Unknown(
@@ -43,6 +43,15 @@ def subject(source: Source, target: Target, beside: str | None = None) -> Subjec
         source=source,
         remarks=of_document(document),
     )
+
+
+def written_by_pcs(source: Source, targets: Targets, *, corosync_2: bool) -> Subject:
+    """The form of `pcs cluster setup` tells which corosync the file is for."""
+    target = targets.corosync
+    if target.before("3") != corosync_2:
+        target = TARGETS["2.4"]._replace(origin="file") if corosync_2 else DEFAULT
+    found = subject(source, target)
+    return found._replace(targets=targets._replace(corosync=target))
 
 
 def uidgid(source: Source, target: Target) -> Subject:

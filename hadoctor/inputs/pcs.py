@@ -24,6 +24,7 @@ def from_commands(source: Source, targets: Targets) -> Read:
         targets,
         accepted=not any(one.refused for one in loaded.refusals),
         not_understood=loaded.not_understood,
+        confs=tuple((one.text(), one.corosync_2) for one in loaded.confs),
     )
     file = fragment(file, loaded.configuration)
     file = file._replace(elsewhere=(*file.elsewhere, *loaded.elsewhere))

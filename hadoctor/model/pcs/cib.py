@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from hadoctor.model.pcs.arguments import MADE_UP
+from hadoctor.model.pcs.conf import Confs
 from hadoctor.model.refusal import Refusal, Stage, Topic
 from hadoctor.source import Source, Span, suggest
 from hadoctor.syntax.element import Budget, Element, Value
@@ -58,6 +59,7 @@ class Cib:
         self.source = source
         self.targets = targets
         self.notices = Notices([], [], [])
+        self.confs = Confs()
         self.configuration = Element("configuration", source, 0, 0)
         self._budget = Budget(source)
         self._ids: dict[str, Element] = {}

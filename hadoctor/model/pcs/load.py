@@ -14,6 +14,7 @@ from hadoctor.model.cib.schemas import newest, number_of
 from hadoctor.model.pcs import commands as topics
 from hadoctor.model.pcs.arguments import NotUnderstoodError
 from hadoctor.model.pcs.cib import Cib, OldForm
+from hadoctor.model.pcs.conf import Conf
 from hadoctor.model.refusal import MOST_REFUSALS, Refusal
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
@@ -30,6 +31,7 @@ class Loaded(NamedTuple):
     old_forms: tuple[OldForm, ...]
     elsewhere: tuple[Span, ...]
     not_understood: tuple[Unchecked, ...]
+    confs: tuple[Conf, ...]
 
 
 def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
@@ -51,6 +53,7 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
         tuple(cib.notices.old_forms),
         tuple(cib.notices.elsewhere),
         tuple(skipped),
+        tuple(cib.confs.written),
     )
 
 

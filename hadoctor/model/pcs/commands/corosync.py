@@ -1,0 +1,250 @@
+"""The nodes, links and totem options in corosync.conf."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from hadoctor.model.pcs.arguments import NotUnderstoodError, needed, pairs, sections
+from hadoctor.model.pcs.cib import Cib, OldForm
+from hadoctor.model.pcs.commands import command
+from hadoctor.model.pcs.conf import LINKS, Conf, Section, by_keyword, head, made, named
+from hadoctor.source import Span
+from hadoctor.syntax.pcs import Invocation, Pair, Word
+
+MOST_CLUSTERS = 20
+_PREFIXES = {"totem": "", "transport": "", "compression": "knet_compression_", "crypto": "crypto_"}
+_KNET = "link_priority ping_interval ping_precision ping_timeout pong_count transport".split()
+"""The options of a link that begin with `knet_` in the file."""
+_OLD_TOTEM = (
+    "token token_coefficient join consensus miss_count_const fail_recv_const netmtu".split()
+)
+_OLD_QUORUM = "wait_for_all auto_tie_breaker last_man_standing last_man_standing_window".split()
+_OLD_OTHERS = "transport rrpmode addr0 addr1 ipv6 encryption local".split()
+_OLD = frozenset(f"--{name}" for name in (*_OLD_TOTEM, *_OLD_QUORUM, *_OLD_OTHERS))
+
+
+@command("host auth")
+def note_addresses(cib: Cib, given: Invocation) -> None:
+    for name, options in _hosts(given.words):
+        for address in _addresses(options):
+            # A port is that of pcsd.
+            host = address.text.lstrip("[").partition("]")[0]
+            host = host.partition(":")[0] if address.text.count(":") == 1 else host
+            cib.confs.addresses[name.text] = address.with_text(host)
+
+
+@command("cluster setup")
+def setup(cib: Cib, given: Invocation) -> None:
+    if len(cib.confs.written) >= MOST_CLUSTERS:
+        raise NotUnderstoodError(f"only {MOST_CLUSTERS} clusters are checked", given.at)
+    conf = _setup_0_9(cib, given) if "--name" in given.options else _setup(cib, given)
+    if not conf.nodelist.sections:
+        raise NotUnderstoodError("the nodes are missing", given.at)
+    conf.update_two_node()
+    cib.confs.written.append(conf)
+
+
+def _setup(cib: Cib, given: Invocation) -> Conf:
+    if _OLD.intersection(given.options):
+        raise NotUnderstoodError("it has options of pcs 0.9, but no --name", given.at)
+    at = head(given)
+    conf = Conf(at, needed(given, 0, "the name of the cluster"), corosync_2=False)
+    parts = by_keyword(given.words[1:], "transport", "totem", "quorum")
+    for name, options in _hosts(parts[""]):
+        _add_node(cib, conf, name, options)
+    kind, *rest = parts["transport"] or [Word("knet", at)]
+    conf.totem.set(named("transport", kind))
+    conf.totem.update(pairs(parts["totem"]))
+    conf.quorum.update(pairs(parts["quorum"]))
+    links = []
+    for keyword, words in sections(rest, "link", "compression", "crypto"):
+        if keyword and keyword.text == "link":
+            links.append((keyword.at, pairs(words)))
+        else:
+            conf.totem.update(pairs(words), _PREFIXES[keyword.text] if keyword else "")
+    if kind.text == "knet" and not any(name.startswith("crypto_") for name in conf.totem.settings):
+        conf.totem.update((made("cipher", "aes256", at), made("hash", "sha256", at)), "crypto_")
+    taken = {number.text for _, options in links if (number := _number(options))}
+    free = (str(number) for number in LINKS if str(number) not in taken)
+    for place, options in links:
+        _set_link(
+            conf, _number(options) or Word(next(free, str(len(LINKS))), place), options, place
+        )
+    conf.totem.sections.sort(key=lambda one: one.get("linknumber"))
+    return conf
+
+
+def _hosts(words: Iterable[Word]) -> Iterator[tuple[Word, list[Pair]]]:
+    """Each name with the options after it."""
+    found: list[tuple[Word, list[Pair]]] = []
+    for word in words:
+        if (pair := word.pair()) is None:
+            found.append((word, []))
+        elif found:
+            found[-1][1].append(pair)
+        else:
+            raise NotUnderstoodError("expected the name of a node", word.at)
+    return iter(found)
+
+
+def _addresses(options: Iterable[Pair]) -> list[Word]:
+    return [one.value for one in options if one.name.text == "addr"]
+
+
+def _add_node(cib: Cib, conf: Conf, name: Word, options: Sequence[Pair]) -> None:
+    for one in options:
+        if one.name.text not in ("addr", "watchdog", "device"):
+            raise NotUnderstoodError("unknown option of a node", one.at)
+    if conf.corosync_2:
+        first, *others = _split(name)
+        conf.add_node(first, (first, *others))
+    elif "," in name.text:
+        raise NotUnderstoodError("only pcs 0.9 takes NODE,ADDRESS, and it needs --name", name.at)
+    else:
+        conf.add_node(name, _addresses(options) or [cib.confs.addresses.get(name.text, name)])
+
+
+def _split(word: Word) -> Iterator[Word]:
+    """The addresses in `node,altaddr`."""
+    source, start = word.at.source, word.value.start
+    plain = source.data[start : word.value.end] == word.text.encode()
+    for text in word.text.split(","):
+        end = start + len(text.encode())
+        yield Word(text, Span(source, start, end) if plain else word.at)
+        start = end + 1
+
+
+def _setup_0_9(cib: Cib, given: Invocation) -> Conf:
+    at, option = head(given), given.options["--name"]
+    if option.value is None:
+        raise NotUnderstoodError("the name of the cluster is missing", option.at)
+    conf = Conf(at, option.value, corosync_2=True)
+    for name, options in _hosts(given.words):
+        _add_node(cib, conf, name, options)
+    old = {
+        name[2:]: Pair(one.name.with_text(name[2:]), one.value or Word("", one.at), one.at)
+        for name, one in given.options.items()
+    }
+
+    def setting(name: str, option: str, default: str = "") -> Pair:
+        one = old.get(option)
+        return one._replace(name=one.name.with_text(name)) if one else made(name, default, at)
+
+    totem = conf.totem
+    totem.set(made("secauth", "" if setting("", "encryption").value.text == "1" else "off", at))
+    totem.set(setting("transport", "transport", "udpu"))
+    totem.set(
+        setting("rrp_mode", "rrpmode", "passive" if "addr0" in old or 1 in conf.links else "")
+    )
+    if "ipv6" in old:
+        totem.set(made("ip_version", "ipv6", old["ipv6"].at))
+    totem.update(old[name] for name in _OLD_TOTEM if name in old)
+    conf.quorum.update(old[name] for name in _OLD_QUORUM if name in old)
+    for ring in (0, 1):
+        if totem.get("transport") != "udp" or f"addr{ring}" not in old:
+            break
+        address = setting("bindnetaddr", f"addr{ring}")
+        interface = Section("interface", address.at, (made("ringnumber", str(ring), at), address))
+        if broadcast := old.get(f"broadcast{ring}"):
+            interface.set(made("broadcast", "yes", broadcast.at))
+        else:
+            interface.set(setting("mcastaddr", f"mcast{ring}", f"239.255.{ring + 1}.1"))
+            interface.set(setting("mcastport", f"mcastport{ring}", "5405"))
+            interface.set(setting("ttl", f"ttl{ring}"))
+        totem.sections.append(interface)
+    simple = _OLD.isdisjoint(given.options) and all(
+        word.at.start > option.at.start and "," not in word.text for word in given.words
+    )
+    cib.notices.old_forms.append(
+        OldForm(
+            option.at,
+            "cluster setup --name",
+            "0.10",
+            "cluster setup NAME NODE [addr=ADDRESS]... [transport ...] [totem ...] [quorum ...]",
+            option.value.at.text if simple else "",
+        )
+    )
+    return conf
+
+
+@command("cluster config update")
+def update_config(cib: Cib, given: Invocation) -> None:
+    parts = by_keyword(given.words, *_PREFIXES)
+    for conf in cib.confs.last():
+        for keyword, prefix in _PREFIXES.items():
+            conf.totem.update(pairs(parts[keyword]), prefix)
+
+
+@command("cluster node add")
+def add_node(cib: Cib, given: Invocation) -> None:
+    for conf in cib.confs.last():
+        for name, options in _hosts(given.words):
+            if not conf.node(name.text.partition(",")[0]):
+                _add_node(cib, conf, name, options)
+        conf.update_votes(head(given))
+
+
+@command("cluster node remove", "cluster node delete")
+def remove_nodes(cib: Cib, given: Invocation) -> None:
+    for conf in cib.confs.last():
+        gone = {conf.node(word.text) for word in given.words}
+        # pcs does not remove the last node.
+        if left := [one for one in conf.nodelist.sections if one not in gone]:
+            conf.nodelist.sections = left
+            conf.update_votes(head(given))
+
+
+@command("cluster link add")
+def add_link(cib: Cib, given: Invocation) -> None:
+    for conf in cib.confs.last():
+        free = next((number for number in LINKS if number not in conf.links), len(LINKS))
+        number = _number(pairs(by_keyword(given.words, "options")["options"]))
+        _change_link(conf, number or Word(str(free), head(given)), given.words, head(given))
+
+
+@command("cluster link update")
+def update_link(cib: Cib, given: Invocation) -> None:
+    number = needed(given, 0, "the number of the link")
+    for conf in cib.confs.last():
+        if number.text in map(str, conf.links):
+            _change_link(conf, number, given.words[1:], head(given))
+
+
+@command("cluster link remove", "cluster link delete")
+def remove_links(cib: Cib, given: Invocation) -> None:
+    gone = {word.text for word in given.words}
+    for conf in cib.confs.last():
+        # pcs does not remove the last link.
+        if not gone.issuperset(map(str, conf.links)):
+            totem = conf.totem
+            totem.sections = [one for one in totem.sections if one.get("linknumber") not in gone]
+            for node in conf.nodelist.sections:
+                node.remove(*(f"ring{number}_addr" for number in LINKS if str(number) in gone))
+
+
+def _change_link(conf: Conf, number: Word, words: Sequence[Word], at: Span) -> None:
+    parts = by_keyword(words, "options")
+    options = pairs(parts["options"])
+    nodes = [(conf.node(one.name.text), one) for one in pairs(parts[""])]
+    if number.text not in map(str, LINKS):
+        raise NotUnderstoodError(f"links have the numbers 0 to {LINKS[-1]}", number.at)
+    for node, address in nodes:
+        if node:
+            node.set(named(f"ring{number.text}_addr", address.value))
+    _set_link(conf, number, options, at)
+
+
+def _number(options: Iterable[Pair]) -> Word | None:
+    return next((one.value for one in options if one.name.text == "linknumber"), None)
+
+
+def _set_link(conf: Conf, number: Word, options: Iterable[Pair], at: Span) -> None:
+    interfaces = conf.totem.sections
+    link = next((one for one in interfaces if one.get("linknumber") == number.text), None)
+    if link is None:
+        interfaces.append(link := Section("interface", at, (named("linknumber", number),)))
+    for one in options:
+        if one.name.text == "broadcast":
+            link.set(made("broadcast", "yes" if one.value.text == "1" else "", one.at))
+        elif one.name.text != "linknumber":
+            link.update([one], "knet_" if one.name.text in _KNET else "")
