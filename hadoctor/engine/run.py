@@ -18,6 +18,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group, groups
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject, with_parts
+from hadoctor.facts.template import Template
 from hadoctor.finding import Finding, Reported, Unchecked, guided
 from hadoctor.inputs.language import CONF, NOTATIONS
 from hadoctor.rule import Rule
@@ -154,6 +155,45 @@ class _Judge:
         return SharedAnswers()
 
     def judge(self, group: Group) -> None:
+        first = group.members[0]
+        template = first.facts.get(Template)
+        if isinstance(template, Unknown):
+            self._judge(group)
+        elif group.scope == first.language:
+            self._judge_template(group, template)
+
+    def _judge_template(self, group: Group, template: Template) -> None:
+        """The text itself gets the finding about its placeholders, its readings all others."""
+        from hadoctor.engine.readings import Agreement
+
+        own = self._apart([group])
+        judges = [self._apart(self._groups(one.subject)) for one in template.readings]
+        agreement = Agreement(template)
+        if template.literal:
+            literal = self._apart(self._groups(template.literal)).found
+            own.found = [agreement.blocking(one, literal) for one in own.found]
+        found = (*own.found, *agreement.findings([one.found for one in judges]))
+        placed = (one._replace(finding=self._placed(one.finding, derived=True)) for one in found)
+        self.found += (one for one in placed if not self.settings.ignores(one))
+        self.skipped += (one for one in own.skipped if one.at)
+        self.skipped += agreement.skipped([one.skipped for one in judges])
+        self.broken += dict.fromkeys(one for judge in (own, *judges) for one in judge.broken)
+        self.failed.update(one for judge in judges for one in judge.failed.items())
+        self.passed += min((one.passed for one in judges), default=0)
+        self.checked.update(own.checked, *(one.checked for one in judges))
+
+    def _groups(self, subject: Subject) -> Iterator[Group | Input]:
+        return groups((subject, *subject.parts), self.settings.platform)
+
+    def _apart(self, found: Iterable[Group | Input]) -> _Judge:
+        """The results for some groups, with their places in the derived text."""
+        judge = _Judge(self.rules, self.settings, ())
+        for group in found:
+            if isinstance(group, Group):
+                judge._judge(group)
+        return judge
+
+    def _judge(self, group: Group) -> None:
         facts, name, prefix = group.facts, group.name, group.prefix
         if isinstance(facts, Unknown):
             names = self.rules.names(group.scope)
@@ -205,7 +245,15 @@ class _Judge:
         return [one._replace(at=self.nodes.named(one.at, prefix)) for one in found]
 
     def _reported(self, rule: Rule, finding: Finding) -> Reported:
-        if self.derived:
+        severity = finding.severity or rule.severity
+        finding = self._placed(finding, derived=self.derived)
+        return self.settings.adjusted(
+            Reported(rule.code, rule.name, severity, finding, group=rule.group)
+        )
+
+    def _placed(self, finding: Finding, *, derived: bool) -> Finding:
+        """The finding in the user's file, without secrets and without edits that could damage it."""
+        if derived:
             from hadoctor.syntax.derived import relocated
 
             # A secret that a variable has supplied is near the finding only in the derived text.
@@ -215,6 +263,4 @@ class _Judge:
             finding = finding._replace(fix=guided(fix.title))
         if finding.mirror:
             finding = finding._replace(mirror=discreet(finding.mirror))
-        severity = finding.severity or rule.severity
-        reported = Reported(rule.code, rule.name, severity, discreet(finding), group=rule.group)
-        return self.settings.adjusted(reported)
+        return discreet(finding)

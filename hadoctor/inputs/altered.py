@@ -1,19 +1,18 @@
-"""Facts from a text that was altered on its way, or is a template: one finding names the cause, and
-the rules check what was meant."""
+"""Facts from a text that was altered on its way: one finding names the cause, and the rules check
+what was meant."""
 
 from __future__ import annotations
 
-from hadoctor.facts import Facts, Unknown
+from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import AlteredConf
 from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.facts.subject import PACEMAKER, Input, Subject, never
+from hadoctor.facts.subject import Subject, never
 from hadoctor.finding import Blocks, Edit, Finding, Fix, Severity, guided
 from hadoctor.inputs.language import CIB, CONF, NOTATIONS
 from hadoctor.inputs.restore import Alteration, restore
 from hadoctor.inputs.typography import SOFT_HYPHEN, Typeset, invisible_in_value
-from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.names import bad_names
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import REJECTED
 from hadoctor.source import Source, Span
 from hadoctor.syntax.corosync import parse
@@ -150,24 +149,3 @@ def _errors(data: bytes, targets: Targets) -> int:
         )
     except TooLargeError:
         return len(data)
-
-
-def template(at: Span, kind: str, targets: Targets) -> Subject:
-    """A template with its first tag. Nothing else can be known about it."""
-    source = at.source
-    in_use = kind == CONF and source.name.endswith(".conf")  # corosync reads no other file
-    finding = Finding(
-        "this is a template: render it first, and check the result",
-        at,
-        why="its values, and which lines it will have, are not known yet",
-        blocks=Blocks.LOAD if in_use and rejected(source, targets.corosync) else None,
-    )
-    unknown = Unknown("a template that is not rendered")
-    subject = Subject(Input(source.name, kind), Facts({}), source=source, allows=never)
-    if kind == CONF:
-        fact = AlteredConf("template", finding)
-        facts = Facts({AlteredConf: fact, Corosync: unknown, CorosyncFile: unknown})
-        return subject._replace(facts=facts)
-    file = PacemakerFile(source, kind, (), targets, accepted=False, altered=finding)
-    facts = Facts({PacemakerFile: file, Pacemaker: unknown})
-    return subject._replace(facts=facts, language=PACEMAKER)

@@ -6,6 +6,7 @@ import os
 
 from hadoctor.facts import Facts
 from hadoctor.facts.subject import Input, Subject, never, with_parts
+from hadoctor.facts.template import Template
 from hadoctor.inputs import embedded
 from hadoctor.inputs.embedded import Part
 from hadoctor.inputs.language import (
@@ -14,7 +15,7 @@ from hadoctor.inputs.language import (
     TEMPLATES,
     Recognised,
     may_be_typeset,
-    template_tag,
+    may_have_placeholders,
     too_large,
 )
 from hadoctor.source import Source
@@ -27,11 +28,6 @@ def configuration(
 ) -> Subject | Input:
     if found.kind not in NOTATIONS:
         return Input(name, found.kind or "unknown", found.why or "not a single configuration")
-    tag = template_tag(name, found.restored, found.kind)
-    if tag and tag[1]:
-        from hadoctor.inputs.altered import template
-
-        return template(Source(name, found.restored).span(tag[0], tag[0] + 2), found.kind, targets)
     if found.alterations or may_be_typeset(found):
         subject = _restored(name, found, targets, beside)
     else:
@@ -40,7 +36,7 @@ def configuration(
         return subject
     # The reader of crm text drops colour codes wherever they are.
     shifted = subject.read is None and subject.source.file.data != found.data
-    return subject._replace(allows=never) if tag or shifted or found.compressed else subject
+    return subject._replace(allows=never) if shifted or found.compressed else subject
 
 
 def _restored(
@@ -59,6 +55,9 @@ def _restored(
     subject = _subject(Source(name, data), found.kind, targets, beside)
     if isinstance(subject, Input) or data == found.data:
         return subject
+    template = subject.facts.get(Template)
+    if isinstance(template, Template) and template.rendered:
+        return subject  # Its tags may look like alterations.
     return altered.with_cause(subject, file, found.alterations, characters)
 
 
@@ -73,12 +72,20 @@ def _subject(source: Source, kind: str, targets: Targets, beside: str | None) ->
 
 
 def _part(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
-    subject = _read(source, kind, targets, beside)
-    if isinstance(subject, Input) or source.file is source:
+    def read(text: Source) -> Subject | Input:
+        return _read(text, kind, targets, beside)
+
+    template = None
+    if may_have_placeholders(source.data, kind):
+        from hadoctor.inputs.templates import readings
+
+        template = readings.subject(source, kind, targets, read)
+    subject = template or read(source)
+    if isinstance(subject, Input) or (source.file is source and not template):
         return subject
     from hadoctor.syntax.derived import relocated_remark
 
-    return subject._replace(remarks=tuple(map(relocated_remark, subject.remarks)))
+    return subject._replace(remarks=tuple(dict.fromkeys(map(relocated_remark, subject.remarks))))
 
 
 def _read(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:

@@ -7,6 +7,7 @@ from hadoctor.facts.hosts import Hosts
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.kinds import AlteredConf, AuthkeyFile, DefaultsFile, ServiceFiles, UidgidFile
 from hadoctor.facts.subject import Input, Subject
+from hadoctor.facts.template import Template
 from hadoctor.inputs.companions import beside as facts_beside
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source
@@ -57,6 +58,6 @@ def written_by_pcs(source: Source, targets: Targets, *, corosync_2: bool) -> Sub
 def uidgid(source: Source, target: Target) -> Subject:
     document = parse(source, target)
     beside = (AuthkeyFile, DefaultsFile, Hosts, Interfaces, ServiceFiles)
-    foreign = frozenset((Corosync, CorosyncFile, AlteredConf, *beside))
+    foreign = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *beside))
     facts = Facts({UidgidFile: UidgidFile(document)}, foreign)
     return Subject(Input(source.name, "uidgid.d"), facts, remarks=of_document(document))

@@ -161,6 +161,24 @@ def may_be_typeset(found: Recognised) -> bool:
     return found.kind != CONF or bool(re.search(rb"(?m)^[ \t]*\w*[\xc2\xe2\xe3\xef]", found.data))
 
 
+def is_template(path: str) -> bool:
+    """Whether the name of a file says that its placeholders are filled in later."""
+    *folders, name = path.split("/")
+    return "templates" in folders or name.endswith((*TEMPLATES, ".in", ".template"))
+
+
+def may_have_placeholders(data: bytes, kind: str) -> bool:
+    """A quick look that spares other files the search."""
+    if kind not in (CONF, CRM, CIB, PCS):
+        return False
+    angle = (b'="<', b"='<", b"<%", b"&lt;") if kind == CIB else (b"<",)
+    if any(sign in data for sign in (b"@", b"%%", b"__", b"`", *angle)):
+        return True
+    if b"$" in data and data.count(b"$") > data.count(b"$id=") + data.count(b"$role="):
+        return True
+    return data.count(b"{") > data.count(b"{\n") + data.count(b"{\r\n")
+
+
 def template_tag(name: str, data: bytes, kind: str) -> tuple[int, bool] | None:
     """The position of the first Jinja or ERB tag outside comments, and whether it makes the text a
     template. If not, it may be a placeholder that was left in a real file, or part of a value."""

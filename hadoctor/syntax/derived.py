@@ -59,6 +59,12 @@ class Derived(Source):
         ends = self._moved(last, end, self._pieces[last].end)
         return Span(self.base, begins, ends if ends >= begins else self._pieces[first].end)
 
+    def place_in_base(self, at: Span) -> Span | None:
+        """For a place in this text, or in one that is derived from it; None for any other."""
+        while at.source is not self and isinstance(at.source, Derived):
+            at = at.source.in_base(at.start, at.end)
+        return self.in_base(at.start, at.end) if at.source is self else None
+
     def _moved(self, number: int, offset: int, otherwise: int) -> int:
         piece = self._pieces[number]
         moved = piece.start + max(0, offset - self._starts[number])

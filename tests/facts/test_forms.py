@@ -224,13 +224,13 @@ def test_backup_and_bundle():
         ("a.crm.j2", "primitive vip IPaddr2 params ip={{ vip }}\n"),
         ("<text>", 'primitive vip IPaddr2 params ip="<%= @vip %>"\n'),
         ("corosync.conf.j2", framed("    token: {{ token }}")),
-        ("corosync.conf", framed("{% if slow %}\n    token = 9000\n{% endif %}")),
+        ("corosync.conf", framed("{% if slow %}\n    token: 9000\n{% endif %}")),
         ("cib.xml.j2", TEXTS["cib"].replace("web", "{{ name }}")),
     ],
     ids=range(5),
 )
 def test_template(name, text):
-    assert ["template" in message for *_, message in said(text, name)] == [True]
+    assert sum("not filled in" in message for *_, message in said(text, name)) == (name == "<text>")
     assert fixed(text.encode(), name) == text.encode()
 
 

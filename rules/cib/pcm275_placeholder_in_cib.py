@@ -1,0 +1,44 @@
+"""# PCM275 placeholder-in-cib
+
+The configuration still has placeholders, such as `<ADDRESS>`, `@@SID@@` or `{name}`.
+
+## Why
+
+An id with a placeholder is rejected. A parameter is stored as it is, and the resource fails when it starts. One
+finding names all placeholders, and the other rules check the rest of the file.
+
+In a template, script or document, placeholders are normal. There they are only listed as not checked.
+
+## When to ignore it
+
+If a program fills them in later. Then end the file's name in `.in` or `.tmpl`, or move it to a folder called
+`templates`.
+
+## Bad
+
+```crm
+primitive vip IPaddr2 params ip=<ADDRESS> op monitor interval=10s
+```
+
+## Good
+
+```crm
+primitive vip IPaddr2 params ip=10.0.0.9 op monitor interval=10s
+```
+
+## Sources
+
+* crm(8)
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.template import Template
+from hadoctor.finding import Severity
+from hadoctor.rule import Findings, rule
+
+
+@rule("PCM275", severity=Severity.ERROR, since="0.2")
+def placeholder_in_cib(_file: PacemakerFile | Unknown, template: Template | Unknown) -> Findings:
+    if isinstance(template, Template) and template.answer:
+        yield template.answer

@@ -1,0 +1,56 @@
+"""# COR270 placeholder-left
+
+The file still has placeholders, such as `<ADDRESS>`, `@@NAME@@` or `{name}`.
+
+## Why
+
+Corosync replaces nothing: it takes the placeholder for the value. One finding names all of them, and the other
+rules check the rest of the file.
+
+In a template, script or document, placeholders are normal. There they are only listed as not checked.
+
+## When to ignore it
+
+If a program fills them in later. Then end the file's name in `.in` or `.tmpl`, or move it to a folder called
+`templates`.
+
+## Bad
+
+```corosync no-nodes
+nodelist {
+    node {
+        ring0_addr: <ADDRESS>
+        name: node1
+        nodeid: 1
+    }
+}
+```
+
+## Good
+
+```corosync no-nodes
+nodelist {
+    node {
+        ring0_addr: 10.0.0.1
+        name: node1
+        nodeid: 1
+    }
+}
+```
+
+## Sources
+
+* corosync.conf(5)
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.template import Template
+from hadoctor.finding import Severity
+from hadoctor.model.corosync import CorosyncFile
+from hadoctor.rule import Findings, rule
+
+
+@rule("COR270", severity=Severity.ERROR, since="0.2")
+def placeholder_left(_file: CorosyncFile | Unknown, template: Template | Unknown) -> Findings:
+    if isinstance(template, Template) and template.answer:
+        yield template.answer
