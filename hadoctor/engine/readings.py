@@ -140,8 +140,10 @@ def _common(versions: list[Finding]) -> Finding:
 
 
 def _common_fix(fixes: list[Fix | None]) -> Fix | None:
+    """Only words are corrected: where new ones belong in a template is for its author to say."""
     first = fixes[0]
     if first is None or any(one is None or one.title != first.title for one in fixes):
         return None
     edits = {tuple((origin(e.span), e.text) for e in one.edits) for one in fixes if one}
-    return first if len(edits) == 1 else guided(first.title)
+    replaces = all(edit.span.text for edit in first.edits)
+    return first if replaces and len(edits) == 1 else guided(first.title)
