@@ -18,7 +18,8 @@ MOST_NODES = 400
 def head(given: Invocation) -> Span:
     """The name of a command: the place of what pcs adds because of it."""
     source, start, end = given.at
-    end = min((one.at.start for one in (*given.words, *given.options.values())), default=end)
+    arguments = *(one.at for one in given.words), *(one.at for one in given.options.values())
+    end = min((at.start for at in arguments), default=end)
     return Span(source, start, start + len(source.data[start:end].rstrip(b" \t\r\n\\")))
 
 
