@@ -123,6 +123,8 @@ class Reported(NamedTuple):
     """For a cause in such a diagnosis: the other nodes that its consequences reach."""
     copies: tuple[Span, ...] = ()
     """Its places on other saved nodes, if their findings were merged into this one."""
+    upgrade: bool = False
+    """Whether the file is for corosync 2, and this would only apply with corosync 3."""
 
     def __str__(self) -> str:
         """One line for people."""

@@ -94,6 +94,8 @@ TARGETS = {
     "next": Target("next", (3, 1, 11)),
 }
 DEFAULT = TARGETS["3.1"]._replace(origin="default")
+COROSYNC_2 = TARGETS["2.4"]._replace(origin="file")
+"""For a file that shows by itself that it is for corosync 2."""
 
 PACEMAKERS = {
     "2.0": Target("2.0", (2, 0, 5)),

@@ -16,8 +16,9 @@ from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group, groups
+from hadoctor.facts.kinds import AsCorosync3
 from hadoctor.facts.node.gaps import Gaps
-from hadoctor.facts.subject import FLEET, NODE, PEERS, Input, Subject, with_parts
+from hadoctor.facts.subject import COROSYNC, FLEET, NODE, PEERS, Input, Subject, with_parts
 from hadoctor.facts.template import Template
 from hadoctor.finding import Finding, Reported, Unchecked, guided
 from hadoctor.inputs.language import CONF, NOTATIONS
@@ -48,6 +49,8 @@ def run(
 
     given = tuple(with_parts(inputs))
     subjects = tuple(one for one in given if isinstance(one, Subject))
+    if not any(one.language == NODE and not one.saved for one in subjects):
+        subjects = tuple(_for_its_corosync(one, targets) for one in subjects)
     seen = list(dict.fromkeys(one.input if isinstance(one, Subject) else one for one in given))
     judge = _Judge(rules, settings, subjects)
     clusters: tuple[ClusterFiles, ...] = ()
@@ -86,6 +89,17 @@ def run(
         unseen=tuple(_unseen(subjects)),
         releases=releases,
     )
+
+
+def _for_its_corosync(subject: Subject, targets: Targets = DEFAULTS) -> Subject:
+    """A file for corosync 2 is read as one, unless it comes from a node, whose release counts."""
+    data = subject.source.data if subject.source and subject.input.kind == CONF else b""
+    # Almost every file for corosync 3 stops here, without an import.
+    if subject.saved or not any(word in data for word in (b"ringn", b"rrp_", b"bindnet", b"udp")):
+        return subject
+    from hadoctor.engine.corosync_2 import as_corosync_2
+
+    return as_corosync_2(subject, targets) or subject
 
 
 def _unsuppressed(
@@ -183,7 +197,7 @@ class _Judge:
         self.checked.update(own.checked, *(one.checked for one in judges))
 
     def _groups(self, subject: Subject) -> Iterator[Group | Input]:
-        return groups((subject, *subject.parts), self.settings.platform)
+        return groups((_for_its_corosync(subject), *subject.parts), self.settings.platform)
 
     def _apart(self, found: Iterable[Group | Input]) -> _Judge:
         """The results for some groups, with their places in the derived text."""
@@ -232,7 +246,21 @@ class _Judge:
                 self.checked.add(rule.code)
         # The input itself comes before the files next to it.
         here.sort(key=lambda r: (r.finding.at.source.name != name, *place(r)))
+        if group.scope == COROSYNC and isinstance(newer := facts.get(AsCorosync3), AsCorosync3):
+            here = self._with_upgrade(here, group._replace(facts=newer.facts))
         self.found += (one for one in here if not self.settings.ignores(one))
+
+    def _with_upgrade(self, own: list[Reported], newer: Group) -> list[Reported]:
+        """The findings of a file for corosync 2, and what corosync 3 says about it."""
+        from hadoctor.engine.corosync_2 import combined
+
+        judge = _Judge(self.rules, self.settings, newer.members)
+        judge.derived = self.derived
+        judge._judge(newer)
+        self.skipped += (one for one in judge.skipped if one.cut_off)
+        self.broken += judge.broken
+        self.checked |= judge.checked
+        return list(combined(own, judge.found))
 
     def _answers(self, rule: Rule, facts: Facts, prefix: str) -> Iterator[Answer]:
         return self.nodes.ask(rule, facts, prefix) if prefix else apply(rule, facts)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from hadoctor.facts import Facts
 from hadoctor.source import Source
 from hadoctor.syntax.tree import Document
 from hadoctor.util.record import NamedTuple
@@ -74,3 +75,9 @@ class SbdInUse(NamedTuple):
 
     timeout_name: str
     """The name of the property for the cluster's watchdog timeout; empty if it sets no fixed time."""
+
+
+class AsCorosync3(NamedTuple):
+    """The facts of a file for corosync 2, as the assumed release would read it."""
+
+    facts: Facts

@@ -13,7 +13,7 @@ from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.remarks import of_document
-from hadoctor.target import DEFAULT, TARGETS, Target, Targets
+from hadoctor.target import COROSYNC_2, DEFAULT, Target, Targets
 
 ABSENT = {
     AuthkeyFile: Unknown(
@@ -50,7 +50,7 @@ def written_by_pcs(source: Source, targets: Targets, *, corosync_2: bool) -> Sub
     """The form of `pcs cluster setup` tells which corosync the file is for."""
     target = targets.corosync
     if target.before("3") != corosync_2:
-        target = TARGETS["2.4"]._replace(origin="file") if corosync_2 else DEFAULT
+        target = COROSYNC_2 if corosync_2 else DEFAULT
     found = subject(source, target)
     return found._replace(targets=targets._replace(corosync=target))
 

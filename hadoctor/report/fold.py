@@ -1,7 +1,8 @@
 """One cause, one finding: combines findings for people. Formats for machines keep all of them.
 
 A rule says what its findings cover (`covers` of @rule). Several settings that no longer have an effect
-(`Obsolete`) become one finding for each file.
+(`Obsolete`) become one finding for each file, and so does all that corosync 3 says about a file for
+corosync 2.
 """
 
 from __future__ import annotations
@@ -10,13 +11,14 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.defect import Obsolete
 from hadoctor.engine.registry import rule_of
-from hadoctor.finding import Applicability, Finding, Fix, Reported
+from hadoctor.finding import Applicability, Finding, Fix, Note, Reported, guided
 from hadoctor.target import release
 from hadoctor.thing import Kind, Thing
 from hadoctor.util.record import NamedTuple
 
 _ANYTHING = Thing(Kind.OPTION, "")
 """Stands for the things of a finding that names none."""
+_NAMED = 5
 
 NEW_WORDS = ("knet", "linknumber")
 """Words that no file for corosync 2 has."""
@@ -34,19 +36,42 @@ class Shown(NamedTuple):
 
 def fold(findings: Iterable[Reported]) -> tuple[Shown, ...]:
     """The findings to show, in the same order. Each finding is in the result once, perhaps as covered."""
-    found = tuple(findings)
+    given = tuple(findings)
+    found = tuple(one for one in given if not one.upgrade)
     parents = _parents(found)
     under: dict[int, list[Reported]] = {}
     for number, one in enumerate(found):
         if number in parents:
             under.setdefault(_top(number, parents), []).append(one)
-    return tuple(
-        _with_obsolete_together(
-            Shown(one, tuple(under.get(number, ())))
-            for number, one in enumerate(found)
-            if number not in parents
-        )
+    shown = (
+        Shown(one, tuple(under.get(number, ())))
+        for number, one in enumerate(found)
+        if number not in parents
     )
+    return *_upgrades(given), *_with_obsolete_together(shown)
+
+
+def _upgrades(findings: Iterable[Reported]) -> Iterator[Shown]:
+    """One finding for each file for corosync 2, with all that corosync 3 says about it."""
+    by_file: dict[str, list[Reported]] = {}
+    for one in findings:
+        if one.upgrade:
+            by_file.setdefault(one.finding.at.source.name, []).append(one)
+    for group in by_file.values():
+        blocking = [one for one in group if one.finding.blocks]
+        first, *others = blocking or sorted(group, key=lambda one: -one.severity)
+        verb = "would reject this file" if blocking else "would not work the same"
+        finding = Finding(
+            f"corosync 3 {verb}: {first.finding.message}",
+            first.finding.at,
+            tuple(Note(one.finding.at, one.finding.message) for one in others[:_NAMED]),
+            why="this matters only if the nodes run corosync 3, or are going to",
+            blocks=first.finding.blocks,
+            fix=guided("to see what has to change for corosync 3: --target corosync=3.1"),
+        )
+        severity = max(one.severity for one in group)
+        covered = tuple(one for one in group if one is not first)
+        yield Shown(first._replace(severity=severity, finding=finding), covered)
 
 
 def covers(cover: Reported, one: Reported) -> bool:
