@@ -28,6 +28,11 @@ class Operation:
     def span(self) -> Span:
         return self.element.span
 
+    @property
+    def added(self) -> bool:
+        """Whether the shell took it from the agent: it has no words of its own."""
+        return self.element.end <= self.element.start
+
     def get(self, name: str) -> str | None:
         """The value of an attribute: on the operation itself, or in its meta attributes."""
         own = self.element.attributes.get(name)

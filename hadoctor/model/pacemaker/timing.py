@@ -75,9 +75,21 @@ def allowed(pacemaker: Pacemaker, resource: Resource) -> tuple[Allowed, ...]:
     return pacemaker.once(Times).of(resource)
 
 
+def has_unknown_operations(pacemaker: Pacemaker, resource: Resource) -> bool:
+    """pcs adds the operations that the agent recommends. Without its data, we lack them."""
+    return pacemaker.notation == "pcs" and resource.facts is None and not _is_service(resource)
+
+
+def _is_service(resource: Resource) -> bool:
+    return resource.agent is not None and resource.agent.class_ in ("systemd", "service", "lsb")
+
+
 def _times(pacemaker: Pacemaker, resource: Resource) -> Iterator[Allowed]:
     names = set()
+    unknown = has_unknown_operations(pacemaker, resource)
     for operation in resource.operations:
+        if unknown and operation.added:
+            continue
         if operation.enabled and not operation.meta.depends("timeout"):
             if operation.name in _ONCE and (
                 operation.name in names or interval(operation.interval, pacemaker.target)
@@ -89,7 +101,7 @@ def _times(pacemaker: Pacemaker, resource: Resource) -> Iterator[Allowed]:
                 yield found
     promoted = resource.promotable is True and _is_promotable(resource)
     for name in _ONCE if promoted else _ONCE[:2]:
-        if name not in names:
+        if name not in names and not unknown:
             found = _allowed(pacemaker, resource, name, None)
             if found is not None:
                 yield found

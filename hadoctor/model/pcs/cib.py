@@ -17,6 +17,16 @@ from hadoctor.target import Targets
 REFERENCES = ("resource_ref", "obj_ref", "role")
 """Elements whose `id` names another element."""
 RESOURCES = ("primitive", "group", "clone", "master", "bundle")
+_MENTIONS = {
+    **dict.fromkeys(REFERENCES, ("id",)),
+    "rsc_location": ("rsc", "node"),
+    "rsc_colocation": ("rsc", "with-rsc"),
+    "rsc_order": ("first", "then"),
+    "rsc_ticket": ("rsc",),
+    "fencing-level": ("devices",),
+    "acl_permission": ("reference",),
+}
+_NODE_SETTINGS = ("remote-node", "remote-addr", "server")
 _COMPARISONS = 200_000
 """The search for misspelt names ends after that many, so that it stays linear."""
 Attributes = Mapping[str, Word | str | None]
@@ -52,6 +62,13 @@ def _value(given: Word | str) -> Value:
     return Value(given.text) if given.name_start == MADE_UP else given.value
 
 
+def _mentioned(element: Element) -> list[str]:
+    if element.tag == "nvpair":
+        return [element.get("value") or ""] if element.get("name") in _NODE_SETTINGS else []
+    values = filter(None, map(element.get, _MENTIONS.get(element.tag, ())))
+    return [name for value in values for name in value.split(",")]
+
+
 class Cib:
     """Elements are added and removed only here, so that they can be found by id."""
 
@@ -64,6 +81,8 @@ class Cib:
         self._budget = Budget(source)
         self._ids: dict[str, Element] = {}
         self._parents: dict[Element, Element] = {}
+        self._mentions: dict[str, dict[Element, None]] = {}
+        self._pairs: dict[tuple[Element, str | None], Element] = {}
         self._numbers: dict[str, int] = {}
         self._comparisons = _COMPARISONS
         for tag in ("crm_config", "nodes", "resources", "constraints"):
@@ -107,6 +126,10 @@ class Cib:
     def refuse(self, message: str, at: Span, about: Topic | None = None) -> None:
         self.notices.refusals.append(Refusal(Stage.STRUCTURE, message, at, about=about))
 
+    def mentions(self, name: str) -> list[Element]:
+        """The elements that refer to an id, or to a node or its address."""
+        return list(self._mentions.get(name, ()))
+
     def parent(self, element: Element) -> Element:
         return self._parents[element]
 
@@ -128,7 +151,8 @@ class Cib:
         head_end: int | None = None,
         index: int | None = None,
     ) -> Element:
-        """`at` is the whole element, and findings show it up to `head_end`."""
+        """`at` is the whole element, and findings show it up to `head_end`. What has no words of its
+        own is empty and has only a head, so that no fix removes it or adds to it."""
         element = Element(tag, self.source, at.start, at.end, head_end)
         self._budget.spend(tag, len(attributes or ()))
         self.update(element, attributes or {})
@@ -145,48 +169,69 @@ class Cib:
                 element.attributes[name] = _value(value)
         if element.id and element.tag not in REFERENCES:
             self._ids.setdefault(element.id, element)
+        for name in _mentioned(element):
+            self._mentions.setdefault(name, {})[element] = None
 
     def move(self, element: Element, parent: Element, index: int | None = None) -> None:
         """`index` counts the children without the element itself."""
         if element in self._parents:
-            self._parents[element].children.remove(element)
+            self._detach(element)
         parent.children.insert(len(parent.children) if index is None else index, element)
         self._parents[element] = parent
+        if element.tag == "nvpair":
+            self._pairs.setdefault((parent, element.get("name")), element)
 
     def remove(self, element: Element) -> None:
-        self._parents.pop(element).children.remove(element)
+        self._detach(element)
         for one in element.walk():
             self._forget(one)
         self._numbers.clear()
 
+    def _detach(self, element: Element) -> None:
+        parent = self._parents.pop(element)
+        if parent.children[-1] is element:
+            parent.children.pop()
+        else:
+            parent.children.remove(element)
+        if element.tag == "nvpair":
+            self._pairs.pop((parent, element.get("name")), None)
+
     def _forget(self, element: Element) -> None:
         if self._ids.get(element.id) is element:
             del self._ids[element.id]
+        for name in _mentioned(element):
+            self._mentions[name].pop(element, None)
 
-    def set_pairs(self, around: Element, pairs: Iterable[Pair]) -> None:
-        """Changes a list of settings. An empty value removes its pair."""
-        known = {one.get("name"): one for one in around.all("nvpair")}
+    def set_pairs(self, around: Element, pairs: Iterable[Pair], *, empty: bool = False) -> None:
+        """Changes a list of settings. An empty value removes its pair, unless `empty` allows it."""
         for name, value, at in pairs:
-            old = known.pop(name.text, None)
+            old = self._pairs.get((around, name.text))
             index = None if old is None else around.children.index(old)
             if old is not None:
                 self.remove(old)
-            if value.text:
+            if value.text or empty:
                 id_ = self.new_id(f"{around.id}-{name.text}") if old is None else old.id
                 made: Attributes = {"id": id_, "name": name, "value": value}
-                known[name.text] = self.add(around, "nvpair", at, made, index=index)
+                whole = at._replace(end=at.start) if name.name_start == MADE_UP else at
+                self.add(around, "nvpair", whole, made, head_end=at.end, index=index)
 
     def set_list(
-        self, owner: Element, tag: str, pairs: Sequence[Pair], *, first: bool = False
+        self,
+        owner: Element,
+        tag: str,
+        pairs: Sequence[Pair],
+        *,
+        first: bool = False,
+        empty: bool = False,
     ) -> None:
         """Changes the owner's first list of this kind. If a value needs a new list, that becomes the
         last child, or the `first`."""
         around = owner.first(tag)
         if around is None:
-            places = [one.at for one in pairs if one.value.text]
+            places = [one.at for one in pairs if one.value.text or empty]
             if not places:
                 return
-            at = self.source.span(min(p.start for p in places), max(p.end for p in places))
-            id_ = self.new_id(f"{owner.id}-{tag}")
-            around = self.add(owner, tag, at, {"id": id_}, index=0 if first else None)
-        self.set_pairs(around, pairs)
+            start, end = min(at.start for at in places), max(at.end for at in places)
+            at, id_ = self.source.span(start, start), self.new_id(f"{owner.id}-{tag}")
+            around = self.add(owner, tag, at, {"id": id_}, head_end=end, index=0 if first else None)
+        self.set_pairs(around, pairs, empty=empty)

@@ -7,16 +7,15 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents
-from hadoctor.model.pcs.arguments import NotUnderstoodError, implied, pairs, spanning
+from hadoctor.model.pcs.arguments import MADE_UP, NotUnderstoodError, implied, pairs, spanning
 from hadoctor.model.pcs.cib import Cib
+from hadoctor.model.pcs.roles import stored_role
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Pair, Word
 
 CHECK_LEVEL = "OCF_CHECK_LEVEL"
 _NEVER_ADDED = ("meta-data", "status", "validate-all")
-_NEW_ROLES = {"Master": "Promoted", "Slave": "Unpromoted"}
-_OLD_ROLES = {new: old for old, new in _NEW_ROLES.items()}
 _UNITS = {"": 1, "s": 1, "sec": 1, "m": 60, "min": 60, "h": 3600, "hr": 3600}
 _SERVICES = ("systemd", "service", "lsb")
 
@@ -54,24 +53,18 @@ def written(keyword: Word | None, words: Sequence[Word]) -> list[Operation]:
     ]
 
 
-def stored_role(cib: Cib, role: str) -> str:
-    """pcs writes the names that the schema of the cluster prefers."""
-    new = cib.targets.pcs.since("0.11") and cib.targets.pacemaker.since("2.1")
-    return (_NEW_ROLES if new else _OLD_ROLES).get(role, role)
-
-
 def seconds(interval: str) -> int | None:
     found = re.fullmatch(r"([0-9]{1,12})([a-z]*)", interval)
     return int(found[1]) * _UNITS[found[2]] if found and found[2] in _UNITS else None
 
 
-def from_agent(primitive: Element, at: Span, *, only_monitor: bool) -> Iterator[Operation]:
+def from_agent(cib: Cib, primitive: Element, at: Span, *, only_monitor: bool) -> Iterator[Operation]:
     """What pcs adds. There is always a monitor, but its times are unknown if the agent is."""
     cls, provider, type_ = (primitive.get(name) or "" for name in ("class", "provider", "type"))
     only_monitor = only_monitor or cls == "stonith"
     actions = [
         one
-        for one in _actions(cls, provider, type_)
+        for one in _actions(cib, cls, provider, type_)
         if (one.name == "monitor" if only_monitor else one.name not in _NEVER_ADDED)
     ]
     if not any(one.name == "monitor" for one in actions):
@@ -95,13 +88,14 @@ def from_agent(primitive: Element, at: Span, *, only_monitor: bool) -> Iterator[
         yield Operation(implied("name", one.name, at).value, made, at)
 
 
-def _actions(cls: str, provider: str, type_: str) -> Sequence[agents.Action]:
+def _actions(cib: Cib, cls: str, provider: str, type_: str) -> Sequence[agents.Action]:
     if cls in _SERVICES:
         # Pacemaker makes up the meta-data of a service.
-        time = "15" if cls == "lsb" else "100"
+        unit = "s" if cib.targets.pacemaker.since("2.1.6") else ""
+        time, every = (f"{number}{unit}" for number in ((15, 15) if cls == "lsb" else (100, 60)))
         names = ("start", "stop", *(("restart", "force-reload") if cls == "lsb" else ()))
-        monitor = agents.Action("monitor", time, "15" if cls == "lsb" else "60")
-        return [*(agents.Action(name, time) for name in names), monitor]
+        once = (agents.Action(name, time) for name in names)
+        return [*once, agents.Action("monitor", time, every)]
     found = agents.releases(cls, provider, type_)
     return found[0].actions if found else ()
 
@@ -115,9 +109,15 @@ def add(cib: Cib, primitive: Element, operation: Operation, index: int | None = 
         "interval": operation.interval,
     }
     for key, (_, value, _) in settings.items():
-        if key == "role":
-            attributes[key] = value.with_text(stored_role(cib, value.text.capitalize()))
+        if key == "role" and value.text:
+            attributes[key] = stored_role(cib, value)
         elif value.text and key != CHECK_LEVEL:
             attributes[key] = value
-    around = primitive.first("operations") or cib.add(primitive, "operations", at)
-    return cib.add(around, "op", at, attributes, index=index)
+    whole = at._replace(end=at.start) if name.name_start == MADE_UP else at
+    around = primitive.first("operations") or cib.add(primitive, "operations", whole)
+    return cib.add(around, "op", whole, attributes, head_end=at.end, index=index)
+
+
+def of(primitive: Element, name: str) -> list[Element]:
+    every = (op for around in primitive.all("operations") for op in around.children)
+    return [op for op in every if op.get("name") == name]

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from hadoctor.model.pacemaker import agents
 from hadoctor.model.pcs import operations
 from hadoctor.model.pcs.arguments import NotUnderstoodError, implied, in_order, pairs, sections
-from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib
+from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm
 from hadoctor.model.pcs.operations import CHECK_LEVEL, Operation
 from hadoctor.model.refusal import Topic
 from hadoctor.source import Span
@@ -20,7 +20,12 @@ from hadoctor.syntax.pcs import Invocation, Pair, Word
 CLONES = ("clone", "master")
 META = "meta_attributes"
 PARAMETERS = "instance_attributes"
+REMOTE_AGENT = {"class": "ocf", "provider": "pacemaker", "type": "remote"}
 _AGENT = re.compile(r"(systemd|service)():([^:@]+@.*)|([^:]+)(?::([^:]+))?:([^:]+)", re.S)
+_IN_BOTH_TOPICS = (
+    *("update", "meta", "enable", "disable", "delete", "remove"),
+    *("op add", "op delete", "op remove"),
+)
 _LOWER_CASE = ("on-fail", "record-pending", "enabled")
 
 
@@ -92,10 +97,11 @@ def new_primitive(
             cib.remove(outermost(cib, old))
     attributes = {"id": name, **agent}
     made = cib.add(parent, "primitive", given.at, attributes, head_end=head.end, index=index)
-    cib.set_list(made, PARAMETERS, in_order(wanted.parameters))
-    cib.set_list(made, META, in_order(wanted.meta))
+    for tag, values in ((PARAMETERS, wanted.parameters), (META, wanted.meta)):
+        _refuse_contradictions(cib, values)
+        cib.set_list(made, tag, in_order(values), empty=True)
     names = {one.name.text for one in wanted.operations}
-    added = operations.from_agent(made, head, only_monitor="--no-default-ops" in given.options)
+    added = operations.from_agent(cib, made, head, only_monitor="--no-default-ops" in given.options)
     every = [*wanted.operations, *(one for one in added if one.name.text not in names)]
     for one in sorted(every, key=lambda one: one.name.text):
         op = operations.add(cib, made, one)
@@ -107,6 +113,40 @@ def new_primitive(
     return made
 
 
+def _refuse_contradictions(cib: Cib, given: Iterable[Pair]) -> None:
+    seen: dict[str, str] = {}
+    for name, value, at in given:
+        if seen.setdefault(name.text, value.text) != value.text:
+            message = f"'{name.text}' is given twice, with different values"
+            cib.refuse(message, at, Topic.SYNTAX)
+
+
+def is_device(resource: Element) -> bool:
+    return resource.get("class") == "stonith"
+
+
+def note_topic(cib: Cib, given: Invocation, resource: Element, at: Span) -> None:
+    """pcs 0.12 has `resource` commands only for services, and `stonith` ones only for devices."""
+    topic, *verb = (word.text for word in given.name)
+    if is_device(resource) == (topic == "stonith"):
+        return
+    kind, other = ("fence device", "stonith") if topic == "resource" else ("service", "resource")
+    what = f"'pcs {topic} {' '.join(verb)}' for a {kind}"
+    if " ".join(verb) in _IN_BOTH_TOPICS:
+        old = OldForm(given.name[0].at, what, "0.12", f"pcs {other} {' '.join(verb)}", other)
+    else:
+        old = OldForm(at, what, "0.12", "a fence device on its own, with 'pcs stonith' commands")
+    cib.notices.old_forms.append(old)
+
+
+def target(cib: Cib, given: Invocation, name: Word, *tags: str) -> Element | None:
+    """The resource that a `resource` or `stonith` command changes."""
+    found = cib.named(name, *tags)
+    if found is not None:
+        note_topic(cib, given, found, name.at)
+    return found
+
+
 def set_meta(cib: Cib, resource: Element, name: str, value: str, at: Span) -> None:
     """For what a command such as `disable` stands for."""
     cib.set_list(resource, META, [implied(name, value, at)], first=True)
@@ -114,6 +154,17 @@ def set_meta(cib: Cib, resource: Element, name: str, value: str, at: Span) -> No
 
 def members(resource: Element) -> list[Element]:
     return list(resource.all(*RESOURCES))
+
+
+def inside(resource: Element) -> list[Element]:
+    """The resource and all those in it."""
+    return [resource, *(one for member in members(resource) for one in inside(member))]
+
+
+def around(cib: Cib, resource: Element) -> list[Element]:
+    """The resources that contain it, from the inside out."""
+    parent = cib.parent(resource)
+    return [parent, *around(cib, parent)] if parent.tag in RESOURCES else []
 
 
 def outermost(cib: Cib, resource: Element) -> Element:
@@ -168,6 +219,8 @@ def new_clone(
         meta = [*meta, implied("promotable", "true", keyword.at)]
     if cib.parent(resource).tag in CLONES:
         move(cib, resource, cib.section("resources"))
+    if name and (old := cib.find(name.text, *CLONES)):
+        cib.remove(old)
     id_ = name or cib.new_id(f"{resource.id}-{'master' if kind == 'master' else 'clone'}")
     clone = cib.add(cib.section("resources"), tag, at, {"id": id_})
     move(cib, resource, clone)
@@ -175,8 +228,17 @@ def new_clone(
     return clone
 
 
-def clone_arguments(words: Sequence[Word]) -> tuple[Word | None, Settings]:
-    """The id of the clone, if it has one, and the rest."""
+def id_and_settings(words: Sequence[Word]) -> tuple[Word | None, Settings]:
+    """An optional word, such as the id of a clone, and the settings after it."""
     if words and "=" not in words[0].text and words[0].text not in ("op", "meta"):
         return words[0], settings(words[1:])
     return None, settings(words)
+
+
+def is_remote_node(resource: Element) -> bool:
+    return all(resource.get(name) == value for name, value in REMOTE_AGENT.items())
+
+
+def setting(resource: Element, tag: str, name: str) -> str | None:
+    every = (pair for found in resource.all(tag) for pair in found.children)
+    return next((pair.get("value") for pair in every if pair.get("name") == name), None)

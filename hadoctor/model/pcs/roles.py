@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.model.pcs.arguments import MADE_UP
 from hadoctor.model.pcs.cib import Cib, OldForm
 from hadoctor.syntax.pcs import Word
 
@@ -15,7 +16,7 @@ def stored_role(cib: Cib, word: Word) -> Word:
     name = word.text.capitalize()
     if name not in ROLES:
         return word
-    if name in _NEW:
+    if name in _NEW and word.name_start != MADE_UP:
         new = _NEW[name].lower() if word.text.islower() else _NEW[name]
         value = word.value
         at = word.at._replace(start=value.start, end=value.end)

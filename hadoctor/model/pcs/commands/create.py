@@ -6,11 +6,13 @@ from collections.abc import Sequence
 
 from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import NotUnderstoodError, needed, option, sections, spanning
-from hadoctor.model.pcs.cib import Attributes, Cib
+from hadoctor.model.pcs.cib import Attributes, Cib, OldForm
 from hadoctor.model.pcs.commands import command
+from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, Word
 
-_WRAPPERS = ("clone", "promotable", "master", "bundle", "group")
+_OLD_OPTIONS = ("--clone", "--master")
+_WRAPPERS = ("clone", "promotable", "master", "bundle", "group", *_OLD_OPTIONS)
 
 
 @command("resource create")
@@ -27,9 +29,9 @@ def _create(cib: Cib, given: Invocation, agent: Attributes) -> None:
     name, type_, *rest = given.words
     if "=" in type_.text:
         raise NotUnderstoodError("the id or the agent is missing", given.at)
-    rest += [given.options[old].name for old in ("--clone", "--master") if old in given.options]
+    rest += [given.options[old].name for old in _OLD_OPTIONS if old in given.options]
     rest.sort(key=lambda word: word.at.start)
-    (_, own), *wrappers = sections(rest, *_WRAPPERS, "--clone", "--master")
+    (_, own), *wrappers = sections(rest, *_WRAPPERS)
     wanted = resources.settings(own)
     keyword, words = wrappers[0] if wrappers else (None, [])
     group, before, after = (option(given, name) for name in ("--group", "--before", "--after"))
@@ -41,7 +43,7 @@ def _create(cib: Cib, given: Invocation, agent: Attributes) -> None:
     elif keyword.text == "group":
         group, before, after = _group_arguments(keyword, words)
     else:
-        inside, more = resources.clone_arguments(words)
+        inside, more = resources.id_and_settings(words)
         wanted.operations.extend(more.operations)
         # Without --future, `meta` belongs to the primitive wherever it is.
         (more.parameters if "--future" in given.options else wanted.meta).extend(more.meta)
@@ -56,10 +58,25 @@ def _create(cib: Cib, given: Invocation, agent: Attributes) -> None:
     made = resources.new_primitive(cib, given, name, agent, wanted, type_.at, parent)
     if parent is not None and group is not None and (before or after):
         resources.arrange(cib, parent, [made], before, after)
+    _note_old_forms(cib, given, made, keyword, group)
     if clone is not None:
         made = resources.new_clone(cib, made, *clone)
     if "--disabled" in given.options:
         resources.set_meta(cib, made, "target-role", "Stopped", given.options["--disabled"].at)
+
+
+def _note_old_forms(
+    cib: Cib, given: Invocation, made: Element, keyword: Word | None, group: Word | None
+) -> None:
+    note = cib.notices.old_forms.append
+    if keyword is not None and keyword.text == "--clone":
+        note(OldForm(keyword.at, "the option --clone", "0.10", "clone", "clone"))
+    elif keyword is not None and keyword.text in ("master", "--master"):
+        # With its old id, the constraints on the clone still fit.
+        new = f"promotable {made.id}-master"
+        note(OldForm(keyword.at, f"'{keyword.text}' in 'pcs resource create'", "0.10", new, new))
+    if group is not None and given.name[0].text == "stonith":
+        note(OldForm(group.at, "a fence device in a group", "0.12", "the device on its own"))
 
 
 def _group_arguments(keyword: Word, words: Sequence[Word]) -> tuple[Word, Word | None, Word | None]:

@@ -1,0 +1,204 @@
+"""Changes to resources and fence devices that exist."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hadoctor.model.pacemaker import agents
+from hadoctor.model.pcs import operations, removal, resources
+from hadoctor.model.pcs.arguments import (
+    NotUnderstoodError,
+    implied,
+    in_order,
+    needed,
+    pairs,
+    sections,
+    spanning,
+)
+from hadoctor.model.pcs.cib import RESOURCES, Cib
+from hadoctor.model.pcs.commands import command
+from hadoctor.model.pcs.operations import CHECK_LEVEL, Operation
+from hadoctor.model.pcs.resources import CLONES, META, PARAMETERS
+from hadoctor.model.pcs.roles import stored_role
+from hadoctor.source import Span
+from hadoctor.syntax.element import Element
+from hadoctor.syntax.pcs import Invocation
+
+
+@command("resource update", "stonith update")
+def update(cib: Cib, given: Invocation) -> None:
+    name = needed(given, 0, "the resource")
+    new = resources.settings(given.words[1:])
+    found = resources.target(cib, given, name, "primitive", *CLONES)
+    if found is None:
+        return
+    if found.tag in CLONES:
+        cib.set_list(found, META, in_order([*new.parameters, *new.meta]))
+        return
+    cib.set_list(found, PARAMETERS, new.parameters)
+    cib.set_list(found, META, new.meta)
+    for one in new.operations:
+        if one.settings:
+            role = stored_role(cib, one.settings["role"].value).text if one.get("role") else None
+            old = (op for op in operations.of(found, one.name.text) if op.get("role") == role)
+            _add_operation(cib, found, one, next(old, None))
+
+
+def _add_operation(cib: Cib, primitive: Element, new: Operation, replaced: Element | None) -> None:
+    index = None
+    if replaced is not None:
+        index = cib.parent(replaced).children.index(replaced)
+        cib.remove(replaced)
+    op = operations.add(cib, primitive, new, index)
+    if level := new.settings.get(CHECK_LEVEL):
+        around = cib.add(op, PARAMETERS, level.at, {"id": cib.new_id(f"params-{op.id}")})
+        id_ = cib.new_id(f"{op.id}-{CHECK_LEVEL}-{level.value.text}")
+        cib.add(around, "nvpair", level.at, {"id": id_, "name": level.name, "value": level.value})
+
+
+@command("resource op add", "stonith op add")
+def add_operation(cib: Cib, given: Invocation) -> None:
+    action = needed(given, 1, "the operation")
+    new = _one_operation(given)
+    found = resources.target(cib, given, given.words[0], "primitive")
+    if found is None:
+        return
+    interval = operations.seconds(new.interval)
+    same = (
+        op
+        for op in operations.of(found, action.text)
+        if not op.attributes["name"].written
+        and operations.seconds(op.get("interval") or "") == interval
+    )
+    added = next(same, None)
+    # The interval of the agent's monitor differs between releases.
+    if added is not None and not interval and _is_known(found):
+        message = f"pcs already gave '{found.id}' the agent's {action.text} operation"
+        cib.refuse(f"{message}; change it with 'pcs resource update'", action.at)
+    _add_operation(cib, found, new, added)
+
+
+def _is_known(primitive: Element) -> bool:
+    cls, provider, type_ = (primitive.get(name) or "" for name in ("class", "provider", "type"))
+    return cls == "systemd" or agents.packaged(cls, provider, type_) is not None
+
+
+def _one_operation(given: Invocation) -> Operation:
+    first, *more = operations.written(None, given.words[1:])
+    if more:
+        raise NotUnderstoodError("expected NAME=VALUE", more[0].name.at)
+    return first
+
+
+@command("resource op remove", "resource op delete", "stonith op remove", "stonith op delete")
+def remove_operation(cib: Cib, given: Invocation) -> None:
+    """`ID`, or `RESOURCE ACTION`, or that with all attributes of one operation."""
+    name = needed(given, 0, "the operation")
+    if len(given.words) == 1:
+        if op := cib.find(name.text, "op"):
+            cib.remove(op)
+        else:
+            cib.notices.elsewhere.append(name.at)
+        return
+    wanted = _one_operation(given)
+    found = resources.target(cib, given, name, "primitive")
+    for op in operations.of(found, wanted.name.text) if found else ():
+        has = {key: one.text for key, one in op.attributes.items() if key not in ("id", "name")}
+        if not wanted.settings or has == {key: wanted.get(key) for key in wanted.settings}:
+            cib.remove(op)
+
+
+@command("resource meta", "stonith meta")
+def set_meta(cib: Cib, given: Invocation) -> None:
+    new = pairs(given.words[1:])
+    if found := resources.target(cib, given, needed(given, 0, "the resource")):
+        cib.set_list(found, META, new)
+
+
+@command("resource utilization")
+def set_utilization(cib: Cib, given: Invocation) -> None:
+    """Without values, the command only shows them."""
+    new = in_order(pairs(given.words[1:]))
+    if new and (found := resources.target(cib, given, given.words[0], "primitive")):
+        cib.set_list(found, "utilization", new)
+
+
+@command("stonith update-scsi-devices")
+def update_scsi_devices(cib: Cib, given: Invocation) -> None:
+    first = needed(given, 2, "the device")
+    (_, stray), *changes = sections(given.words[1:], "set", "add", "remove", "delete")
+    if stray:
+        raise NotUnderstoodError("expected set, add or remove", stray[0].at)
+    found = cib.named(given.words[0], "primitive")
+    if found is None:
+        return
+    devices = set((resources.setting(found, PARAMETERS, "devices") or "").split(","))
+    for keyword, words in changes:
+        paths, kind = {word.text for word in words}, keyword and keyword.text
+        devices = paths if kind == "set" else devices | paths if kind == "add" else devices - paths
+    value = ",".join(sorted(devices - {""}))
+    at = spanning(first, given.words)
+    cib.set_list(found, PARAMETERS, [implied("devices", value, at)], first=True)
+
+
+@command("resource delete", "resource remove", "stonith delete", "stonith remove")
+def delete(cib: Cib, given: Invocation) -> None:
+    needed(given, 0, "the resource")
+    for name in given.words:
+        if found := cib.find(name.text, *RESOURCES):
+            resources.note_topic(cib, given, found, name.at)
+            removal.delete(cib, found)
+        else:
+            # Scripts clean up before they create, so a similar name is no sign of a typo.
+            cib.notices.elsewhere.append(name.at)
+
+
+def _selected(cib: Cib, given: Invocation) -> Iterator[tuple[Element, Span]]:
+    """The resources that a command names, directly or by a tag."""
+    needed(given, 0, "the resource")
+    for name in given.words:
+        if tag := cib.find(name.text, "tag"):
+            tagged = (cib.find(one.id, *RESOURCES) for one in tag.children)
+            yield from ((one, name.at) for one in tagged if one)
+        elif found := resources.target(cib, given, name):
+            yield found, name.at
+
+
+@command("resource disable", "resource safe-disable", "stonith disable")
+def disable(cib: Cib, given: Invocation) -> None:
+    if "--simulate" not in given.options:
+        for found, at in _selected(cib, given):
+            resources.set_meta(cib, found, "target-role", "Stopped", at)
+
+
+@command("resource enable", "stonith enable")
+def enable(cib: Cib, given: Invocation) -> None:
+    """A clone or bundle and what it contains are enabled together."""
+    for found, at in _selected(cib, given):
+        wrapper = found if found.tag in (*CLONES, "bundle") else cib.parent(found)
+        both = [wrapper, *resources.members(wrapper)] if wrapper.tag in (*CLONES, "bundle") else []
+        for one in both or [found]:
+            resources.set_meta(cib, one, "target-role", "", at)
+
+
+@command("resource unmanage")
+def unmanage(cib: Cib, given: Invocation) -> None:
+    for found, at in _selected(cib, given):
+        for one in resources.inside(found):
+            if one.tag in ("primitive", "bundle"):
+                resources.set_meta(cib, one, "is-managed", "false", at)
+                _switch_monitors(cib, given, one, "false")
+
+
+@command("resource manage")
+def manage(cib: Cib, given: Invocation) -> None:
+    for found, at in _selected(cib, given):
+        for one in (*resources.around(cib, found), *resources.inside(found)):
+            resources.set_meta(cib, one, "is-managed", "", at)
+            _switch_monitors(cib, given, one, None)
+
+
+def _switch_monitors(cib: Cib, given: Invocation, resource: Element, enabled: str | None) -> None:
+    if "--monitor" in given.options:
+        for op in operations.of(resource, "monitor"):
+            cib.update(op, {"enabled": enabled})
