@@ -83,7 +83,11 @@ class Script:
             maps = [*(one.format("add ") for one in maps), f"port-map remove {name}-port-map-80"]
             changes = [*maps, "container replicas=2", "network add-host=true", "meta priority="]
             return f"resource bundle update {name} {self.some(changes, 1)}"
-        head = f"{self.new('b')} container podman" if verb == "create" else f"{self.old('b')} container"
+        head = (
+            f"{self.new('b')} container podman"
+            if verb == "create"
+            else f"{self.old('b')} container"
+        )
         rest = f"{parts[0]} {self.some([*parts[1:], *(one.format('') for one in maps)])}"
         return f"resource bundle {verb} {head} image=web {rest}"
 
@@ -100,11 +104,14 @@ class Script:
         )
 
     def node(self):
-        return "cluster node " + self.one(
-            lambda: f"add-remote {self.new('n')} {self.maybe('192.0.2.1')} {self.meta()}",
-            lambda: f"add-guest {self.new('n')} {self.old('r')} {self.maybe('remote-port=99')}",
-            lambda: f"{self.one('remove-remote', 'remove-guest')} {self.old('n')}",
-        )()
+        return (
+            "cluster node "
+            + self.one(
+                lambda: f"add-remote {self.new('n')} {self.maybe('192.0.2.1')} {self.meta()}",
+                lambda: f"add-guest {self.new('n')} {self.old('r')} {self.maybe('remote-port=99')}",
+                lambda: f"{self.one('remove-remote', 'remove-guest')} {self.old('n')}",
+            )()
+        )
 
     def change(self):
         one, any_ = self.old("r"), self.old("rrgcb")
@@ -121,15 +128,20 @@ class Script:
         )
 
     def rearrange(self):
-        return "resource " + self.one(
-            lambda: f"group add {self.group()} {self.old('r')} {self.beside()}",
-            lambda: f"group remove {self.old('g')} {self.old('r')}",
-            lambda: f"ungroup {self.old('g')}",
-            lambda: f"clone {self.old('rg')} {self.maybe(self.new('c'))} {self.some(CLONE_META)}",
-            lambda: f"promotable {self.old('rg')} --force",
-            lambda: f"unclone {self.old('rgc')}",
-            lambda: f"delete {self.old('rrgcb')} --force",
-        )()
+        return (
+            "resource "
+            + self.one(
+                lambda: f"group add {self.group()} {self.old('r')} {self.beside()}",
+                lambda: f"group remove {self.old('g')} {self.old('r')}",
+                lambda: f"ungroup {self.old('g')}",
+                lambda: (
+                    f"clone {self.old('rg')} {self.maybe(self.new('c'))} {self.some(CLONE_META)}"
+                ),
+                lambda: f"promotable {self.old('rg')} --force",
+                lambda: f"unclone {self.old('rgc')}",
+                lambda: f"delete {self.old('rrgcb')} --force",
+            )()
+        )
 
     def refer(self):
         first, then = self.old("rgc"), self.old("rgc")

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 
 from hadoctor.source import Span
-from hadoctor.syntax.pcs import Invocation, Pair, Word
+from hadoctor.syntax.pcs import Invocation, Pair, Word, unquoted
 
+_WORD = re.compile(r"[^\s\\]+")
 MADE_UP = -2
 """The `name_start` of a word that is not in the text."""
 
@@ -69,3 +71,14 @@ def option(command: Invocation, name: str) -> Word | None:
 
 def spanning(first: Word, rest: Sequence[Word | Pair]) -> Span:
     return Span(first.at.source, first.at.start, (rest[-1] if rest else first).at.end)
+
+
+def name_of(command: Invocation) -> list[Word]:
+    """The words before the first argument, such as `resource op add`."""
+    source, options = command.at.source, [one.at for one in command.options.values()]
+    found = _WORD.finditer(source.text, command.program.at.end, command.words[0].at.start)
+    return [
+        Word(unquoted(one[0]), Span(source, *one.span()))
+        for one in found
+        if not any(at.start <= one.start() < at.end for at in options)
+    ]

@@ -58,7 +58,9 @@ def seconds(interval: str) -> int | None:
     return int(found[1]) * _UNITS[found[2]] if found and found[2] in _UNITS else None
 
 
-def from_agent(cib: Cib, primitive: Element, at: Span, *, only_monitor: bool) -> Iterator[Operation]:
+def from_agent(
+    cib: Cib, primitive: Element, at: Span, *, only_monitor: bool
+) -> Iterator[Operation]:
     """What pcs adds. There is always a monitor, but its times are unknown if the agent is."""
     cls, provider, type_ = (primitive.get(name) or "" for name in ("class", "provider", "type"))
     only_monitor = only_monitor or cls == "stonith"

@@ -9,7 +9,14 @@ from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents
 from hadoctor.model.pcs import operations
-from hadoctor.model.pcs.arguments import NotUnderstoodError, implied, in_order, pairs, sections
+from hadoctor.model.pcs.arguments import (
+    NotUnderstoodError,
+    implied,
+    in_order,
+    name_of,
+    pairs,
+    sections,
+)
 from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm
 from hadoctor.model.pcs.operations import CHECK_LEVEL, Operation
 from hadoctor.model.refusal import Topic
@@ -127,13 +134,13 @@ def is_device(resource: Element) -> bool:
 
 def note_topic(cib: Cib, given: Invocation, resource: Element, at: Span) -> None:
     """pcs 0.12 has `resource` commands only for services, and `stonith` ones only for devices."""
-    topic, *verb = (word.text for word in given.name)
+    topic, *verb = (word.text for word in name_of(given))
     if is_device(resource) == (topic == "stonith"):
         return
     kind, other = ("fence device", "stonith") if topic == "resource" else ("service", "resource")
     what = f"'pcs {topic} {' '.join(verb)}' for a {kind}"
     if " ".join(verb) in _IN_BOTH_TOPICS:
-        old = OldForm(given.name[0].at, what, "0.12", f"pcs {other} {' '.join(verb)}", other)
+        old = OldForm(name_of(given)[0].at, what, "0.12", f"pcs {other} {' '.join(verb)}", other)
     else:
         old = OldForm(at, what, "0.12", "a fence device on its own, with 'pcs stonith' commands")
     cib.notices.old_forms.append(old)

@@ -106,7 +106,9 @@ def _change(
         return bundle.first(tag) or cib.add(bundle, tag, at)
 
     for keyword, words, values, at in parts:
-        attributes: Attributes = {name.text: value if value.text else None for name, value, _ in values}
+        attributes: Attributes = {
+            name.text: value if value.text else None for name, value, _ in values
+        }
         if keyword == "container":
             cib.update(next(bundle.all(*_CONTAINERS)), attributes)
         elif keyword == "network" and (any(attributes.values()) or bundle.first(keyword)):

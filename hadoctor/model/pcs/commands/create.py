@@ -5,7 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.model.pcs import resources
-from hadoctor.model.pcs.arguments import NotUnderstoodError, needed, option, sections, spanning
+from hadoctor.model.pcs.arguments import (
+    NotUnderstoodError,
+    name_of,
+    needed,
+    option,
+    sections,
+    spanning,
+)
 from hadoctor.model.pcs.cib import Attributes, Cib, OldForm
 from hadoctor.model.pcs.commands import command
 from hadoctor.syntax.element import Element
@@ -75,7 +82,7 @@ def _note_old_forms(
         # With its old id, the constraints on the clone still fit.
         new = f"promotable {made.id}-master"
         note(OldForm(keyword.at, f"'{keyword.text}' in 'pcs resource create'", "0.10", new, new))
-    if group is not None and given.name[0].text == "stonith":
+    if group is not None and name_of(given)[0].text == "stonith":
         note(OldForm(group.at, "a fence device in a group", "0.12", "the device on its own"))
 
 

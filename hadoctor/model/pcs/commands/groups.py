@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.model.pcs import resources
-from hadoctor.model.pcs.arguments import NotUnderstoodError, needed, option
+from hadoctor.model.pcs.arguments import NotUnderstoodError, name_of, needed, option
 from hadoctor.model.pcs.cib import Cib, OldForm
 from hadoctor.model.pcs.commands import command
 from hadoctor.model.pcs.removal import remove_references
@@ -65,7 +65,7 @@ def master(cib: Cib, given: Invocation) -> None:
     last = second or first
     id_ = f"{inside.text}-master" if name is None else name.text
     new = f"promotable {inside.text} {id_}"
-    at = last.at._replace(start=given.name[1].at.start)
+    at = last.at._replace(start=name_of(given)[1].at.start)
     cib.notices.old_forms.append(
         OldForm(at, "'pcs resource master'", "0.10", f"pcs resource {new}", new)
     )
@@ -81,7 +81,7 @@ def _clone(
     if found is None:
         return
     meta = [*more.parameters, *more.meta]
-    made = resources.new_clone(cib, found, given.name[1], name, meta, given.at)
+    made = resources.new_clone(cib, found, name_of(given)[1], name, meta, given.at)
     for one in cib.mentions(found.id):
         if one.tag in ("rsc_location", "rsc_order", "rsc_colocation"):
             keys = _naming(one, found.id)

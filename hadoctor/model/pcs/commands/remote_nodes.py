@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.model.pcs import removal, resources
-from hadoctor.model.pcs.arguments import implied, in_order, needed, pairs, spanning
+from hadoctor.model.pcs.arguments import implied, in_order, name_of, needed, pairs, spanning
 from hadoctor.model.pcs.cib import Cib, OldForm
 from hadoctor.model.pcs.commands import command
 from hadoctor.model.pcs.resources import META
@@ -50,7 +50,7 @@ def _guest(cib: Cib, given: Invocation) -> tuple[Element | None, list[Pair]]:
 
 
 def _note_old_form(cib: Cib, given: Invocation, verb: str) -> None:
-    at, new = spanning(given.name[1], given.name), f"node {verb}"
+    at, new = spanning(name_of(given)[1], name_of(given)), f"node {verb}"
     old = OldForm(at, "'pcs cluster remote-node'", "0.10", f"pcs cluster {new}", new)
     cib.notices.old_forms.append(old)
 
