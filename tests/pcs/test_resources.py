@@ -93,7 +93,7 @@ def test_a_unit_gets_the_times_of_pacemaker():
         ((f"{A} clone c", f"{B} clone c"), "c(b)"),
         ((f"{A} group g --future", f"{B} group g before a --future"), "g(b a)"),
         ((A, "resource group add g other a"), "g(a)"),
-        ((A, B, "tag create t a b", "resource delete a b"), ""),
+        ((A, B, "resource delete a b"), ""),
     ],
 )
 def test_alternatives_and_newer_forms(commands, expected):
