@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate
 
@@ -94,15 +94,18 @@ class Agreement:
             return True
         if one.code in OF_ONE_WORD:
             return not self._unknown.touch(at.start, at.start)
+        own = self._needs(at)
+        for note, place in zip(one.finding.notes, notes, strict=True):
+            # Conditions may exclude each other, or keep a line to one round of its loop.
+            repeated = place == at and note.at != one.finding.at
+            if place and (repeated or not self._needs(place).items() <= own.items()):
+                return False
         places = [(place.start, place.end) for place in (at, *notes) if place]
-        # Two rounds of a loop have the same line, which a condition may keep to one of them.
-        repeated = any(
-            n == at and m.at != one.finding.at
-            for n, m in zip(notes, one.finding.notes, strict=True)
-        )
-        return not repeated and not any(
-            self._near.touch(*place) or self._unknown.touch(*place) for place in places
-        )
+        return not any(self._near.touch(*one) or self._unknown.touch(*one) for one in places)
+
+    def _needs(self, at: Span) -> dict[str, bool]:
+        branches = self._template.branches
+        return branches[max(0, bisect_right(branches, at.start, key=lambda one: one[0]) - 1)][1]
 
 
 def _named(finding: Finding, reading: Reading) -> Finding:

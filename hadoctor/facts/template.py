@@ -36,6 +36,8 @@ class Template(NamedTuple):
     readings: tuple[Reading, ...]
     literal: Subject | None
     """For a finished configuration: the text as its program would read it."""
+    branches: list[tuple[int, dict[str, bool]]]
+    """Where each piece of text begins, and the conditions that it is under."""
     unknown: Ranges
     """The words and values with placeholders, and the names that those may define."""
     near: Ranges

@@ -50,7 +50,7 @@ def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject 
             return found
         included = [(block.start, block.end) for block, _ in chosen]
         readings.append(Reading(found, filled, included, values.names))
-    return _subject(text, targets, readings, read)
+    return _subject(text, targets, readings, read, blocks or [])
 
 
 class _Text:
@@ -179,7 +179,9 @@ def _plain(text: str) -> str:
     return re.sub(r" ?\}\}", " }}", re.sub(r"\{\{ ?", "{{ ", text))
 
 
-def _subject(text: _Text, targets: Targets, readings: list[Reading], read: Read) -> Subject:
+def _subject(
+    text: _Text, targets: Targets, readings: list[Reading], read: Read, blocks: list[tags.Block]
+) -> Subject:
     source, kind = text.source, text.kind
     tagged = [tag for tag in text.tags if tag.kind == "value" and text.mask[tag.start] == UNKNOWN]
     answer = _answer(text, complete=bool(readings))
@@ -191,6 +193,7 @@ def _subject(text: _Text, targets: Targets, readings: list[Reading], read: Read)
         None if older else answer,
         tuple(readings),
         raw if isinstance(raw, Subject) else None,
+        [(one.start, one.needs) for one in tags.flat(blocks)],
         [*((hole.start, hole.end) for hole in text.holes), *undefined],
         [hole.around for hole in text.holes],
         incomplete,
@@ -228,7 +231,7 @@ def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]]
     strangers = any(
         _plain(re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", text.written(one)[:200])) not in ids
         if one.role is Role.WORD
-        else re.fullmatch(_FAR_REACHING, one.key)
+        else (text.kind != CONF and re.fullmatch(_FAR_REACHING, one.key))
         or (one.role is Role.PAIRS and _is_global(text.mask[one.around[0] : one.start][:80]))
         for one in text.holes
     )

@@ -9,8 +9,8 @@ from functools import lru_cache
 from hadoctor.inputs.language import CONF
 
 _BY_NAME = (
-    (r"ring", ("{round}",)),
-    (r"(?:ring|link)number", ("{round}",)),
+    (r"ring|ringnumber|linknumber", ("{link}",)),
+    (r"transport", ("knet", "udpu", "udp")),
     (r"nodeid", ("{n}", "1{n}", "2{n}", "3{n}")),
     (r"version", ("2",)),
     (r"expected_votes", ("2", "3", "1", "5")),
@@ -23,7 +23,7 @@ _BY_NAME = (
     (r"ip|ipaddr|addr|ipv4|host_list", ("10.{reading}.1.{n}",)),
     (r"cidr_netmask", ("24", "16")),
     (r"score", ("INFINITY", "100", "-INFINITY", "-50")),
-    (r"interval", ("1{n}s", "6{n}s", "2{n}s", "12{n}s")),
+    (r"interval", ("1{n}s", "0", "6{n}s", "12{n}s")),
     (r"timeout", ("600s", "20s", "3600s", "90s")),
     (r"fstype", ("xfs", "gfs2", "nfs", "ext4")),
     (r"device|directory|config(?:file)?|binfile|datadir|logfile", ("/path{reading}/{n}",)),
@@ -86,7 +86,10 @@ class StandIns:
         # Two switches are not always on or off together.
         turn = (self.reading, self.reading // 2, self.reading + self.reading // 2)[number % 3]
         chosen = choices[(turn if len(choices) == 2 else self.reading) % len(choices)]
-        return chosen.format(n=number, reading=self.reading + 201, round=(0, *rounds)[-1])
+        link = (
+            rounds[-1] if rounds else (number - 1) * (self.reading % 2 + 1) % 8 + self.reading % 2
+        )
+        return chosen.format(n=number, reading=self.reading + 201, link=link)
 
     def word(self, text: str, rounds: tuple[int, ...], *, name: bool) -> str:
         """`name`: it only names something, so a message may quote the placeholder instead."""

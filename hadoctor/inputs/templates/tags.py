@@ -11,7 +11,7 @@ SILENT = "\x02"
 """Covers a tag that prints nothing, in a masked text."""
 DEEPEST = 64
 """The most conditions and loops around one line."""
-MOST_READINGS = 16
+MOST_READINGS = 20
 _ROUNDS = (2, 3, 1, 4)
 
 _OPENS = re.compile(r"\{[{%]|(?<!\$)\{#|<%")
@@ -54,8 +54,9 @@ def tags(text: str) -> Iterator[Tag]:
         if found[0] == "{#" or body[0] == "#":
             yield Tag(start, at, "silent")
         elif body[0] == "=" or (found[0] == "{{" and not re.fullmatch(_GO, code)):
-            comment = re.match(r"ansible_managed\b|.*\| ?comment\b", code)
-            yield Tag(start, at, "silent" if comment else "value")
+            comment = re.match(r"\S*(?:managed|header|banner)\w*(?:$| ?\|)|.*\| ?comment\b", code)
+            alone = not text[max(0, start - 80) : start].rpartition("\n")[2]
+            yield Tag(start, at, "silent" if comment and alone else "value")
         else:
             yield Tag(start, at, *_kind(code))
 
@@ -144,28 +145,29 @@ def blocks(found: list[Tag], size: int) -> list[Block] | None:
     return stack[0].blocks if len(stack) == 1 else None
 
 
-def _flat(found: list[Block]) -> Iterator[Block]:
+def flat(found: list[Block]) -> Iterator[Block]:
     for block in found:
-        yield from [block] if block.body is None else _flat(block.body)
+        yield from [block] if block.body is None else flat(block.body)
 
 
 def choices(found: list[Block], least: int) -> list[Needs]:
     """Which conditions hold in each reading. The first ones hold all, none and every other; further
-    ones are added until each branch is in two."""
-    branches = list({tuple(one.needs.items()): one.needs for one in _flat(found)}.values())
+    ones are added in pairs that differ in all they can, until each branch is in two."""
+    branches = list({tuple(one.needs.items()): one.needs for one in flat(found)}.values())
     names = list(dict.fromkeys(name for needs in branches for name in needs))
     least = max(least, min(8, 2 + 2 * max(0, len(names) - 1).bit_length()))
     chosen: list[Needs] = []
     seen: Counter[int] = Counter()
+    wanted: Needs = {}
     for number in range(MOST_READINGS):
-        wanted: Needs = {}
-        if number >= least:
+        if number >= least and number % 2 == 0:
+            wanted = {}
             for needs in (one for n, one in enumerate(branches) if seen[n] < 2):
                 if all(wanted.get(name, holds) == holds for name, holds in needs.items()):
                     wanted |= needs
             if not wanted:
                 break
-        bit = number // 2 - 1
+        bit = number // 2 - 1 if number < least else -1
         holds = {x: ((n >> bit if bit >= 0 else 0) + number) % 2 == 0 for n, x in enumerate(names)}
         chosen.append(holds | wanted)
         seen.update(n for n, one in enumerate(branches) if one.items() <= chosen[-1].items())
