@@ -65,7 +65,7 @@ CASES = [
 
 @pytest.mark.parametrize(("target", "row"), CASES)
 def test_verdict(target: str, row: dict[str, Any]) -> None:
-    report = check((CORPUS / row["file"]).read_bytes(), target=target)
+    report = as_loaded(row["file"], target)
     assert not report.broken
     assert not report.unreadable
     if (target, row["file"]) in OTHER_NODE:
@@ -78,7 +78,14 @@ def test_verdict(target: str, row: dict[str, Any]) -> None:
 def test_verdict_of_a_later_patch_release(row: dict[str, Any]) -> None:
     if row["file"] in CHANGED_SINCE:
         pytest.skip(CHANGED_SINCE[row["file"]])
-    agree(check((CORPUS / row["file"]).read_bytes()), row)
+    agree(as_loaded(row["file"]), row)
+
+
+def as_loaded(file, target=None):
+    """Anywhere else, a text with control tags is a template that the daemon never reads."""
+    data = (CORPUS / file).read_bytes()
+    name = "/etc/corosync/corosync.conf" if b"{%" in data else "corosync.conf"
+    return check(data, name=name, target=target)
 
 
 def agree(report: Any, row: dict[str, Any]) -> None:

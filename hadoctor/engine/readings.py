@@ -22,8 +22,8 @@ OF_ONE_WORD = frozenset(
 """The rules that judge a word on its own: more options next to it change nothing."""
 OF_ONE_STATEMENT = OF_ONE_WORD | frozenset(
     """
-    CON001 COR002 COR003 COR019 OPS002 OPS004 OPS005 OPS007 OPS008 PCM001 PCM007 PCM011 PCM012 PCM025
-    PCM026 PCM270 RES002 RES019
+    CON001 COR002 COR003 COR019 OPS002 OPS004 OPS005 OPS007 OPS008 PCM001 PCM007 PCM011 PCM012 PCM023
+    PCM025 PCM026 PCM270 RES002 RES019
     """.split()
 )
 """Those whose findings stay if the file has more statements, or refers to other things."""

@@ -93,6 +93,10 @@ def test_misspelt_key(more):
     text = conf("{{ name }}", more)
     (one,) = serious(text, "corosync.conf.j2")
     assert (one.code, one.finding.at.text) == ("COR005", "tokn")
+
+
+def test_fix_corrects_only_the_word():
+    text = conf("{{ name }}", "{% if slow %}\ntokn: {{ token }}\n{% endif %}")
     assert fixed(text.encode(), "corosync.conf.j2") == text.replace("tokn", "token").encode()
 
 
@@ -136,7 +140,7 @@ def test_nothing_is_missing_if_lines_are_unknown(rest):
 )
 def test_undefined_member(text, undefined):
     found = serious(CLUSTER + text, "web.crm.j2")
-    assert [one.finding.at.text for one in found if one.code == "PCM012"] == undefined
+    assert [one.finding.at.text for one in found if one.code == "PCM023"] == undefined
 
 
 @pytest.mark.parametrize(

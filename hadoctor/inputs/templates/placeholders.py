@@ -61,7 +61,7 @@ class Hole(NamedTuple):
 def placeholders(text: str, kind: str, found: list[Tag]) -> list[tuple[int, int]]:
     """Those outside comments, in order."""
     places = [(tag.start, tag.end) for tag in found if tag.kind == "value"]
-    comment = _COMMENTS.get(kind, r"^[ \t]*#.*")
+    comment = _COMMENTS.get(kind, rf"^[ \t{SILENT}]*#.*")
     styles = _STYLES.get(kind, rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}")
     plain = covered(text, places)
     places, starts = [], dict(places)
@@ -117,7 +117,9 @@ def _in_conf(mask: str) -> Iterator[Hole]:
             name = re.sub(f"{UNKNOWN}+", "X", key.strip(f" \t{SILENT}"))
             role = Role.VALUE if name == "ringX_addr" else Role.WORD
             yield Hole(start, start + len(key), role, around, "ring" * (role is Role.VALUE))
-            yield Hole(start + len(key) + 1, end, Role.VALUE, around, name)
+            yield Hole(
+                start + len(key) + 1, end, Role.VALUE, around, re.sub(r"^ring\d_", "ringX_", name)
+            )
         elif "{" in key:
             yield Hole(start, start + key.index("{"), Role.WORD, around)
             yield Hole(start + key.index("{") + 1, end, Role.LINES, around)
@@ -149,7 +151,8 @@ def _in_words(mask: str, kind: str) -> Iterator[Hole]:
         if found["word"] and found[0].strip(SILENT):
             words.append(found)
         elif found["end"] and words:
-            yield from _in_statement(words, kind)
+            comment = (n for n, one in enumerate(words) if n and kind == PCS and one[0][0] == "#")
+            yield from _in_statement(words[: next(comment, None)], kind)
             words = []
 
 

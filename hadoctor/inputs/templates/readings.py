@@ -153,7 +153,13 @@ class _Text:
         word = values.word(_plain(text), rounds, name=hole.role in (Role.ID, Role.WORD))
         return f"{word}=1" if hole.role is Role.PAIRS else word
 
-    def ids(self) -> set[str]:
+    def is_defined(self, hole: Hole) -> bool:
+        """Whether a word refers to an id with the same placeholders."""
+        name = re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", self.written(hole)[:200])
+        return hole.role is Role.WORD and _plain(name) in self._ids
+
+    @cached_property
+    def _ids(self) -> set[str]:
         return {_plain(self.written(hole)) for hole in self.holes if hole.role is Role.ID}
 
     def may_define(self) -> Callable[[str], bool]:
@@ -195,7 +201,7 @@ def _subject(
         raw if isinstance(raw, Subject) else None,
         [(one.start, one.needs) for one in tags.flat(blocks)],
         [*((hole.start, hole.end) for hole in text.holes), *undefined],
-        [hole.around for hole in text.holes],
+        [hole.around for hole in text.holes if not text.is_defined(hole)],
         incomplete,
         rendered=not text.finished and (bool(text.control) or is_template(source.name)),
     )
@@ -225,16 +231,9 @@ def _subject(
 def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]], bool]:
     """The undefined names that a placeholder may define, and whether the text may have more in it
     than the readings show."""
-    ids = text.ids()
     more = any(one.role is Role.LINES for one in text.holes)
     more |= any(tag.kind == "include" for tag in text.control)
-    strangers = any(
-        _plain(re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", text.written(one)[:200])) not in ids
-        if one.role is Role.WORD
-        else (text.kind != CONF and re.fullmatch(_FAR_REACHING, one.key))
-        or (one.role is Role.PAIRS and _is_global(text.mask[one.around[0] : one.start][:80]))
-        for one in text.holes
-    )
+    strangers = any(_reaches_out(one, text) for one in text.holes)
     if text.kind == CONF:
         return [], more or strangers
     from hadoctor.facts.pacemaker import PacemakerFile
@@ -255,9 +254,14 @@ def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]]
     return doubtful, more or strangers or bool(doubtful)
 
 
-def _is_global(statement: str) -> bool:
-    """Whether more options in a statement can change what the others mean."""
-    return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", statement))
+def _reaches_out(hole: Hole, text: _Text) -> bool:
+    """Whether what a placeholder stands for can change the meaning of other statements."""
+    if hole.role is Role.WORD:
+        return not text.is_defined(hole)
+    if hole.role is Role.PAIRS:
+        start = text.mask[hole.around[0] : hole.around[0] + 80].lstrip(tags.SILENT)
+        return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start))
+    return text.kind != CONF and bool(re.fullmatch(_FAR_REACHING, hole.key))
 
 
 def _answer(text: _Text, *, complete: bool) -> Finding | Unchecked:
