@@ -56,8 +56,8 @@ def _restored(
     if isinstance(subject, Input) or data == found.data:
         return subject
     template = subject.facts.get(Template)
-    if isinstance(template, Template) and template.rendered:
-        return subject  # Its tags may look like alterations.
+    if isinstance(template, Template) and (template.rendered or found.kind == CONF):
+        return subject  # Tags may look like alterations, and placeholders are the first thing to fix.
     return altered.with_cause(subject, file, found.alterations, characters)
 
 

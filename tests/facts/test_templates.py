@@ -171,6 +171,10 @@ def test_own_file_is_judged_as_the_daemon_reads_it():
     assert "COR270" not in codes(conf("<NAME>"), "/etc/corosync/corosync.conf")
 
 
+def test_altered_text_with_placeholders_fails():
+    assert codes(conf("<NAME>").encode("utf-16"), "corosync.conf") == ["COR270"]
+
+
 def test_suppression():
     text = conf("{{ name }}", "# hadoctor: ignore[COR005]\n    tokn: 5000")
     report = hadoctor.check(text=text, name="corosync.conf.j2")
