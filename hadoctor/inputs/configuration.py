@@ -57,7 +57,8 @@ def _restored(
         return subject
     template = subject.facts.get(Template)
     if isinstance(template, Template) and (template.rendered or found.kind == CONF):
-        return subject  # Tags may look like alterations, and placeholders are the first thing to fix.
+        # Tags may look like alterations, and placeholders are the first thing to fix.
+        return subject
     return altered.with_cause(subject, file, found.alterations, characters)
 
 

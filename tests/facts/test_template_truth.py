@@ -8,6 +8,9 @@ from pathlib import Path
 import pytest
 
 import hadoctor
+from hadoctor.convert import convert
+from hadoctor.source import Source
+from hadoctor.target import DEFAULTS
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 FILES = sorted(
@@ -64,6 +67,15 @@ def test_placeholders_add_no_finding(seed):
     text = path.read_text()
     template = with_placeholders(text, VALUES[path.suffix], dice)
     name = f"templates/{path.name}"
+    assert found(template, name) <= found(text, name, notes=True), template
+
+
+@pytest.mark.parametrize("seed", range(EXAMPLES // 3))
+def test_placeholders_add_no_finding_in_xml(seed):
+    dice = random.Random(seed)
+    path = dice.choice([one for one in FILES if one.suffix == ".crm"])
+    text = convert(Source(path.name, path.read_bytes()), "crm", "cib", DEFAULTS).text
+    template, name = with_placeholders(text, VALUES[".xml"], dice), "templates/cib.xml"
     assert found(template, name) <= found(text, name, notes=True), template
 
 

@@ -32,6 +32,7 @@ _WORDS = re.compile(
     r"""|"(?:[^"\\\n]|\\(?s:.))*"|'[^'\n]*'|["'])+)"""
 )
 _ATTRIBUTE = r"""(?<![\w:-])([\w:-]+)\s*=\s*("[^"]*"|'[^']*')"""
+_NEXT_RESOURCE = re.compile(r"</?(?:primitive|template)\b|\Z")
 _DEFINES = (
     "primitive rsc_template group clone ms master bundle location colocation order tag rsc_ticket"
 ).split()
@@ -134,15 +135,24 @@ def _in_xml(mask: str) -> Iterator[Hole]:
             continue
         start, attributes = tag.start(), list(re.finditer(_ATTRIBUTE, tag[0]))
         name = next((one[2][1:-1] for one in attributes if one[1] == "name"), "")
+        resource = _end_of_resource(mask, tag) if _NEXT_RESOURCE.match(tag[0]) else 0
         for one in attributes:
             role = Role.ID if one[1] == "id" else Role.WORD if one[1] in _REFERS else Role.VALUE
             role = Role.WORD if role is Role.ID and tag[0].startswith("<resource_ref") else role
             key = name if one[1] == "value" else one[1]
             around = tag.span() if one[1] == "value" else (start + one.start(), start + one.end())
+            if role is Role.WORD and resource:
+                around = start, resource
             yield Hole(start + one.start(2), start + one.end(2), role, around, key)
         rest = re.sub(_ATTRIBUTE, lambda one: " " * len(one[0]), tag[0])
         for one in re.finditer(f"{UNKNOWN}+", rest):
             yield Hole(start + one.start(), start + one.end(), Role.LINES, tag.span())
+
+
+def _end_of_resource(mask: str, tag: re.Match[str]) -> int:
+    """All of its parameters and operations depend on its agent."""
+    found = _NEXT_RESOURCE.search(mask, tag.end())
+    return tag.end() if tag[0].endswith("/>") or not found else found.start()
 
 
 def _in_words(mask: str, kind: str) -> Iterator[Hole]:

@@ -86,9 +86,7 @@ class StandIns:
         # Two switches are not always on or off together.
         turn = (self.reading, self.reading // 2, self.reading + self.reading // 2)[number % 3]
         chosen = choices[(turn if len(choices) == 2 else self.reading) % len(choices)]
-        link = (
-            rounds[-1] if rounds else (number - 1) * (self.reading % 2 + 1) % 8 + self.reading % 2
-        )
+        link = rounds[-1] if rounds else (number + self.reading) % 8
         return chosen.format(n=number, reading=self.reading + 201, link=link)
 
     def word(self, text: str, rounds: tuple[int, ...], *, name: bool) -> str:
