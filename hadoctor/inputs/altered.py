@@ -8,7 +8,8 @@ from hadoctor.facts.kinds import AlteredConf
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import Subject, never
 from hadoctor.finding import Blocks, Edit, Finding, Fix, Severity, guided
-from hadoctor.inputs.language import CIB, CONF, NOTATIONS
+from hadoctor.inputs import embedded
+from hadoctor.inputs.language import CIB, CONF, CRM, NOTATIONS
 from hadoctor.inputs.restore import Alteration, restore
 from hadoctor.inputs.typography import SOFT_HYPHEN, Typeset, invisible_in_value
 from hadoctor.model.corosync import CorosyncFile
@@ -143,9 +144,10 @@ def _is_well_formed(data: bytes) -> bool:
 def _errors(data: bytes, targets: Targets) -> int:
     from hadoctor.model.crm.load import load
 
+    source = Source("", data)
+    parts = embedded.parts(source) or [embedded.Part(source, CRM)]
+    loaded = (load(part.source, targets) for part in parts if part.kind == CRM)
     try:
-        return sum(
-            one.refused and not one.missing for one in load(Source("", data), targets).refusals
-        )
+        return sum(one.refused and not one.missing for text in loaded for one in text.refusals)
     except TooLargeError:
         return len(data)

@@ -223,8 +223,6 @@ def _identify(name: str, text: str) -> Recognised:
         kind = CONF
     elif named == CONF and "{" not in text and _is_crm(text[:_ENDS]):
         kind = CRM
-    elif kind == CONF and foreign.around(base, text) and _runs_crm(text):
-        kind = CRM  # a script that also writes a corosync.conf
     if not kind:
         return Recognised("", foreign.other_file(base, text))
     other = "" if named else foreign.around(base, text, commands=NOTATIONS[kind].commands)

@@ -69,6 +69,10 @@ _PROMPT = (
     r"(?m)^(?:\[[\w.-]+@[^\]\n]{1,80}\] ?[$#]|[\w.-]+@[\w.-]+(?:[: ][~/][^\s$#]*)? ?[$#%>]"
     r"|[\w.-]+:[~/][^\s$#]* ?[$#]|(?:ba)?sh-[\d.]+[$#]|PS [A-Z]:[^>\n]*>|\$)(?: [^\r\n]*|(?=\r?$))"
 )
+_SESSION = (
+    r"(?m)^(?![ \t]*#).{0,200}\b(?:crm(?:\(| (?!.{0,80}\b(?:show|status)\b))"
+    r"|pcs .{0,80}\b(?:create|set|setup|add|update|then|with|prefers|avoids)\b)"
+)
 _SEPARATOR = "\xe2\x80[\xa8\xa9]|\xc2\x85"
 _BOX = "\xe2\x94[\x80-\xbf]"
 _PREFIXES = (
@@ -103,10 +107,8 @@ def restore(data: bytes) -> Restored:
     ):
         return _xml(found)
     found = found.then(Alteration.HTML, _from_html(found.text))
-    # The reader of crm text needs the commands of a session, in whichever block they are.
-    if not re.search(
-        r"(?m)^(?![ \t]*#).{0,200}\bcrm(?:\(| (?!.{0,80}\b(?:show|status)\b))", found.text[:_HEAD]
-    ):
+    # The commands of a session are needed, in whichever block they are.
+    if not re.search(_SESSION, found.text[:_HEAD]):
         found = found.then(Alteration.FENCE, _unfenced(found.text))
         if not re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", found.text[:_HEAD]):
             found = found.then(Alteration.PROMPT, replaced(_PROMPT, "", found.text))
@@ -161,7 +163,7 @@ def _without_reply(text: str) -> str:
     head = text[:_HEAD]
     quoted, others = (len(re.findall(one, head)) for one in (r"(?m)^>(?!>{6})", r"(?m)^[^>\r\n]"))
     # The shell also shows '>' while it reads a command of several lines.
-    typed = re.search(r"(?m)^[^>\n].{0,200}(?:\bcrm[ (]|\\\r?$)", head)
+    typed = re.search(r"(?m)^[^>\n].{0,200}(?:\b(?:crm|pcs)[ (]|\\\r?$)", head)
     introduced = re.search(r":\s*\n>.*\n>", head[:4096])
     if not re.search(r"wrote:\s+>", head[:4096]) and (
         typed or not (introduced or quoted > others + 1)

@@ -7,10 +7,12 @@ may be meant that way. Texts have one character per byte, as everywhere.
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from functools import cache
 
 from hadoctor.inputs.restore import replaced
 from hadoctor.model.stray_text import look_alikes
+from hadoctor.syntax.derived import Piece
 
 SOFT_HYPHEN = "\xc2\xad"
 _CHARACTER = r"\xc2[\x80-\xbf]|[\xe2\xe3\xef][\x80-\xbf]{2}"
@@ -93,6 +95,22 @@ class Typeset:
         meant, name = _known()[character]
         self._names[name] = None
         return self._soft_hyphen if character == SOFT_HYPHEN else meant
+
+
+def plain_pieces(command: Piece) -> Iterator[Piece]:
+    """A command line with plain characters outside its quoted values."""
+    text, done = command.text, 0
+    for found in re.finditer(rf"""\"[^"\n\xe2]*"|'[^'\n\xe2]*'|({_CHARACTER})""", text):
+        if found[1] in _known():
+            start, end = found.span()
+            # Word processors make one dash of the two hyphens of a long option.
+            long = re.match(rf"\s(?:{_DASH})(?!inf)[a-z]{{2}}", text[start - 1 : end + 3])
+            yield Piece(text[done:start], command.start + done, command.start + start)
+            yield Piece(
+                "--" if long else _known()[found[1]][0], command.start + start, command.start + end
+            )
+            done = end
+    yield Piece(text[done:], command.start + done, command.end)
 
 
 def invisible_in_value(text: str) -> bool:

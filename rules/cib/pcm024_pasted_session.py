@@ -46,7 +46,7 @@ def pasted_session(file: PacemakerFile) -> Findings:
             why="'crm configure load' does not take commands such as this one",
         )
         return
-    script = file.source.data.startswith(b"#!") or file.source.name.endswith(".sh")
+    script = file.source.file.data.startswith(b"#!") or file.source.name.endswith((".sh", ".bash"))
     # A script is for another shell, which runs the commands in it; comments load as nothing.
     refused = not (script or file.commented or file.source.name.endswith((".txt", ".md")))
     yield Finding(

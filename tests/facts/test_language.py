@@ -98,7 +98,7 @@ FOREIGN = {
         b"- copy:\n    content: |\n      totem {\n        version: 2\n      }\n",
         "embedded",
     ),
-    "install.sh": (b"#!/bin/sh\ncat >x <<E\ntotem {\n}\nE\n", "embedded"),
+    "install.sh": (b"#!/bin/sh\necho '\ntotem {\n}' >>x\n", "embedded"),
     "haproxy.cfg": (
         b"global\n    user haproxy\n    group haproxy\n    daemon\n    maxconn 9\n",
         "",

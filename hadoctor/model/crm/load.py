@@ -12,7 +12,7 @@ from hadoctor.model.cib.schemas import newest, number_of
 from hadoctor.model.crm.assemble import assemble
 from hadoctor.model.crm.dialect import Dialect, lists_of
 from hadoctor.model.crm.read import faults, read
-from hadoctor.model.crm.session import Unwrapped, unwrap
+from hadoctor.model.crm.session import Unwrapped, lost_words, unwrap
 from hadoctor.model.refusal import MOST_REFUSALS, Refusal, Stage, Topic
 from hadoctor.source import Source, Span
 from hadoctor.syntax.crm import Script, parse
@@ -129,8 +129,6 @@ def _count(statement: Element, budget: Budget) -> None:
 def _lost_word(statement: Span, expanded: dict[int, bool]) -> Refusal | None:
     if not expanded or statement.line not in expanded:
         return None
-    from hadoctor.model.crm.command_line import lost_words
-
     return next(lost_words(statement, document=expanded[statement.line]), None)
 
 

@@ -1,9 +1,12 @@
-"""Pasted shell sessions: statements with the wrappings that tutorials and terminals add.
+"""Sessions of the crm shell: statements with what is typed around them.
 
-    crm configure primitive vip IPaddr2 params ip=10.0.0.9      a command line, with or without sudo
+    crm configure primitive vip IPaddr2 params ip=10.0.0.9      a command line
     crm(live/node1)configure# property stonith-enabled=false    a session, with its prompt
-    crm configure <<EOF … EOF                                   a here-document
+    crm configure <<EOF … EOF                                   standard input
     property … / commit                                         a batch for `crm configure < FILE`
+
+`inputs/embedded/script.py` brings scripts and pasted text into this form, without anything else of the
+POSIX shell than its quotes.
 
 `crm configure load` does not accept such a text, but the statements in it are read all the same.
 Wrappings are replaced by blanks, so that all positions stay valid. Text without wrappings is not
@@ -18,7 +21,9 @@ from copy import copy
 from typing import NamedTuple
 
 from hadoctor.model.crm.kinds import KINDS
+from hadoctor.model.refusal import Refusal, Stage
 from hadoctor.source import Source, Span, suggest
+from hadoctor.syntax.derived import origin
 
 COMMANDS = frozenset(
     "assist bye cd cib cibstatus commit default-timeouts delete down edit end erase exit filter"
@@ -32,27 +37,25 @@ KEYWORDS = frozenset(kind.keyword for kind in KINDS.values()) | {
 }
 
 _ANSI = re.compile(rb"\x1b\[[0-9;?]*[A-Za-z]|\x1b\([A-Z0-9]")
-_CRM_PROMPT = r"crm\([^()\s]*\)[\w/ ]*\#[ \t]*"
-_SHELL_PROMPT = r"(?:\[[^\]\n]{1,80}\]|[\w.@~:/()-]{1,80}(?:[ ][\w.~/-]{1,80})?)?[ ]?[$%>\#][ \t]+"
-_SUDO = r"(?:(?:if|then|else|do|!)[ \t]+){0,2}(?:sudo(?:[ \t]+-\S+)*[ \t]+)?(?:/usr/s?bin/)?"
+CRM_PROMPT = r"crm\([^()\s]*\)[\w/ ]*\#[ \t]*"
 _WITH_VALUE = r"(?-i:-[fcDHXol])[ \t]+\S+"
 # The lookaheads leave only one way to match `-f -f -f`; a hostile line would take forever otherwise.
 _OPTIONS = rf"(?:[ \t]+(?:{_WITH_VALUE}|(?!{_WITH_VALUE})-\S+)(?!\S))*(?![ \t]+-\S)"
 _CONFIGURE = r"[ \t]+(?:cfg|conf(?:i(?:g(?:u(?:r(?:e)?)?)?)?)?)(?=[ \t\\]|$)[ \t]*"
 _LINE = re.compile(
-    rf"[ \t]*(?:(?P<crm>{_CRM_PROMPT})(?:{_SUDO}crm{_OPTIONS}{_CONFIGURE})?"
-    rf"|(?P<shell>{_SHELL_PROMPT})?{_SUDO}crm(?={_OPTIONS}[ \t\\]|{_OPTIONS}$)"
-    rf"(?P<configure>{_OPTIONS}{_CONFIGURE})?)",
+    rf"[ \t]*(?:(?P<crm>{CRM_PROMPT})(?:(?:sudo )?crm{_OPTIONS}{_CONFIGURE})?"
+    rf"|crm(?={_OPTIONS}[ \t\\]|{_OPTIONS}$)(?P<configure>{_OPTIONS}{_CONFIGURE})?)",
     re.IGNORECASE,
 )
-_MOST_ON_A_LINE = 100
-_CRM = re.compile(r"\bcrm\b")
-_HERE = re.compile(r"<<-?[ \t]*['\"]?(\w+)")
+_INPUT = re.compile(r" <<('?)EOF\1$")
 _CONFIGURE_ALONE = re.compile(_CONFIGURE.removeprefix(r"[ \t]+"), re.IGNORECASE)
 _BEGINNING = re.compile(r"(?m)\\\s*\n[^\n\\]*|^[ \t]*([A-Za-z_-]+)(?!\S)")
 """The first word of a line, unless the line continues another."""
 _LOGICAL = re.compile(r"(?s).*?(?:(?<![\\\r])(?=\r?\n)|\Z)")
 _FIRST = re.compile(r"[^\s\\]+")
+_VARIABLE = r"(?P<lost>\$(?:role|id-ref|id)(?==))"
+_LOST = rf"""\\.|'[^']*'|"[^"$]*"|{_VARIABLE}|(?<!\S)(?P<comment>#(?:uname|kind|id|site-name)\b)"""
+_LOST_IN_DOCUMENT = rf"\\.|{_VARIABLE}"
 
 
 class Unwrapped(NamedTuple):
@@ -78,15 +81,31 @@ def unwrap(source: Source) -> Unwrapped:
         plain = Source(source.name, _ANSI.sub(b"", source.data))
         colours = Span(plain, found.start(), min(found.start() + 1, len(plain.data)))
         source = plain
-    for root_prompt in (False, True) if b"crm" in source.data else ():
-        masked = _Masked(source, root_prompt=root_prompt)
-        # A single comment that mentions the command does not make a session.
-        if masked.at is not None and (masked.wrappings > 1 or not root_prompt):
+    if b"crm" in source.data and any(map(_LINE.match, _lines(source.text))):
+        masked = _Masked(source)
+        if masked.at is not None:
             at = _reading(source, masked.text).span(*masked.at)
-            return Unwrapped(at.source, at, root_prompt, colours, expanded=tuple(masked.expanded))
-        if masked.statements:
-            break
+            comments = origin(at).text.startswith("#")
+            return Unwrapped(at.source, at, comments, colours, expanded=tuple(masked.expanded))
     return _batch(source)._replace(colours=colours)
+
+
+def statement_of(command: str) -> str:
+    """What follows `crm configure` on a command line."""
+    match = _LINE.match(command)
+    return command[match.end() :].strip() if match and match["configure"] else ""
+
+
+def lost_words(statement: Span, *, document: bool) -> Iterator[Refusal]:
+    """Words of the crm language that mean something else to a POSIX shell. `document`: the statement
+    is in a here-document."""
+    source, start, end = statement
+    pattern = re.compile(_LOST_IN_DOCUMENT if document else _LOST)
+    for match in pattern.finditer(source.text, start, end):
+        if match.lastgroup:
+            what = "a variable and removes it" if match["lost"] else "the start of a comment"
+            message = f"the shell takes '{match[0]}' for {what}"
+            yield Refusal(Stage.SYNTAX, message, source.span(*match.span()), f"\\{match[0]}")
 
 
 def _reading(source: Source, text: str) -> Source:
@@ -117,25 +136,17 @@ def _batch(source: Source) -> Unwrapped:
 
 
 class _Masked:
-    """A text with blanks instead of wrappings. `root_prompt`: a `#` before `crm` is a prompt, not a
-    comment."""
+    """A text with blanks instead of wrappings."""
 
-    def __init__(self, source: Source, *, root_prompt: bool) -> None:
-        self.root_prompt = root_prompt
+    def __init__(self, source: Source) -> None:
         self.at: tuple[int, int] | None = None
-        self.wrappings = 0
-        self.statements = 0
-        """Statements without a wrapping."""
-        self.marker = ""
+        self.input = False
+        """Whether the lines are standard input."""
         self.literal = False
-        """Whether the marker of the here-document is quoted."""
+        """Whether the marker of that here-document is quoted."""
         self.command = False
         """Whether the current statement is on the command line of a POSIX shell."""
         self.expanded: list[tuple[int, bool]] = []
-        self.script = source.data.startswith(b"#!") or source.name.endswith(".sh")
-        self.wrapped = any(
-            self._wrapping(line) or _here_document(line) for line in _lines(source.text)
-        )
         self.text = "".join(self._lines(source.text))
 
     def _lines(self, text: str) -> Iterator[str]:
@@ -150,79 +161,38 @@ class _Masked:
                 self.command = False
                 new = self._line(line, at)
                 hidden = not new.strip() and bool(line.strip())
-                hidden = hidden and not (self.command and line.split()[-2].lower() == "configure")
-            if self.command or (self.marker and not self.literal):
+            if self.command or (self.input and not self.literal):
                 self.expanded.append((number, not self.command))
-            if self.command:
-                new, cut = self._commands(new)
-                hidden = hidden or cut
             yield new
             continued = line.rstrip().endswith("\\")
             at += len(line)
 
-    def _commands(self, line: str) -> tuple[str, bool]:
-        """Only the statements on a command line, and whether it ends with something else."""
-        from hadoctor.model.crm.command_line import end_of_command
-
-        done = ""
-        for _ in range(_MOST_ON_A_LINE):
-            end = end_of_command(line)
-            done, line = done + line[:end], line[end:]
-            between = re.match(r";|&&", line)
-            match = _LINE.match(line, between.end()) if between else None
-            if match is None or match["configure"] is None:
-                break
-            # Another statement on the same line counts as a line of its own.
-            done += "\n".rjust(match.end())
-            line = self._statement(line[match.end() :])
-        return done + _blank(line), bool(line)
-
     def _line(self, line: str, at: int) -> str:
-        if self.marker and line.strip() == self.marker:
-            self.marker = ""
+        if self.input and line.strip() == "EOF":
+            self.input = False
             return _blank(line)
-        here = None if self.marker else _here_document(line)
-        match = None if self.marker else self._wrapping(line)
-        if match is None and here is None:
+        match = None if self.input else _LINE.match(line)
+        if match is None:
             return self._bare(line)
-        self.wrappings += 1
-        if self.at is None:
-            start = len(line) - len(line.lstrip())
-            end = match.end() if match is not None else len(line.rstrip())
-            self.at = (at + start, at + max(end, start))
-        if match is None or here is not None:
-            self.marker = here[1] if here is not None else ""
-            self.literal = here is not None and bool(re.search("['\"]", here[0]))
-            return _blank(line)
-        if match["crm"] is None and match["configure"] is None:
+        self.at = self.at or (at + len(line) - len(line.lstrip()), at + match.end())
+        if here := _INPUT.search(line):
+            self.input, self.literal = True, bool(here[1])
+        if here or (match["crm"] is None and match["configure"] is None):
             return _blank(line)
         self.command = match["crm"] is None
         return _blank(line[: match.end()]) + self._statement(line[match.end() :])
-
-    def _wrapping(self, line: str) -> re.Match[str] | None:
-        match = _LINE.match(line)
-        if match is not None and (match["shell"] or "").strip() == "#" and not self.root_prompt:
-            return None
-        return match
 
     def _bare(self, line: str) -> str:
         """A line without wrapping; between wrappings it can be a command or the output of one."""
         first = _FIRST.search(line)
         word = first[0].lower() if first else ""
-        if self.wrapped and not self.marker and _is_prose(line):
+        if not self.input and _is_prose(line):
             return _blank(line)
-        if word in KEYWORDS:
-            self.statements += self.at is None
-            return line
-        if not self.wrapped or not word:
-            return line
-        if self.script and not self.marker and "hadoctor" not in line.partition("#")[2]:
-            return _blank(line)
-        if word.startswith("#"):
+        if word in KEYWORDS or not word or word.startswith("#"):
             return line
         if _CONFIGURE_ALONE.match(line.lstrip()):
             return self._statement(line)
-        if word in COMMANDS or not (self.marker or suggest(word, list(KEYWORDS))):
+        if word in COMMANDS or not (self.input or suggest(word, list(KEYWORDS))):
             return _blank(line)
         return line
 
@@ -248,11 +218,6 @@ def _is_prose(line: str) -> bool:
     if first.lower() == "configure" and second.isalpha():
         return second not in KEYWORDS and "=" not in line and not suggest(second, list(KEYWORDS))
     return first[:1].isupper() and "=" not in line
-
-
-def _here_document(line: str) -> re.Match[str] | None:
-    """The end marker of a here-document for the shell, if the line starts one."""
-    return _HERE.search(line) if "<<" in line and _CRM.search(line) else None
 
 
 def _blank(text: str) -> str:

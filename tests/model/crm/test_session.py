@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.inputs import embedded
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import Loaded, load
 from hadoctor.source import Source
+from hadoctor.syntax.derived import origin
 from hadoctor.target import DEFAULTS
 
 
 def loaded(text: str) -> Loaded:
-    return load(Source("x.crm", text.encode()))
+    source = Source("x.crm", text.encode())
+    return load(next((part.source for part in embedded.parts(source)), source))
 
 
 def shown(text: str) -> str:
@@ -74,7 +77,7 @@ def test_a_comment_is_no_session() -> None:
 def test_places_stay_where_they_are() -> None:
     found = loaded("$ sudo crm configure primitve vip IPaddr2\n")
     (refusal,) = found.refusals
-    assert refusal.at.first == (1, 22)
+    assert origin(refusal.at).first == (1, 22)
     assert refusal.at.text == "primitve"
 
 

@@ -1,0 +1,317 @@
+"""The syntax of a POSIX shell, in scripts and in pasted sessions. Every text parses, in linear time.
+
+It has no grammar, because the tokens depend on what was parsed: a here-document on its command, the
+end of `$(…)` on the commands in it, and a prompt on the beginning of a line.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+
+from hadoctor.syntax.shell_tree import (
+    Bit,
+    Command,
+    Compound,
+    Document,
+    Kind,
+    Line,
+    Node,
+    Step,
+    Word,
+)
+
+DEEPEST = 24
+_PROGRAM = r"(?:sudo |/usr/s?bin/)?(?:pcs|crm)\s"
+_PROMPT = (
+    r"(?:\([\w.-]{1,40}\) )?(?:\[[^\]\s][^\]\n]{0,80}\] ?[$#%>]"  # [root@n1 ~]#
+    r"|[\w.-]{1,80}[@:][\w.@~:/()-]{0,120}(?: [\w.~/-]{1,80})? ?[$#%>]"  # root@n1:~#, n1:~ #
+    r"|(?:[\w.~/()-]{0,80}[$%>]|[\w.~/()-]{1,80}#|\xe2\x9d\xaf)(?=[ \t])"  # $, n1#
+    rf"|(?!pcs|crm|echo)[\w.~/-]{{1,80}}(?: [~/][\w./-]{{0,80}})? [$#%>](?= {_PROGRAM}))[ \t]*"
+)
+PROMPT = re.compile(_PROMPT)
+ROOT_PROMPT = re.compile(
+    rf"#[ \t]+(?={_PROGRAM}|(?:sudo|ssh|cat|tee|export|docker|podman|for \w+ in) |\w+=\S)"
+)
+_BLANKS = re.compile(r"(?:[ \t]|\r(?=\n)|\\[ \t]*\r?\n(?:[ \t]*> (?!/))?)*")
+_REST = re.compile(r"[^\r\n]*")
+_LOGICAL = re.compile(r"(?:[^\r\n]*\\[ \t]*\r?\n)*[^\r\n]*")
+_OPERATOR = re.compile(r";;&?|;&|&&|\|\||\|&?|;|&(?!>)|[\r\n]")
+_PLACEHOLDER = (
+    r"\{\{.{0,300}?\}\}|\{%.{0,300}?%\}|<%.{0,300}?%>|<<\w{1,60}>>"
+    r"|<[A-Za-z](?:[^<>\n;&'\"$]{0,80}[^<>\s;&'\"$])?(?<! \d)>"
+)
+_REDIRECTION = re.compile(rf"(?!{_PLACEHOLDER})(?:\d?(?:<<<|<<-?|>>|[<>]&|>\||<>|[<>])|&>>?)(?!\()")
+_EXPANSION = (
+    r"(?P<variable>\$(?:[A-Za-z_]\w*|[\d@*]|\{(?:\w+|[@*])\}|\{\w+:?[-=?][^{}\n]{0,200}\}))"
+    r"|(?P<commands>\$\((?!\())|(?P<join>\\\r?\n)"
+    r"|(?P<unknown>\$\{(?:[^{}\n]|\{[^{}\n]{0,200}\}){0,300}\}|\$[?$!#]|\$\(\(.{0,300}?\)\)"
+    r"|`(?:[^`\n\\]|\\[\s\S]){0,2000}`|\{\{.{0,300}?\}\}|<%.{0,300}?%>)"
+)
+_UNQUOTED = re.compile(
+    rf"(?P<text>[^ \t\r\n'\"\\$`<>|&;(){{]+)|(?!\\[ \t]*\r?\n[ \t>]|\\[ \t]+\r?\n)(?:{_EXPANSION}"
+    rf"|(?P<placeholder>{_PLACEHOLDER}|\$'(?:[^'\\\n]|\\.){{0,300}}'|(?<==)\([^()]{{0,4000}}\))"
+    r"|(?P<process>[<>]\()|(?P<escape>\\[^\r\n])|(?P<quote>['\"])|(?P<other>[$`{\\]))",
+    re.ASCII,
+)
+_QUOTED = re.compile(
+    rf"(?P<text>[^\"\\$`{{<\n]+)|{_EXPANSION}|(?P<escape>\\[$`\"\\])|(?P<other>[\s\S])", re.ASCII
+)
+_CLOSED = {"'": re.compile(r"'[^']*'"), '"': re.compile(r'"(?:[^"\\]|\\[\s\S])*"')}
+_KINDS = {
+    **dict.fromkeys(("text", "other"), Kind.TEXT),
+    **dict.fromkeys(("unknown", "placeholder"), Kind.UNKNOWN),
+    "variable": Kind.VARIABLE,
+    "join": Kind.MARK,
+    "escape": Kind.ESCAPE,
+}
+_KEYWORD = re.compile(
+    r"(?:if|then|elif|else|fi|case|esac|for|while|until|do|done|[{}!])(?![^\s;&|()<>])|[()]|;[;&]"
+)
+_FUNCTION = re.compile(
+    r"(?:function[ \t]+([\w:.-]+)(?:[ \t]*\(\))?|([\w:.-]+)[ \t]*\([ \t]*\))\s*(?=[{(])"
+)
+_FOR = re.compile(r"[ \t]+(\w+)(?:[ \t]+in\b|(?=[ \t]*[;\n]))|[ \t]*\(\(.{0,300}?\)\)")
+_TEST = re.compile(r"\[\[ [\s\S]{0,500}? \]\]|\(\(.{0,300}?\)\)")
+_PATTERN = re.compile(r"(?:\s|#[^\n]*\n)*(?!esac\b)\(?[^()\n#]{1,300}\)")
+
+
+class Parser:
+    """`session`: the text may have prose and output in it. `root`: `#` may be a prompt. `verbatim`
+    matches the beginning of the lines that are in another language."""
+
+    def __init__(
+        self,
+        text: str,
+        block: tuple[int, int],
+        verbatim: re.Pattern[str],
+        *,
+        session: bool = False,
+        root: bool = False,
+    ) -> None:
+        self.text, (self.at, self.end) = text, block
+        self.verbatim, self.session, self.root = verbatim, session, root
+        self.depth = 0
+        self.fresh = True
+        """Whether nothing of the current line has been read."""
+        self.lead: int | None = None
+        """Where the current line begins, until its first command takes that."""
+        self.waiting: list[Document] = []
+        self.closers: list[Collection[str]] = []
+
+    def _peek(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        return pattern.match(self.text, self.at, self.end)
+
+    def _take(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
+        if found := self._peek(pattern):
+            self.at = found.end()
+        return found
+
+    def steps(self, *closers: str) -> list[Step]:
+        """The commands up to a word that closes this construct or one around it."""
+        found: list[Step] = []
+        before = ""
+        self.closers.append(closers)
+        self.depth += 1
+        while self._take(_BLANKS) and self.at < self.end:
+            if self.fresh and (line := self._begin_line()):
+                found.append(Step(line, ""))
+            elif (word := self._peek(_KEYWORD)) and any(word[0] in one for one in self.closers):
+                break
+            elif self.session and closers == (")",) and self._ends_line():
+                break  # A parenthesis in prose may never be closed.
+            elif operator := self._take(_OPERATOR):
+                if operator[0] in "\r\n":
+                    self._documents()
+                else:
+                    before = operator[0]
+            elif self.text.startswith("#", self.at):
+                found.append(Step(self._comment(), ""))
+            elif node := self._node():
+                found.append(Step(node, before))
+                before = ""
+        self.depth -= 1
+        self.closers.pop()
+        return found
+
+    def _ends_line(self) -> bool:
+        return self.text.startswith("\n", self.at)
+
+    def _begin_line(self) -> Line | None:
+        self.fresh, self.lead = False, self.at
+        if found := self._peek(self.verbatim):
+            self._take(_LOGICAL)
+            return Line(found.lastgroup or "", found.start(), self.at)
+        if not self._take(PROMPT) and self.root:
+            self._take(ROOT_PROMPT)
+        return None
+
+    def _comment(self) -> Line:
+        start = self.at
+        self._take(_REST)
+        return Line("comment", start, self.at)
+
+    def _documents(self) -> None:
+        """At a line end: the here-documents of that line."""
+        self.fresh = True
+        for document in self.waiting:
+            prompted = self.session and self.text.startswith("> ", self.at)
+            while self.at < self.end:
+                start = self.at + 2 * (prompted and self.text.startswith("> ", self.at))
+                self.at = self.text.find("\n", self.at, self.end) + 1 or self.end
+                line = self.text[start : self.at]
+                if line.strip() == document.marker:
+                    break
+                start += len(line) - len(line.lstrip("\t")) if document.indented else 0
+                document.bits.extend(self._document_line(start, literal=document.literal))
+        self.waiting = []
+
+    def _document_line(self, start: int, *, literal: bool) -> list[Bit]:
+        if literal or self.depth > DEEPEST:
+            return [Bit(Kind.TEXT, start, self.at, quoted=True)]
+        line = Parser(self.text, (start, self.at), self.verbatim)
+        line.depth, line.fresh = self.depth + 1, False
+        return line.quoted("")
+
+    def _node(self) -> Node | None:
+        start = self.at
+        if self.depth <= DEEPEST and (function := self._take(_FUNCTION)):
+            self.depth += 1
+            body = self._node()
+            self.depth -= 1
+            bodies = [[Step(body, "")] if body else []]
+            return Compound("function", start, self.at, bodies, function[1] or function[2])
+        if self._take(_TEST):
+            return Command(start, start, self.at)
+        if keyword := self._take(_KEYWORD):
+            return self._compound(keyword[0], start) if self.depth <= DEEPEST else None
+        return self._command()
+
+    def _closed_by(self, *words: str) -> str:
+        found = self._peek(_KEYWORD)
+        if found is None or found[0] not in words:
+            return ""
+        self.at = found.end()
+        return found[0]
+
+    def _body(self, *closers: str) -> list[Step]:
+        found = self.steps(*closers)
+        self._closed_by(*closers)
+        return found
+
+    def _compound(self, keyword: str, start: int) -> Compound | None:
+        name, words, bodies = "", [], []
+        if keyword in ("{", "("):
+            bodies = [self._body("}" if keyword == "{" else ")")]
+        elif self.session and keyword != "case" and not self._continues():
+            return None
+        elif keyword == "if":
+            word = keyword
+            while word not in ("fi", ""):
+                bodies.append([] if word == "else" else self._body("then"))
+                bodies.append(self.steps("elif", "else", "fi"))
+                word = self._closed_by("elif", "else", "fi")
+        elif keyword in ("while", "until"):
+            bodies = [self._body("do"), self._body("done")]
+        elif keyword == "for" and (head := self._take(_FOR)):
+            name, words = head[1] or "", self._command().words
+            bodies = [self._body("do"), self._body("done")]
+        elif keyword == "case":
+            self._take(_BLANKS)
+            self._word()
+            self._take(re.compile(r"\s+in\b"))
+            while self._take(_PATTERN):
+                bodies += [], self.steps(";;", ";&", "esac")
+                self._take(re.compile(";;&?|;&"))
+            self._take(re.compile(r"(?:\s|#[^\n]*\n)*esac\b"))
+        else:
+            return None
+        return Compound(keyword, start, self.at, bodies, name, words)
+
+    def _continues(self) -> bool:
+        """Whether a line that begins with "if" or "for" is not a sentence."""
+        ahead = self.text[self.at : min(self.at + 400, self.end)]
+        return bool(re.match(r".*(?:;|\n>?)\s*(?:then|do)\s", ahead))
+
+    def _command(self) -> Command:
+        start = end = self.at
+        command = Command(start if self.lead is None else self.lead, start, start)
+        self.lead = None
+        while self._take(_BLANKS) and self.at < self.end:
+            if self.text.startswith("#", self.at):
+                command.comment = self._comment()
+            elif redirection := self._take(_REDIRECTION):
+                self._take(_BLANKS)
+                self._redirect(command, redirection[0], self._word())
+            elif word := self._word():
+                command.words.append(word)
+            elif self.text.startswith("(", self.at) and self.at > start:
+                # pcs's rules have parentheses, and guides do not always quote them.
+                found = self._take(re.compile(r"\((?:[^()\n]|\([^()\n]{0,300}\)){0,300}\)|\("))
+                assert found is not None
+                command.words.append([Bit(Kind.TEXT, *found.span())])
+            else:
+                break
+            end = self.at
+        command.end = end
+        return command
+
+    def _redirect(self, command: Command, operator: str, target: Word) -> None:
+        if operator.lstrip("0") in ("<<", "<<-") and target:
+            written = self.text[target[0].start : target[-1].end]
+            marker = re.sub(r"""['"\\]""", "", written)
+            command.document = Document(marker, marker != written, operator.endswith("-"), [])
+            self.waiting.append(command.document)
+        elif target:
+            command.redirections.append((operator.lstrip("1"), target))
+
+    def _word(self) -> Word:
+        bits: Word = []
+        while found := self._take(_UNQUOTED):
+            if found.lastgroup == "quote":
+                bits += self._quotation(found.start())
+            else:
+                bits.append(self._bit(found, quoted=False))
+        return bits
+
+    def _bit(self, found: re.Match[str], *, quoted: bool) -> Bit:
+        if kind := _KINDS.get(found.lastgroup or ""):
+            return Bit(kind, *found.span(), quoted)
+        steps = self._body(")") if self.depth <= DEEPEST else []
+        return Bit(Kind.UNKNOWN, found.start(), self.at, quoted, steps)
+
+    def _quotation(self, start: int) -> list[Bit]:
+        quote = self.text[start]
+        closed = _CLOSED[quote].match(self.text, start, self.end)
+        if closed is None or self._runs_on(closed):
+            return [Bit(Kind.STRAY, start, self.at)]
+        if quote == "'":
+            inside = [Bit(Kind.TEXT, self.at, closed.end() - 1, quoted=True)]
+            self.at = closed.end() - 1
+        else:
+            inside = self.quoted(quote)
+        end = self.at
+        self.at = min(end + 1, self.end)
+        return [Bit(Kind.MARK, start, start + 1), *inside, Bit(Kind.MARK, end, self.at)]
+
+    def _runs_on(self, closed: re.Match[str]) -> bool:
+        """Whether a quote is an apostrophe or was not closed, and only finds one on a later line."""
+        if not re.search(r"[^\\\s][ \t]*\r?\n", closed[0]):
+            return False
+        start, end = closed.span()
+        before, after = self.text[start - 1 : start], self.text[end : end + 1]
+        if self.session and (before.isalnum() or after.isalnum()):
+            return True
+        return before == "=" and after.isalnum() and closed[0][-2] == "="
+
+    def quoted(self, closer: str) -> list[Bit]:
+        """The inside of double quotes; without `closer`, a line of a here-document."""
+        bits = []
+        while not (closer and self.text.startswith(closer, self.at)):
+            if (found := self._take(_QUOTED)) is None:
+                break
+            if not closer and found[0] == '\\"':
+                bits.append(Bit(Kind.TEXT, *found.span(), quoted=True))
+            else:
+                bits.append(self._bit(found, quoted=True))
+        return bits
