@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.finding import Blocks, Finding, Unchecked
 from hadoctor.model.refusal import Refusal, Topic
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.target import Targets
+
+if TYPE_CHECKING:
+    from hadoctor.model.pcs.cib import OldForm
+    from hadoctor.model.pcs.copies import Undone
 
 
 class PacemakerFile(NamedTuple):
@@ -42,6 +46,10 @@ class PacemakerFile(NamedTuple):
     """Commands or lines that a tolerant reader has skipped."""
     confs: tuple[tuple[Source, bool], ...] = ()
     """Each corosync.conf that the commands write, and whether it is for corosync 2."""
+    old_forms: tuple[OldForm, ...] = ()
+    """What the chosen pcs no longer accepts; if none was chosen, what the assumed one would not."""
+    undone: tuple[Undone, ...] = ()
+    """Commands whose change a later `cib-push` overwrites."""
 
     def findings(self, topic: Topic) -> Iterator[Finding]:
         """The rejections about a topic, as findings."""

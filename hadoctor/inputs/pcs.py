@@ -21,24 +21,26 @@ def from_commands(source: Source, targets: Targets) -> Read:
         source,
         PCS,
         loaded.refusals,
-        targets,
+        loaded.targets,
         accepted=not any(one.refused for one in loaded.refusals),
         not_understood=loaded.not_understood,
         confs=tuple((one.text(), one.corosync_2) for one in loaded.confs),
+        old_forms=loaded.old_forms,
+        undone=loaded.undone,
     )
     file = fragment(file, loaded.configuration)
     file = file._replace(elsewhere=(*file.elsewhere, *loaded.elsewhere))
     pacemaker = Pacemaker(
         loaded.configuration,
-        targets.pacemaker,
+        loaded.targets.pacemaker,
         notation=PCS,
         partial=True,
-        sure=not loaded.not_understood,
+        sure=loaded.understood,
     )
     return file, pacemaker, _remarks(loaded.commands) if MARK in source.data else ()
 
 
 def _remarks(commands: Iterable[Invocation]) -> Iterator[Remark]:
     for command in commands:
-        for at in command.comments:
+        for at in filter(None, (*command.comments, command.last_comment)):
             yield Remark(at.text.lstrip("#").strip(), at, command.at.line, command.at.last.line)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from hadoctor.source import Source, Span, shown
 from hadoctor.syntax.element import NOWHERE, Value
@@ -33,6 +33,14 @@ class Word(NamedTuple):
             Word(value, Span(source, middle + 1, end), start),
             self.at,
         )
+
+    def typed(self) -> tuple[str, Word]:
+        """The parts of `regexp%PATTERN` and the like. A plain word has the empty type."""
+        kind, percent, text = self.text.partition("%")
+        if not percent:
+            return "", self
+        source, start, end = self.at
+        return kind, Word(text, Span(source, source.data.index(b"%", start, end) + 1, end))
 
     def with_text(self, text: str) -> Word:
         """For a value that pcs stores in another spelling."""
@@ -70,20 +78,24 @@ class Invocation(NamedTuple):
     at: Span
     comments: tuple[Span, ...] = ()
     """Those above it."""
+    last_comment: Span | None = None
+    """The one at its end."""
 
 
 def commands(source: Source) -> Iterator[Invocation]:
-    top: list[Any] = parser("pcs").parse(f"{source.text}\n").children
-    comments: list[Span] = []
-    for one in top:
-        if isinstance(one, str):
-            comments.append(_word(source, one).at)
-        else:
-            yield _command(source, one.children, tuple(comments))
-            comments.clear()
+    above: list[Span] = []
+    for line in parser("pcs").parse(f"{source.text}\n").children:
+        parts: list[Any] = cast(Any, line).children
+        comment = _word(source, parts[-1]).at if isinstance(parts[-1], str) else None
+        if not isinstance(parts[0], str):
+            found = _command(source, parts[0].children)
+            yield found._replace(comments=tuple(above), last_comment=comment)
+            above.clear()
+        elif comment is not None:
+            above.append(comment)
 
 
-def _command(source: Source, parts: list[Any], comments: tuple[Span, ...]) -> Invocation:
+def _command(source: Source, parts: list[Any]) -> Invocation:
     found = [
         _word(source, part) if isinstance(part, str) else _option(source, part.children)
         for part in parts
@@ -91,10 +103,10 @@ def _command(source: Source, parts: list[Any], comments: tuple[Span, ...]) -> In
     first, *rest = found
     return Invocation(
         first if isinstance(first, Word) else first.name,
-        tuple(one for one in rest if isinstance(one, Word)),
+        # `--` comes before a negative score, which would look like an option.
+        tuple(one for one in rest if isinstance(one, Word) and one.text != "--"),
         {one.name.text: one for one in rest if isinstance(one, Option)},
         Span(source, first.at.start, found[-1].at.end),
-        comments,
     )
 
 

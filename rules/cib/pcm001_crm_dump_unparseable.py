@@ -48,4 +48,3 @@ def crm_dump_unparseable(file: PacemakerFile) -> Findings:
         yield from file.findings(Topic.SYNTAX)
         for at in file.variables:
             yield Unchecked("the statement contains a variable of the script", at)
-    yield from file.not_understood

@@ -10,12 +10,14 @@ from hadoctor.model.pcs.arguments import MADE_UP
 from hadoctor.model.pcs.conf import Confs
 from hadoctor.model.refusal import Refusal, Stage, Topic
 from hadoctor.source import Source, Span, suggest
-from hadoctor.syntax.element import Budget, Element, Value
+from hadoctor.syntax.element import Budget, Element, TooLargeError, Value
 from hadoctor.syntax.pcs import Pair, Word
 from hadoctor.target import Targets
 
 REFERENCES = ("resource_ref", "obj_ref", "role")
 """Elements whose `id` names another element."""
+_OWN_NAMES = ("node", "acl_target")
+"""Elements whose `id` others may have too."""
 RESOURCES = ("primitive", "group", "clone", "master", "bundle")
 _MENTIONS = {
     **dict.fromkeys(REFERENCES, ("id",)),
@@ -29,6 +31,7 @@ _MENTIONS = {
 _NODE_SETTINGS = ("remote-node", "remote-addr", "server")
 _COMPARISONS = 200_000
 """The search for misspelt names ends after that many, so that it stays linear."""
+_STEPS = 5_000_000
 Attributes = Mapping[str, Word | str | None]
 """A word has a place, a text is made by pcs, and None is left out."""
 
@@ -69,6 +72,10 @@ def _mentioned(element: Element) -> list[str]:
     return [name for value in values for name in value.split(",")]
 
 
+def _placement(location: Element) -> tuple[str | None, ...]:
+    return location.get("node"), location.get("rsc"), location.get("rsc-pattern")
+
+
 class Cib:
     """Elements are added and removed only here, so that they can be found by id."""
 
@@ -84,7 +91,9 @@ class Cib:
         self._mentions: dict[str, dict[Element, None]] = {}
         self._pairs: dict[tuple[Element, str | None], Element] = {}
         self._numbers: dict[str, int] = {}
+        self._locations: dict[tuple[str | None, ...], Element] = {}
         self._comparisons = _COMPARISONS
+        self._steps = _STEPS
         for tag in ("crm_config", "nodes", "resources", "constraints"):
             self.section(tag)
 
@@ -100,28 +109,36 @@ class Cib:
         """The resource that a command needs. If the text does not define it, that is noted."""
         found = self.find(name.text, *RESOURCES)
         if found is None:
-            message = f"unknown resource '{name.text}'"
-            near = self._near(name.text)
-            self.notices.refusals.append(
-                Refusal(
-                    Stage.STRUCTURE,
-                    message,
-                    name.at,
-                    about=Topic.REFERENCE,
-                    near=near,
-                    missing=True,
-                )
-            )
+            self.missing(name, "resource", RESOURCES)
         elif tags and found.tag not in tags:
             self.refuse(f"'{name.text}' is a {found.tag}, not a {' or '.join(tags)}", name.at)
             return None
         return found
 
-    def _near(self, name: str) -> str:
+    def missing(
+        self, name: Word, what: str, tags: Sequence[str], about: Topic = Topic.REFERENCE
+    ) -> None:
+        """Notes that the text does not define a name, which would be an element with one of `tags`."""
         self._comparisons -= len(self._ids)
-        if self._comparisons < 0:
-            return ""
-        return suggest(name, [id_ for id_, one in self._ids.items() if one.tag in RESOURCES]) or ""
+        ids = self._ids.items() if self._comparisons >= 0 else ()
+        near = suggest(name.text, [id_ for id_, one in ids if one.tag in tags]) or ""
+        at = self.source.span(name.value.start, name.value.end)
+        message = f"unknown {what} '{name.text}'"
+        self.notices.refusals.append(
+            Refusal(Stage.STRUCTURE, message, at, about=about, near=near, missing=True)
+        )
+
+    def location_like(self, element: Element) -> Element | None:
+        """An earlier location constraint for the same resource and node."""
+        found = self._locations.get(_placement(element))
+        return None if found is element else found
+
+    def scanned(self, element: Element) -> list[Element]:
+        """The children, for a command that has to look at all of them. Counting keeps it linear."""
+        self._steps -= len(element.children)
+        if self._steps < 0:
+            raise TooLargeError("too large: too many commands search a long list")
+        return element.children
 
     def refuse(self, message: str, at: Span, about: Topic | None = None) -> None:
         self.notices.refusals.append(Refusal(Stage.STRUCTURE, message, at, about=about))
@@ -167,10 +184,12 @@ class Cib:
                 element.attributes.pop(name, None)
             else:
                 element.attributes[name] = _value(value)
-        if element.id and element.tag not in REFERENCES:
+        if element.id and element.tag not in (*REFERENCES, *_OWN_NAMES):
             self._ids.setdefault(element.id, element)
         for name in _mentioned(element):
             self._mentions.setdefault(name, {})[element] = None
+        if element.tag == "rsc_location" and element.get("node"):
+            self._locations.setdefault(_placement(element), element)
 
     def move(self, element: Element, parent: Element, index: int | None = None) -> None:
         """`index` counts the children without the element itself."""
@@ -199,18 +218,28 @@ class Cib:
     def _forget(self, element: Element) -> None:
         if self._ids.get(element.id) is element:
             del self._ids[element.id]
+        if element.tag == "rsc_location" and self._locations.get(_placement(element)) is element:
+            del self._locations[_placement(element)]
         for name in _mentioned(element):
             self._mentions[name].pop(element, None)
 
-    def set_pairs(self, around: Element, pairs: Iterable[Pair], *, empty: bool = False) -> None:
-        """Changes a list of settings. An empty value removes its pair, unless `empty` allows it."""
+    def set_pairs(
+        self,
+        around: Element,
+        pairs: Iterable[Pair],
+        *,
+        empty: bool = False,
+        name_in_id: int | None = None,
+    ) -> None:
+        """Changes a list of settings. An empty value removes its pair, unless `empty` allows it.
+        Some commands take only the first `name_in_id` characters of a name for its id."""
         for name, value, at in pairs:
             old = self._pairs.get((around, name.text))
             index = None if old is None else around.children.index(old)
             if old is not None:
                 self.remove(old)
             if value.text or empty:
-                id_ = self.new_id(f"{around.id}-{name.text}") if old is None else old.id
+                id_ = old.id if old else self.new_id(f"{around.id}-{name.text[:name_in_id]}")
                 made: Attributes = {"id": id_, "name": name, "value": value}
                 whole = at._replace(end=at.start) if name.name_start == MADE_UP else at
                 self.add(around, "nvpair", whole, made, head_end=at.end, index=index)

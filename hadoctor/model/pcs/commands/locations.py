@@ -5,14 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.model.pcs.arguments import NotUnderstoodError, needed, pairs
-from hadoctor.model.pcs.cib import Attributes, Cib
+from hadoctor.model.pcs.catalogue import unexpected
+from hadoctor.model.pcs.cib import Attributes, Cib, OldForm
 from hadoctor.model.pcs.commands import command
+from hadoctor.model.pcs.names import constrained, defined, remove_named
 from hadoctor.model.pcs.roles import stored_role
 from hadoctor.model.pcs.rules import add_rule, parsed
 from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Invocation, Word
 from hadoctor.syntax.pcs_rule import Expression
 
+_VERBS = ("prefers", "avoids", "rule")
 _OF_RULE = ("id", "role", "score", "score-attribute")
 _OF_CONSTRAINT = ("constraint-id", "resource-discovery")
 
@@ -22,63 +25,68 @@ def location(cib: Cib, given: Invocation) -> None:
     if not given.words:
         return
     verb = needed(given, 1, "prefers, avoids or rule")
-    if verb.text not in ("prefers", "avoids", "rule"):
-        raise NotUnderstoodError("expected prefers, avoids or rule", verb.at)
-    kind, resource = _subject(given.words[0])
+    if verb.text not in _VERBS:
+        raise unexpected(verb, _VERBS, "expected prefers, avoids or rule")
     if verb.text == "rule":
         options, found = _rule(given, given.words[2:], (*_OF_RULE, *_OF_CONSTRAINT))
+        kind, resource = _subject(cib, given.words[0])
         made: Attributes = {
             "id": options.pop("constraint-id", None) or cib.new_id(f"location-{resource.text}"),
             kind: resource,
             "resource-discovery": options.pop("resource-discovery", None),
         }
-        _add_rule(
-            cib, cib.add(cib.section("constraints"), "rsc_location", given.at, made), found, options
-        )
+        constraint = cib.add(cib.section("constraints"), "rsc_location", given.at, made)
+        _add_rule(cib, constraint, found, options)
         return
     needed(given, 2, "the node")
+    kind, resource = _subject(cib, given.words[0])
     for word in given.words[2:]:
         pair = word.pair()
         node, score = (pair.name, pair.value) if pair else (word, None)
         text = score.text if score else "INFINITY"
         if verb.text == "avoids":
             text = text[1:] if text.startswith("-") else f"-{text}"
-        id_ = cib.new_id(f"location-{resource.text}-{node.text}-{text}")
-        made = {"id": id_, kind: resource, "node": node}
-        _replace(cib, given, {**made, "score": score.with_text(text) if score else text})
+        made = {kind: resource, "node": node, "score": score.with_text(text) if score else text}
+        new = _replace(cib, given, made)
+        cib.update(new, {"id": cib.new_id(f"location-{resource.text}-{node.text}-{text}")})
 
 
 @command("constraint location add")
 def add_location(cib: Cib, given: Invocation) -> None:
     needed(given, 3, "the score")
     id_, subject, node, *rest = given.words
-    kind, resource = _subject(subject)
     score = "INFINITY" if rest[0].pair() else rest.pop(0)
     options = {one.name.text: one.value for one in pairs(rest)}
+    kind, resource = _subject(cib, subject)
+    remove_named(cib, [id_], "rsc_location")
     _replace(cib, given, {"id": id_, kind: resource, "node": node, "score": score, **options})
 
 
-def _subject(word: Word) -> tuple[str, Word]:
+@command("constraint rule add")
+def add_to_location(cib: Cib, given: Invocation) -> None:
+    options, found = _rule(given, given.words[1:], _OF_RULE)
+    instead = "constraint location RESOURCE rule ..., a constraint for each rule"
+    cib.notices.old_forms.append(OldForm(given.at, "'constraint rule add'", "0.12", instead))
+    if constraint := defined(cib, given.words[0], "location constraint", "rsc_location"):
+        cib.update(constraint, {"node": None, "score": None})
+        _add_rule(cib, constraint, found, options)
+
+
+def _subject(cib: Cib, word: Word) -> tuple[str, Word]:
     """The attribute for what a constraint is about, and its value."""
-    prefix, percent, text = word.text.partition("%")
-    if not percent or prefix not in ("regexp", "resource", ""):
-        return "rsc", word
-    source, start, end = word.at
-    rest = Word(text, word.at._replace(start=source.data.index(b"%", start, end) + 1))
-    return "rsc-pattern" if prefix == "regexp" else "rsc", rest
+    kind, rest = word.typed()
+    if kind == "regexp":
+        return "rsc-pattern", rest
+    return "rsc", constrained(cib, rest if kind in ("", "resource") else word)
 
 
-def _replace(cib: Cib, given: Invocation, attributes: Attributes) -> None:
-    """A constraint takes the place of one with its id, or for the same resource and node."""
-    constraints = cib.section("constraints")
-    texts = {
-        name: one if isinstance(one, str) else one.text for name, one in attributes.items() if one
-    }
-    for old in list(constraints.all("rsc_location")):
-        same = all(old.get(name) == texts.get(name) for name in ("node", "rsc", "rsc-pattern"))
-        if same or old.id == texts["id"]:
-            cib.remove(old)
-    cib.add(constraints, "rsc_location", given.at, attributes)
+def _replace(cib: Cib, given: Invocation, attributes: Attributes) -> Element:
+    """A constraint takes the place of one for the same resource and node."""
+    new = cib.add(cib.section("constraints"), "rsc_location", given.at, attributes)
+    if old := cib.location_like(new):
+        cib.remove(old)
+        cib.update(new, {})
+    return new
 
 
 def _rule(

@@ -1,0 +1,135 @@
+"""Which handler a command has, and the commands that need none.
+
+Source: the usage texts and the changelog of pcs 0.9.169 to 0.12.3.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+from importlib import import_module
+from pkgutil import iter_modules
+
+from hadoctor.model.pcs import commands as topics
+from hadoctor.model.pcs.arguments import NotUnderstoodError
+from hadoctor.model.pcs.cib import OldForm
+from hadoctor.source import suggest
+from hadoctor.syntax.pcs import Invocation, Word
+
+Name = tuple[str, ...]
+_LONGEST_NAME = 5
+_SKIPPED = {
+    "": "booth cib client config dr host pcsd qdevice status",
+    "acl": "config show",
+    "alert": "config get_all_alerts show",
+    "cluster": "auth authkey certkey cib cib-push cib-upgrade corosync destroy disable edit enable"
+    " kill pcsd-status quorum reload remove_nodes_from_cib rename report standby start status stop"
+    " sync uidgid unstandby verify",
+    "cluster config": "show uuid",
+    "cluster node": "add-outside clear",
+    "constraint": "all config list ref show",
+    "constraint colocation": "config show",
+    "constraint location": "config show",
+    "constraint order": "config show",
+    "constraint ticket": "config show",
+    "node": "maintenance pacemaker-status standby unmaintenance unstandby",
+    "property": "config defaults describe get_cluster_properties_definition list show",
+    "quorum": "config expected-votes status unblock",
+    "quorum device": "check_local_qnetd_certs setup_local_qnetd_certs status",
+    # What move and ban leave behind is meant to be cleared again, so it is no part of the design.
+    "resource": "agents ban cleanup clear config debug-demote debug-monitor debug-promote"
+    " debug-start debug-stop describe description failcount get_resource_agent_info list move"
+    " move-with-constraint providers refresh relations relocate restart show standards status",
+    "resource defaults": "config",
+    "resource group": "list",
+    "resource op defaults": "config",
+    "stonith": "cleanup config confirm describe description failcount fence get_fence_agent_info"
+    " history list refresh show status",
+    "stonith defaults": "config",
+    "stonith level": "config show verify",
+    "stonith op defaults": "config",
+    "stonith sbd": "config device local_config_in_json status watchdog",
+    "tag": "config list",
+}
+"""They only read or operate."""
+_REPLACED = {
+    "cluster standby": ("0.10", "node standby"),
+    "cluster unstandby": ("0.10", "node unstandby"),
+    "cluster quorum": ("0.10", "quorum"),
+    "cluster certkey": ("0.12", "pcsd certkey"),
+    "cluster pcsd-status": ("0.12", "pcsd status"),
+    "constraint list": ("0.12", "constraint config"),
+    "property list": ("0.12", "property config"),
+    "tag list": ("0.12", "tag config"),
+    **{
+        f"{topic} show": ("0.12", f"{topic} config")
+        for topic in (
+            *("acl", "alert", "constraint", "property", "resource", "stonith"),
+            *(f"constraint {one}" for one in ("colocation", "location", "order", "ticket")),
+        )
+    },
+}
+"""Skipped commands that got another name, with the first series that lacks them."""
+_INSTEAD_OF_RUNNING = ("--help", "-h", "--fullhelp", "--version")
+
+
+class MisspeltError(NotUnderstoodError):
+    """No release of pcs knows the word, but all know a similar one."""
+
+    def __init__(self, why: str, word: Word, near: str) -> None:
+        super().__init__(why, word.at)
+        self.near = near
+
+
+def unexpected(word: Word, known: Sequence[str], why: str) -> NotUnderstoodError:
+    near = suggest(word.text, tuple(known))
+    if near is None:
+        return NotUnderstoodError(why, word.at)
+    return MisspeltError(f"pcs does not know '{word.text}' here", word, near)
+
+
+def handler(command: Invocation) -> tuple[topics.Handler, Invocation] | None:
+    """What changes the configuration, and the command without its name. None: nothing does."""
+    if any(name in command.options for name in _INSTEAD_OF_RUNNING):
+        return None
+    name = _name(command)
+    rest = command.words[len(name) :]
+    if found := topics.HANDLERS.get(name):
+        return None if rest and rest[0].text == "help" else (found, command._replace(words=rest))
+    if rest and rest[0].text != "help" and (known := _followers()[name]):
+        raise unexpected(rest[0], sorted(known), "unknown command")
+    return None
+
+
+def renamed(command: Invocation) -> OldForm | None:
+    """The old form, if a command that only reads or operates has another name now."""
+    name = _name(command)
+    if (text := " ".join(name)) not in _REPLACED:
+        return None
+    gone, new = _REPLACED[text]
+    at = command.words[0].at._replace(end=command.words[len(name) - 1].at.end)
+    # These two became `status` and `config`, depending on the arguments.
+    simple = at.text == text and text not in ("resource show", "stonith show")
+    return OldForm(at, f"'{text}'", gone, new, new if simple else "")
+
+
+def _name(command: Invocation) -> Name:
+    """The longest beginning that names a command or a group of commands."""
+    name = tuple(word.text for word in command.words[:_LONGEST_NAME])
+    while name not in _followers():
+        name = name[:-1]
+    return name
+
+
+@cache
+def _followers() -> dict[Name, set[str]]:
+    """For each beginning of a name, the words that can come next."""
+    for module in iter_modules(topics.__path__):
+        import_module(f"{topics.__name__}.{module.name}")
+    skipped = ((*head.split(), last) for head, words in _SKIPPED.items() for last in words.split())
+    found: dict[Name, set[str]] = {}
+    for name in (*topics.HANDLERS, *skipped):
+        found.setdefault(name, set())
+        for length, word in enumerate(name):
+            found.setdefault(name[:length], set()).add(word)
+    return found

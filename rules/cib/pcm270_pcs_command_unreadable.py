@@ -1,0 +1,47 @@
+"""# PCM270 pcs-command-unreadable
+
+pcs does not know a word of this command, or the shell cuts it off.
+
+## Why
+
+pcs prints its usage and changes nothing. A script without `set -e` goes on, so the cluster is left without
+the resource or constraint.
+
+In a rule, `#uname` needs a backslash or quotes. Otherwise the shell takes it and the rest of the line for a
+comment.
+
+Other commands that hadoctor does not understand are listed as not checked (`-v`).
+
+## When to ignore it
+
+Never: the command has no effect.
+
+## Bad
+
+```pcs
+pcs resource create vip IPaddr2 ip=10.0.0.9
+pcs constraint location vip prefer n1=50
+```
+
+## Good
+
+```pcs
+pcs resource create vip IPaddr2 ip=10.0.0.9
+pcs constraint location vip prefers n1=50
+```
+
+## Sources
+pcs(8) of 0.9.169 to 0.12.3.
+"""
+
+from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.finding import Severity
+from hadoctor.model.refusal import Topic
+from hadoctor.rule import Findings, rule
+
+
+@rule("PCM270", severity=Severity.ERROR, since="0.2")
+def pcs_command_unreadable(file: PacemakerFile) -> Findings:
+    if file.notation == "pcs":
+        yield from file.findings(Topic.SYNTAX)
+        yield from file.not_understood

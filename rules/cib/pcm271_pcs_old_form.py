@@ -1,0 +1,72 @@
+"""# PCM271 pcs-old-form
+
+The command has a form that newer releases of pcs no longer accept.
+
+## Why
+
+Many guides were written for pcs 0.9, as in RHEL 7. pcs 0.10 dropped `resource master`, `--clone`,
+`cluster setup --name` and colocations without `with`. pcs 0.12 dropped the roles `Master` and `Slave`,
+`defaults` without `update`, commas between fence devices, and the `show` commands.
+
+With `--target pcs=SERIES`, each form that this release rejects is an error. Without a target, one finding says
+which release the text was written for, and the text is read as that release would.
+
+## When to ignore it
+
+If the cluster runs the old release. Set `target` in the settings instead, so that the other checks use it too.
+
+## Bad
+
+```pcs pcs=0.12
+pcs resource defaults resource-stickiness=100
+```
+
+## Good
+
+```pcs pcs=0.12
+pcs resource defaults update resource-stickiness=100
+```
+
+## Sources
+The changelog of pcs, 0.10.1 and 0.12.0; pcs 0.11.5 and 0.12.0, which the tests ask.
+"""
+
+from collections.abc import Sequence
+
+from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.finding import Blocks, Edit, Finding, Fix, Note, Severity, guided
+from hadoctor.model.pcs.cib import OldForm
+from hadoctor.rule import Findings, rule
+from hadoctor.target import Target, release
+
+
+@rule("PCM271", severity=Severity.ERROR, since="0.2")
+def pcs_old_form(file: PacemakerFile) -> Findings:
+    pcs = file.targets.pcs
+    if file.old_forms and pcs.origin == "file":
+        yield _written_for(pcs, file.old_forms)
+        return
+    for one in file.old_forms:
+        title = f"write '{one.instead}'"
+        edit = Edit(one.at, one.replacement.encode().decode("latin-1"))
+        yield Finding(
+            f"pcs {pcs.name} does not accept {one.what}; write '{one.instead}'",
+            at=one.at,
+            why=f"it was removed in pcs {one.gone}",
+            blocks=Blocks.LOAD,
+            fix=Fix(title, (edit,)) if one.replacement else None,
+        )
+
+
+def _written_for(pcs: Target, forms: Sequence[OldForm]) -> Finding:
+    first, *others = sorted(forms, key=lambda one: (release(one.gone), one.at.start))
+    return Finding(
+        f"written for pcs {pcs.name}: since {first.gone}, pcs does not accept {first.what}",
+        at=first.at,
+        notes=tuple(Note(one.at, f"now '{one.instead}'") for one in (first, *others)),
+        severity=Severity.INFO,
+        fix=guided(
+            f"if that is your release, use --target pcs={pcs.name};"
+            f" --target pcs={first.gone} lists what to change"
+        ),
+    )
