@@ -4,6 +4,7 @@
 * `run` judges each group of inputs: `apply` runs one rule, `cache` runs it once for nodes with the same
   facts, `dedupe` orders the findings, and `outcome` is the result.
 * `settings`, `profiles`, `suppress` and `baseline` (with `fingerprint`) are the user's ways to change it.
+* `readings` keeps the findings about a template that do not depend on its placeholders.
 * `fix` applies the fixes of `check --fix`.
 """
 

@@ -160,6 +160,7 @@ def test_unknown_options_may_be_the_missing_ones(name, start):
         'primitive a Dummy params $id=p state="${HA_RSCTMP}/a" meta description="<none>"',
         "primitive a anything params binfile=/bin/sh cmdline_options='-c \"echo $HOME {x}\"'",
         'primitive a stonith:fence_ipmilan params ip=10.0.0.1 password="<Ab>$cd{{e}}"',
+        "primitive __A__ Dummy",
         "primitive a Dummy\nlocation l a rule $role=Started 10: #uname eq a",
     ],
 )

@@ -104,7 +104,8 @@ class _Text:
             typed = stand_ins.values(hole.key, self.kind)
             return bool(typed and "/" not in typed[0]) or (self.kind == CONF and "{" in text)
         # Notes and pasted sessions have all kinds of words.
-        return hole.role is Role.ID or (self.kind == CONF and text.startswith("${"))
+        invalid = hole.role is Role.ID and not re.fullmatch(r"[\w.-]+", text)
+        return invalid or (self.kind == CONF and text.startswith("${"))
 
     @cached_property
     def _from_cluster(self) -> bool:
