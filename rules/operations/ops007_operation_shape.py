@@ -79,7 +79,7 @@ def operation_shape(pacemaker: EachResource) -> Findings:
     found: dict[Mistake, list[tuple[Resource, Operation]]] = {}
     for resource in pacemaker.primitives:
         for operation in resource.operations:
-            if id(operation.element) not in seen:
+            if id(operation.element) not in seen and not operation.added:
                 seen.add(id(operation.element))
                 for mistake in _mistakes(pacemaker, resource, operation):
                     found.setdefault(mistake, []).append((resource, operation))

@@ -45,7 +45,7 @@ def monitor_too_frequent(pacemaker: EachResource) -> Findings:
     found = []
     for resource in pacemaker.services:
         for operation, size in recurring(pacemaker, resource):
-            if size < OFTEN and id(operation.element) not in seen:
+            if size < OFTEN and not operation.added and id(operation.element) not in seen:
                 seen.add(id(operation.element))
                 found.append((size, resource, operation))
     if found:

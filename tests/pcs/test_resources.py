@@ -4,6 +4,7 @@ import random
 
 import pytest
 
+import hadoctor
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
@@ -155,6 +156,22 @@ def test_deleting_first_is_no_typo():
 def test_scsi_devices():
     found = loaded(DEVICE, "stonith update-scsi-devices f add /dev/c /dev/a remove /dev/b")
     assert element(found, "f-instance_attributes-devices").get("value") == "/dev/a,/dev/c"
+
+
+@pytest.mark.parametrize(
+    ("agent", "codes"),
+    [
+        ("ocf:example:unknown promotable", []),
+        ("ocf:example:unknown op monitor interval=9s promotable", ["OPS001"]),
+        ("ocf:heartbeat:Dummy op stop timeout=1s", ["OPS002"]),
+        ("ocf:heartbeat:Dummy op monitor interval=1s", ["OPS008"]),
+        ("lsb:httpd", []),
+        ("systemd:httpd", []),
+    ],
+)
+def test_rules_blame_only_the_operations_that_are_written(agent, codes):
+    report = hadoctor.check(text=f"pcs resource create a {agent}\n")
+    assert [one.code for one in report.findings if one.code.startswith("OPS")] == codes
 
 
 @pytest.mark.parametrize("seed", range(40))

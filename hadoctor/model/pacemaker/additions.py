@@ -38,6 +38,8 @@ def add_operations(resource: Element, *new: New) -> Edit | None:
     ):
         return None
     source, last = resource.source, ops[-1] if ops else resource
+    if last.end <= last.start:
+        return None  # pcs took it from the agent.
     if is_xml(resource):
         if not is_xml_file(resource.source) or not _PLAIN.fullmatch(resource.id):
             return None

@@ -71,6 +71,10 @@ def remove_pair(setting: Setting) -> Edit | None:
         return remove(pair) if is_xml_file(pair.source) else None
     if twice(setting):
         return None
+    if around.end <= around.start:
+        # Several commands of pcs can fill a list, and each of them must keep an argument.
+        first = [one for one in around.children if around.start <= one.start < around.head_end]
+        return remove_part(pair) if pair in first and len(first) > 1 else None
     if len(around.children) > 1:
         return remove_part(pair)
     return remove(around) if _is_statement(around) else remove_part(around)
@@ -128,6 +132,8 @@ def add_pair(around: Element, name: str, value: str) -> Edit | None:
     if not pairs or not _PLAIN.fullmatch(value):
         return None
     last = pairs[-1]
+    if last.end <= last.start:
+        return None  # It stands for a keyword or option of pcs.
     source, text = last.source, last.source.text
     if is_xml(last):
         if not is_xml_file(source) or not around.id:

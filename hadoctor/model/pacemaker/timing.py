@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
 
 from hadoctor.model.pacemaker import agents, values
@@ -75,9 +75,16 @@ def allowed(pacemaker: Pacemaker, resource: Resource) -> tuple[Allowed, ...]:
     return pacemaker.once(Times).of(resource)
 
 
-def has_unknown_operations(pacemaker: Pacemaker, resource: Resource) -> bool:
+def _has_unknown_operations(pacemaker: Pacemaker, resource: Resource) -> bool:
     """pcs adds the operations that the agent recommends. Without its data, we lack them."""
     return pacemaker.notation == "pcs" and resource.facts is None and not _is_service(resource)
+
+
+def _certain(pacemaker: Pacemaker, resource: Resource) -> Iterable[Operation]:
+    """Without the monitor that stands in for that of an unknown agent."""
+    if _has_unknown_operations(pacemaker, resource):
+        return (one for one in resource.operations if not one.added)
+    return resource.operations
 
 
 def _is_service(resource: Resource) -> bool:
@@ -86,10 +93,8 @@ def _is_service(resource: Resource) -> bool:
 
 def _times(pacemaker: Pacemaker, resource: Resource) -> Iterator[Allowed]:
     names = set()
-    unknown = has_unknown_operations(pacemaker, resource)
-    for operation in resource.operations:
-        if unknown and operation.added:
-            continue
+    unknown = _has_unknown_operations(pacemaker, resource)
+    for operation in _certain(pacemaker, resource):
         if operation.enabled and not operation.meta.depends("timeout"):
             if operation.name in _ONCE and (
                 operation.name in names or interval(operation.interval, pacemaker.target)
@@ -183,7 +188,7 @@ def _same(one: str, other: str) -> bool:
 def recurring(pacemaker: Pacemaker, resource: Resource) -> list[tuple[Operation, int]]:
     """The recurring monitors of a resource, with their intervals in milliseconds."""
     found = []
-    for operation in resource.operations:
+    for operation in _certain(pacemaker, resource):
         if operation.name == "monitor" and operation.enabled:
             size = interval(operation.interval, pacemaker.target)
             if size:
