@@ -51,6 +51,15 @@ def _crm(data: bytes) -> Iterator[Count]:
     yield "bytes that are not plain ASCII", len(data.translate(None, _ORDINARY)), 2_000_000
 
 
+def _pcs(data: bytes) -> Iterator[Count]:
+    yield "bytes in a text with pcs commands", len(data), 8 * MIB
+    yield (
+        "words in a text with pcs commands",
+        sum(1 for _ in re.finditer(rb"[^\s()]+|[()]", data)),
+        500_000,
+    )
+
+
 def _cib(data: bytes) -> Iterator[Count]:
     # The XML parser collects all attributes of a tag before they can be counted.
     long = (tag[0].count(b"=") for tag in re.finditer(rb"<[^<]{400000,}", data))
@@ -61,4 +70,4 @@ def _facts(data: bytes) -> Iterator[Count]:
     yield "JSON values", sum(map(data.count, (b",", b"[", b"{"))), scaled(1_000_000, len(data))
 
 
-_COUNTS = {"corosync.conf": _corosync, "crm": _crm, "cib": _cib, "facts": _facts}
+_COUNTS = {"corosync.conf": _corosync, "crm": _crm, "pcs": _pcs, "cib": _cib, "facts": _facts}

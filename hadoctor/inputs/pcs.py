@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+import os
+import re
 from collections.abc import Iterable, Iterator
 
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.inputs.cib import Read, fragment
+from hadoctor.inputs.embedded import is_script
 from hadoctor.inputs.language import PCS
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pcs.load import load
+from hadoctor.model.pacemaker.ties import has_properties
+from hadoctor.model.pcs.load import Loaded, load
 from hadoctor.source import Source
 from hadoctor.syntax.pcs import Invocation
 from hadoctor.syntax.remarks import MARK, Remark
 from hadoctor.target import Targets
+
+_OTHER_LINE = rb"(?m)(?<!\\\n)(?<!\\\r\n)^[ \t]*(?:#[ \t]*pcs\s|(?!pcs\s)[^#\s])"
+"""A line that is no plain command of pcs. A prompt can look like a comment."""
 
 
 def from_commands(source: Source, targets: Targets) -> Read:
@@ -28,19 +35,36 @@ def from_commands(source: Source, targets: Targets) -> Read:
         old_forms=loaded.old_forms,
         undone=loaded.undone,
     )
-    file = fragment(file, loaded.configuration)
+    whole = _is_whole(source.file, loaded)
+    if not whole or not loaded.understood:
+        file = fragment(file, loaded.configuration)
     file = file._replace(elsewhere=(*file.elsewhere, *loaded.elsewhere))
     pacemaker = Pacemaker(
         loaded.configuration,
         loaded.targets.pacemaker,
         notation=PCS,
-        partial=True,
+        partial=not whole,
         sure=loaded.understood,
     )
     return file, pacemaker, _remarks(loaded.commands) if MARK in source.data else ()
 
 
+def _is_whole(file: Source, loaded: Loaded) -> bool:
+    """Whether the commands are all that a cluster gets. Like crm text, they then have properties and
+    resources. A script must also set up the cluster; documents and playbooks never count."""
+    filled = {section.tag for section in loaded.configuration.children if section.children}
+    if "resources" not in filled or not has_properties(loaded.configuration):
+        return False
+    if re.match(r"[0-9]|(?i:step|part)[-_]?[0-9]", os.path.basename(file.name)):
+        return False  # It is one of several, as in 02-resources.sh.
+    plain = not is_script(file) and not re.search(_OTHER_LINE, file.data)
+    if loaded.confs:
+        return len(loaded.confs) == 1 and (plain or is_script(file))
+    # Without the setup, only the nodes that get attributes are known.
+    return plain and "nodes" not in filled
+
+
 def _remarks(commands: Iterable[Invocation]) -> Iterator[Remark]:
     for command in commands:
-        for at in filter(None, (*command.comments, command.last_comment)):
+        for at in command.comments:
             yield Remark(at.text.lstrip("#").strip(), at, command.at.line, command.at.last.line)

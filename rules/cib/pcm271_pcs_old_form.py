@@ -61,12 +61,10 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
 def _written_for(pcs: Target, forms: Sequence[OldForm]) -> Finding:
     first, *others = sorted(forms, key=lambda one: (release(one.gone), one.at.start))
     return Finding(
-        f"written for pcs {pcs.name}: since {first.gone}, pcs does not accept {first.what}",
+        f"written for pcs {pcs.name}: if that is your release, use --target pcs={pcs.name}",
         at=first.at,
         notes=tuple(Note(one.at, f"now '{one.instead}'") for one in (first, *others)),
+        why=f"since {first.gone}, pcs does not accept {first.what}",
         severity=Severity.INFO,
-        fix=guided(
-            f"if that is your release, use --target pcs={pcs.name};"
-            f" --target pcs={first.gone} lists what to change"
-        ),
+        fix=guided(f"for a newer release, --target pcs={first.gone} lists what to change"),
     )
