@@ -5,7 +5,7 @@ import random
 AGENTS = {
     "ocf:heartbeat:Dummy": ["state=/run/{}", "'fake=a b'"],
     "ocf:pacemaker:Stateful": ["state=/run/{}", "notify_delay=2"],
-    "Delay": ["startdelay=3", "mondelay=", "stopdelay=1"],
+    "HealthCPU": ["yellow_limit=30", "red_limit=", "state=/run/{}"],
     "ocf:pacemaker:Dummy": ["fake={}", "op_sleep=1"],
 }
 OPERATIONS = [

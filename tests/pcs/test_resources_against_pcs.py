@@ -52,7 +52,7 @@ def test_what_goes_with_a_resource(pcs):
             "resource create d ocf:heartbeat:Dummy",
             "constraint order g then c",
             "constraint location d prefers n1",
-            "constraint order set a set b d",
+            "constraint colocation set b set a c",
             "resource clone g",
             "resource clone d",
             "resource unclone a",
