@@ -6,6 +6,13 @@
   language: python
   pass_filenames: false
   always_run: true
+- id: hadoctor-all
+  name: hadoctor (all files)
+  description: Like hadoctor, and also check scripts, playbooks, documents and templates
+  entry: hadoctor check --pre-commit --count all
+  language: python
+  pass_filenames: false
+  always_run: true
 - id: hadoctor-fix
   name: hadoctor (safe fixes)
   description: Apply the safe fixes to the corosync.conf, crm and CIB files of a commit

@@ -8,6 +8,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
     from hadoctor.engine import Report
+    from hadoctor.facts.subject import Subject
     from hadoctor.inputs.folders import Unread
 
 __version__ = "0.1.0"
@@ -32,6 +33,9 @@ def check(
     from hadoctor.config import config_of
     from hadoctor.engine.registry import chosen
     from hadoctor.engine.run import run
+    from hadoctor.engine.uncounted import with_uncounted
+    from hadoctor.facts.subject import counted
+    from hadoctor.inputs.counting import Search
     from hadoctor.inputs.files import given, subjects
 
     config = config_of("settings", settings or {})
@@ -41,7 +45,11 @@ def check(
             targets = targets.with_(program, release)
     unread: list[Unread] = []
     paths = [paths] if isinstance(paths, str) else list(paths)
-    found = [subjects(paths, targets, unread)]
+    found = [
+        subjects(
+            paths, targets, unread, Search(counted=config.counted, uncounted=True, named=paths)
+        )
+    ]
     if text is not None:
         data = text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text
         found.append(given(name, data, targets))
@@ -50,18 +58,16 @@ def check(
         from hadoctor.site.load import in_folders
 
         site = in_folders(config.rules)
-    report = run(
-        (subject for several in found for subject in several),
-        chosen(config.select, config.ignore, site),
-        targets,
-        config.settings(fixes=True),
-    )
+    how = chosen(config.select, config.ignore, site), targets, config.settings(fixes=True)
+    aside: list[Subject] = []
+    report = run(counted((one for several in found for one in several), aside), *how)
+    report = with_uncounted(report, aside, *how)._replace(unread=tuple(unread))
     if config.baseline:
         from hadoctor.engine.baseline import load, without_known
 
         checked = paths if text is None else [*paths, name]
         report = without_known(report, load(config.baseline), config.baseline, checked)
-    return report._replace(unread=tuple(unread))
+    return report
 
 
 def check_text(text: str | bytes, path: str | None = None) -> Report:

@@ -43,6 +43,7 @@ KEYS = (
     "unfixable",
     "baseline",
     "rules",
+    "count",
 )
 
 
@@ -72,6 +73,8 @@ class Config(NamedTuple):
     """Settings files above the inputs that are not used, with the reason."""
     unknown: tuple[str, ...] = ()
     """Settings in the file that this release ignores."""
+    counted: tuple[str, ...] = ()
+    """The further kinds of files in a folder whose findings count."""
 
     def settings(self, *, fixes: bool = False) -> Settings:
         """`fixes`: also limit the fixes. Repairs are planned from fixes, and have their own limits."""
@@ -195,7 +198,22 @@ def config_of(path: str, data: Mapping[str, Any]) -> Config:
         baseline=_path(path, "baseline", data.get("baseline", "")),
         rules=_folders(path, data.get("rules", [])),
         written=data,
+        counted=counted_of(f"{path}: count", data.get("count", [])),
     )
+
+
+def counted_of(place: str, value: object) -> tuple[str, ...]:
+    if value in ([], ()):
+        return ()
+    from hadoctor.inputs.counting import KINDS
+
+    if not isinstance(value, list | tuple):
+        raise ConfigError(f'{place} must be a list, such as ["all"]')
+    words = [word.strip() for one in value for word in str(one).split(",")]
+    for word in words:
+        if word not in (*KINDS, "all"):
+            raise ConfigError(f"{place} takes {either((*KINDS, 'all'))}, not {word!r}")
+    return KINDS if "all" in words else tuple(words)
 
 
 def platform_of(place: str, value: object) -> str:

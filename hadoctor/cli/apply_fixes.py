@@ -14,7 +14,7 @@ from hadoctor.cli.exit import say
 from hadoctor.engine.fix import checker, fix, usable, without_unused_suppressions
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.run import Settings
-from hadoctor.facts.subject import Input, Subject, never
+from hadoctor.facts.subject import Input, Subject, counted, never, not_counting
 from hadoctor.finding import Applicability, Reported
 from hadoctor.inputs.files import from_bytes
 from hadoctor.inputs.language import CONF
@@ -123,6 +123,8 @@ class Fixer:
     def _fixed(self, subject: Subject | Input, write: Write) -> Subject | Input:
         if isinstance(subject, Input) or subject.source is None or subject.saved:
             return subject
+        if not any(counted([subject], [])):
+            return subject
         path, kind = subject.source.name, subject.input.kind
         data = subject.read or subject.source.file.data
         if subject.allows is never:
@@ -132,7 +134,7 @@ class Fixer:
             )
             return subject
         check = checker(
-            path, self.rules, self.targets, subject.beside, kind, settings=self.settings
+            path, self.rules, self.targets, subject.beside, kind, self.settings, subject.uncounted
         )
         classes = {Applicability.SAFE} | ({Applicability.UNSAFE} if self.wanted.unsafe else set())
         choose = self._choose if self.wanted.ask else None
@@ -161,7 +163,8 @@ class Fixer:
             return subject
         if not write(path, data, fixed.data, kind):
             return subject
-        return from_bytes(path, fixed.data, self.targets, subject.beside, kind)
+        after = from_bytes(path, fixed.data, self.targets, subject.beside, kind)
+        return not_counting(after, subject.uncounted)
 
     def _write(self, path: str, before: bytes, after: bytes, kind: str) -> bool:
         try:

@@ -80,6 +80,13 @@ OPTIONS = (
     Option("write_baseline", ("--write-baseline",), "Record all current findings.", "FILE"),
     Option("no_baseline", ("--no-baseline",), "Ignore the baseline that the settings name."),
     FAIL_ON,
+    Option(
+        "counted",
+        ("--count",),
+        "In folders, also let the findings in these files affect the exit code: scripts, playbooks,"
+        " configurations, documents, templates or all; comma-separated.",
+        "KINDS",
+    ),
     Option("exit_zero", ("--exit-zero",), "Exit with 0 even if there are findings."),
     Option("statistics", ("--statistics",), "Also count the findings by rule."),
     Option("fix", ("--fix",), "Apply the safe fixes."),
@@ -104,8 +111,8 @@ OPTIONS = (
     Option(
         "pre_commit",
         ("--pre-commit",),
-        "Run as a hook: check the files that Git tracks (default: in this folder), skip templates,"
-        " and pass if there is nothing to check.",
+        "Run as a hook: check the files that Git tracks (default: in this folder), skip those that"
+        " do not count, and pass if there is nothing to check.",
     ),
     COLOR,
     Option("full", ("--full",), "Show all findings separately, with their source lines."),

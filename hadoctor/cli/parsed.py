@@ -41,6 +41,7 @@ class Options(NamedTuple):
     unfixable: tuple[str, ...] = ()
     show_files: bool = False
     pre_commit: bool = False
+    counted: tuple[str, ...] = ()
 
     @property
     def names(self) -> list[str]:

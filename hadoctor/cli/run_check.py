@@ -42,7 +42,7 @@ def run_check(options: Options) -> NoReturn:
     """Checks, prints, and ends the program with the exit code."""
     from hadoctor.cli.target import for_files
     from hadoctor.engine.run import run
-    from hadoctor.facts.subject import noted
+    from hadoctor.facts.subject import counted, noted
 
     if options.pre_commit and options.paths is DEFAULT_PATHS:
         options = options._replace(paths=(".",))
@@ -71,7 +71,7 @@ def run_check(options: Options) -> NoReturn:
     if options.show_files:
         from hadoctor.cli.show_settings import show_files
 
-        show_files(config, _subjects(options, targets, unread, None), unread)
+        show_files(config, _subjects(options, config, targets, unread, None), unread)
     settings = config.settings(fixes=True)
     fixer = None
     if options.fix or options.diff:
@@ -79,14 +79,20 @@ def run_check(options: Options) -> NoReturn:
 
         wanted = Wanted(options.unsafe_fixes, options.diff, options.ask)
         fixer = Fixer(rules, targets, settings, wanted)
-    subjects = _subjects(options, targets, unread, fixer)
+    subjects = _subjects(options, config, targets, unread, fixer)
     judged: list[Subject] = []
-    subjects = noted(subjects, judged)
+    aside: list[Subject] = []
+    subjects = noted(counted(subjects, aside), judged)
     # A baseline needs all findings to recognize renamed files, and a fixer may print the text.
     streamed = None if baseline or fixer else streaming(options)
     with fixer.until_stopped() if fixer else nullcontext(), _working("checking", options):
         report = run(subjects, rules, targets, settings, early=streamed.early if streamed else None)
-    report = report._replace(unread=tuple(unread), subjects=tuple(judged))
+        if aside:
+            from hadoctor.engine.uncounted import with_uncounted
+
+            report = with_uncounted(report, aside, rules, targets, settings)
+    searched = any(map(os.path.isdir, options.paths))
+    report = report._replace(unread=tuple(unread), subjects=tuple(judged), searched=searched)
     if any(one.input.kind == "cib" for one in judged):
         from hadoctor.cli.cib_status import failed_actions
 
@@ -212,6 +218,7 @@ def _config(options: Options) -> Config:
     from hadoctor.config import (
         ABOVE_INPUT,
         Config,
+        counted_of,
         discover,
         load,
         platform_of,
@@ -234,23 +241,27 @@ def _config(options: Options) -> Config:
     return config._replace(
         platform=platform_of("--platform", options.platform or config.platform),
         profile=profile_of("--profile", options.profile or config.profile),
+        counted=counted_of("--count", options.counted) or config.counted,
         fixable=split_codes(options.fixable) or config.fixable,
         unfixable=split_codes(options.unfixable) + config.unfixable,
     )
 
 
 def _subjects(
-    options: Options, targets: Targets, unread: list[Unread], fixer: Fixer | None
+    options: Options, config: Config, targets: Targets, unread: list[Unread], fixer: Fixer | None
 ) -> Iterator[Subject | Input]:
     from hadoctor.facts.subject import once_each
+    from hadoctor.inputs.counting import Search
     from hadoctor.inputs.files import is_companion, subjects
 
     seen: set[str] = set()
+    hook = options.pre_commit
+    search = Search(hook, config.counted, uncounted=not hook, named=() if hook else options.paths)
     for number, path in enumerate(options.paths):
         if is_companion(path, options.paths):
             continue
         if path != "-":
-            found = once_each(subjects([path], targets, unread, hook=options.pre_commit), seen)
+            found = once_each(subjects([path], targets, unread, search), seen)
             yield from fixer.files(found) if fixer else found
         elif path not in options.paths[:number]:
             yield from _standard_input(options.stdin_name, targets, fixer)

@@ -5,6 +5,7 @@
   facts, `dedupe` orders the findings, and `outcome` is the result.
 * `settings`, `profiles`, `suppress` and `baseline` (with `fingerprint`) are the user's ways to change it.
 * `readings` keeps the findings about a template that do not depend on its placeholders.
+* `uncounted` checks the files whose findings do not affect the exit code.
 * `fix` applies the fixes of `check --fix`.
 """
 

@@ -191,7 +191,9 @@ def _looked_for(
 ) -> tuple[tuple[str, str, str], ...]:
     """A finding is not gone just because its file or rule was not a part of this run."""
     roots = tuple(f"{relative(path)}{end}" for path in given for end in "/:")
-    unread = {relative(one.path) for one in report.unreadable}
+    aside = report.uncounted.inputs if report.uncounted else ()
+    unread = {relative(one.path) for one in (*report.unreadable, *aside)}
+    unread |= {relative(one.path) for one in report.unread}
     skipped = {(relative(one.input), one.code) for one in report.skipped}
     return tuple(
         (entry.path, entry.code, entry.message)

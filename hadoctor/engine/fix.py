@@ -16,6 +16,7 @@ from hadoctor.edit import apply
 from hadoctor.engine.discretion import Nearby
 from hadoctor.engine.registry import RuleSet, rule_of
 from hadoctor.engine.run import MOST, Report, Settings, run
+from hadoctor.facts.subject import counted, not_counting
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
 from hadoctor.inputs.files import from_bytes
 from hadoctor.source import Source, shown
@@ -39,13 +40,15 @@ def checker(
     beside: str | None = None,
     kind: str = "",
     settings: Settings = Settings(),  # noqa: B008 an immutable value
+    uncounted: frozenset[str] = frozenset(),
 ) -> Check:
     """Returns a function that checks a text as if it were at `path`. `beside`: the folder with the
     other files that belong to it; `kind`: its language, which no fix changes; `settings`: ignored
-    findings are not fixed."""
+    findings are not fixed, nor are the notations in `uncounted`."""
 
     def check(text: bytes) -> Report:
-        return run([from_bytes(path, text, targets, beside, kind)], rules, targets, settings)
+        found = from_bytes(path, text, targets, beside, kind)
+        return run(counted([not_counting(found, uncounted)], []), rules, targets, settings)
 
     return check
 

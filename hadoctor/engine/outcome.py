@@ -106,6 +106,14 @@ class Report(NamedTuple):
     causes: tuple[Cause, ...] = ()
     """For nodes: their warnings and errors by cause, the likeliest first. `findings` has the same
     ones in this order, and then all others."""
+    uncounted: Report | None = None
+    """The report on the files whose findings do not affect the exit code, if there are any."""
+    searched: bool = False
+    """Whether a folder was searched for inputs."""
+
+    @property
+    def uncounted_findings(self) -> tuple[Reported, ...]:
+        return self.uncounted.findings if self.uncounted else ()
 
     @property
     def mixed(self) -> bool:

@@ -65,6 +65,8 @@ def run(
             continue
         before = len(judge.found)
         judge.judge(group)
+        for keeps in filter(None, (member.keeps for member in group.members)):
+            judge.found[before:] = [r for r in judge.found[before:] if keeps(r.code, r.finding)]
         # The findings of saved nodes may still be merged.
         if early and not any(member.saved for member in group.members):
             early(_unsuppressed(merged(judge.found[before:], ()), by_file))

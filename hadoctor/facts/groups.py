@@ -48,7 +48,11 @@ class Group(NamedTuple):
 def groups(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Group | Input]:
     """The groups in the order in which they are checked; an Input for a file that duplicates
     another. `platform`: the name of a cloud platform, `auto` or `none`."""
-    paired = tuple(pairs(subject for subject in subjects if subject.whole))
+    related: dict[str, list[Subject]] = {}
+    for subject in subjects:
+        if subject.whole:
+            related.setdefault(subject.example, []).append(subject)
+    paired = tuple(pair for some in related.values() for pair in pairs(some))
     together = {id(c): c.facts.merged(conf.facts) for conf, c in paired if conf and c}
     with_sbd = {id(conf): found for conf, c in paired if conf and c and (found := _sbd(c))}
     for subject in subjects:

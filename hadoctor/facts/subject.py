@@ -6,7 +6,7 @@ import os
 from collections.abc import Callable, Iterable, Iterator
 
 from hadoctor.facts import Facts
-from hadoctor.finding import Edit
+from hadoctor.finding import Edit, Finding
 from hadoctor.source import Source
 from hadoctor.syntax.remarks import Remark
 from hadoctor.target import Targets
@@ -69,6 +69,12 @@ class Subject(NamedTuple):
     """Whether the corosync.conf of its cluster may have been left out of the run."""
     parts: tuple[Subject, ...] = ()
     """The other configurations in the same file."""
+    keeps: Callable[[str, Finding], bool] | None = None
+    """Which findings are true, by code and finding, if it is an excerpt or has alternatives."""
+    example: str = ""
+    """In a document: the example that it belongs to. It has nothing to do with any other input."""
+    uncounted: frozenset[str] = frozenset()
+    """The notations in this file whose findings are reported, but do not count."""
 
     @property
     def prefix(self) -> str:
@@ -86,6 +92,28 @@ def with_parts(subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]
     for subject in subjects:
         yield subject
         yield from subject.parts if isinstance(subject, Subject) else ()
+
+
+def not_counting(subject: Subject | Input, kinds: frozenset[str]) -> Subject | Input:
+    return subject._replace(uncounted=kinds) if isinstance(subject, Subject) else subject
+
+
+def counted(subjects: Iterable[Subject | Input], aside: list[Subject]) -> Iterator[Subject | Input]:
+    """Passes on what counts, and adds the other configurations to `aside`."""
+    for subject in subjects:
+        if isinstance(subject, Input) or not subject.uncounted:
+            yield subject
+            continue
+        parts = (subject, *subject.parts)
+        remarks = tuple(remark for one in parts for remark in one.remarks)
+        aside += _as_one([one for one in parts if one.input.kind in subject.uncounted], remarks)
+        yield from _as_one([p for p in parts if p.input.kind not in subject.uncounted], remarks)
+
+
+def _as_one(parts: list[Subject], remarks: tuple[Remark, ...]) -> list[Subject]:
+    """Some parts of a file as one subject, if there are any."""
+    others = tuple(one._replace(remarks=()) for one in parts[1:])
+    return [first._replace(parts=others, remarks=remarks) for first in parts[:1]]
 
 
 def once_each(subjects: Iterable[Subject | Input], seen: set[str]) -> Iterator[Subject | Input]:

@@ -1,6 +1,7 @@
 """Reads what the user passes, and turns it into facts.
 
-* `files` is the entry point for files and standard input; `folders` chooses the files of a folder.
+* `files` is the entry point for files and standard input. `search` reads a folder: `folders` chooses
+  its files, and `counting` says whose findings count.
 * `reading` gets the bytes, `packed` (with `archive` and `compression`) unpacks them, and `limits` refuses
   too much.
 * `language` has the table of notations and identifies an input; `foreign` recognises wrong inputs.

@@ -107,6 +107,22 @@ def fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
     return file._replace(refusals=left, accepted=accepted, elsewhere=elsewhere)
 
 
+def as_partial(subject: Subject) -> Subject:
+    """A guide shows a configuration as it is after some steps: what is missing may come later."""
+    whole = subject.facts.get(Pacemaker)
+    if not isinstance(whole, Pacemaker) or whole.partial:
+        return subject
+    part = Pacemaker(
+        whole.configuration,
+        whole.target,
+        notation=whole.notation,
+        partial=True,
+        sure=whole.sure,
+        translated=whole.translated,
+    )
+    return subject._replace(facts=subject.facts.with_({Pacemaker: part}))
+
+
 def _is_partial(configuration: Element) -> bool:
     """Whether the text is probably only a part of a configuration: a complete one has cluster
     properties (Pacemaker writes some itself) and nodes or resources."""

@@ -28,7 +28,8 @@ def configuration(
 ) -> Subject | Input:
     if found.kind not in NOTATIONS:
         return Input(name, found.kind or "unknown", found.why or "not a single configuration")
-    if found.alterations or may_be_typeset(found):
+    typeset = may_be_typeset(found) and not embedded.has_markup(Source(name, found.data))
+    if found.alterations or typeset:
         subject = _restored(name, found, targets, beside)
     else:
         subject = _subject(Source(name, found.data), found.kind, targets, beside)
@@ -65,11 +66,26 @@ def _restored(
 def _subject(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:
     """The first configuration in a text, with the others as its parts."""
     parts = embedded.parts(source) or [Part(source, kind)]
-    found = [_part(part.source, part.kind, targets, beside) for part in parts]
+    found = [_within_file(part, targets, beside) for part in parts]
     first, *others = [one for one in with_parts(found) if isinstance(one, Subject)] or found
     if isinstance(first, Input):
         return first
     return first._replace(parts=tuple(one for one in others if isinstance(one, Subject)))
+
+
+def _within_file(part: Part, targets: Targets, beside: str | None) -> Subject | Input:
+    """A part, with what the text around it says about it."""
+    found = _part(part.source, part.kind, targets, None if part.example else beside)
+    if isinstance(found, Input) or not (part.keeps or part.example or part.remarks):
+        return found
+    if part.example and part.kind != CONF:
+        from hadoctor.inputs.cib import as_partial
+
+        found = as_partial(found)
+    first, *others = (
+        one._replace(keeps=part.keeps, example=part.example) for one in (found, *found.parts)
+    )
+    return first._replace(parts=tuple(others), remarks=(*first.remarks, *part.remarks))
 
 
 def _part(source: Source, kind: str, targets: Targets, beside: str | None) -> Subject | Input:

@@ -7,21 +7,15 @@ facts; crm text or a CIB forms another.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import TYPE_CHECKING
 
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.inputs.configuration import configuration
+from hadoctor.inputs.counting import Search
 from hadoctor.inputs.foreign import COMPANIONS
-from hadoctor.inputs.language import (
-    BACKUP,
-    CONF,
-    FACTS,
-    TEMPLATES,
-    recognise,
-    template_tag,
-    too_large,
-)
+from hadoctor.inputs.language import BACKUP, CONF, FACTS, recognise, too_large
 from hadoctor.inputs.reading import read_bytes
 from hadoctor.source import Source
 from hadoctor.target import Targets
@@ -31,31 +25,21 @@ if TYPE_CHECKING:
 
 
 def subjects(
-    paths: list[str], targets: Targets, unread: list[Unread] | None = None, *, hook: bool = False
+    paths: list[str],
+    targets: Targets,
+    unread: list[Unread] | None = None,
+    search: Search = Search(),  # noqa: B008 an immutable value
 ) -> Iterator[Subject | Input]:
     """Facts for each file, folder by folder; just an Input if there is nothing to check. `unread`
-    collects files that look like configurations but were skipped. `hook`: the paths come from a
-    pre-commit hook, and nobody has chosen them one by one."""
+    collects files that look like configurations but were skipped."""
     unread = [] if unread is None else unread
     for path in paths:
-        if os.path.isdir(path):
-            yield from _folder(path, targets, unread, hook)
-        elif (hook and os.path.lexists(path)) or _is_template(path):
-            for one in _sifted([path], targets, unread):
-                yield one._replace(apart=True) if isinstance(one, Subject) else one
+        if os.path.isdir(path) or (search.hook and os.path.lexists(path)):
+            from hadoctor.inputs.search import found_in
+
+            yield from found_in(path, partial(_file, targets=targets), unread, search)
         else:
             yield from _file(path, targets)
-
-
-def _is_template(path: str) -> bool:
-    """Whether both the path and the content show that a file is a template."""
-    if not path.endswith(TEMPLATES) and "templates" not in path.split(os.sep)[:-1]:
-        return False
-    from hadoctor.inputs.folders import TEMPLATE, left_out
-
-    data = read_bytes(path) if os.path.isfile(path) else None
-    tagged = isinstance(data, bytes) and template_tag(path, data, CONF) is not None
-    return tagged and left_out(path) == TEMPLATE
 
 
 def is_companion(path: str, paths: Sequence[str]) -> bool:
@@ -119,34 +103,3 @@ def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Inpu
         yield Input(path, "uidgid.d", why) if why else uidgid(Source(path, data), targets.corosync)
     else:
         yield from given(path, data, targets, folder)
-
-
-def _folder(
-    path: str, targets: Targets, unread: list[Unread], hook: bool
-) -> Iterator[Subject | Input]:
-    from hadoctor.inputs.folders import tracked, walk
-
-    found, before = False, len(unread)
-    for one in _sifted(tracked(path) if hook else walk(path), targets, unread):
-        found = found or (one.input if isinstance(one, Subject) else one).kind != "uidgid.d"
-        yield one
-    if not found and not hook:
-        which = " that can be checked" if unread[before:] else ""
-        yield Input(path, "folder", f"no corosync.conf, crm or CIB file in this folder{which}")
-
-
-def _sifted(
-    files: Iterable[str | Unread | Input], targets: Targets, unread: list[Unread]
-) -> Iterator[Subject | Input]:
-    """Reads the configurations among files of all kinds."""
-    from hadoctor.inputs.folders import Unread, left_out
-
-    for file in files:
-        if isinstance(file, Input):
-            yield file
-        elif isinstance(file, Unread):
-            unread.append(file)
-        elif why := left_out(file):
-            unread.append(Unread(file, why))
-        elif why is not None:
-            yield from _file(file, targets)

@@ -9,20 +9,42 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts.subject import Input
-from hadoctor.inputs import foreign, language
+from hadoctor.inputs import counting, embedded, foreign, language
 from hadoctor.inputs.language import CONF, TEMPLATES
 from hadoctor.inputs.reading import reason
+from hadoctor.source import Source
 
 _HEAD = 65536
 _LOOKED_INTO = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
+_ALWAYS_COUNT = (CONF, language.CRM, language.CIB, language.FACTS)
+"""These notations, in files with the endings above: see `counting.py`."""
+_SIZES = {".json": 1024} | dict.fromkeys((*embedded.DOCUMENTS, *embedded.YAML, ".sh"), 1 << 20)
+"""How much of a file is searched, if not `_HEAD`. In a long guide, the cluster may be the last chapter."""
+_NEVER = {
+    *foreign.SOURCES,
+    *".log .patch .diff .cpp .cs .css .java .jsx .php .po .rs .tsx .vue .map .lock .svg".split(),
+    *".class .deb .gif .ico .jar .jpeg .jpg .o .pdf .png .pyc .rpm .so .woff2 .zip".split(),
+}
 _SIGNS = (
-    *(b"totem", b"nodelist", b"<cib", b"<crm_config", b"crm ", b"crm(", b"primitive ", b"stonith"),
-    *(b"pcs ", b"Cluster Name:", b"(class=", b"hadoctor-facts"),
+    *(b"pcs", b"crm", b"totem", b"nodelist", b"primitive ", b"stonith", b"<cib", b"(class="),
+    b"ha_cluster_",
 )
-"""Every configuration has one of these. Most other files need no closer look."""
+"""Nearly every configuration has one of these. Other files get no closer look."""
+_SIGNS_IF_USUAL = (
+    *_SIGNS,
+    *(b"primitive\t", b"property", b"_defaults", b"location", b"rsc_template", b"fencing_topology"),
+    *(b"facts", b"\0", b"cluster ", b"quorate:", b"local node id", b"current dc: ", b") = "),
+)
+"""The same in lower case, with the signs of fragments, saved facts, UTF-16 and the output of tools."""
+_SPECIAL = re.compile(r"(?i)corosync|cib|pe-|crm|configure_show|\A(?:ha|sysstats|version)\.txt")
+_OF_CONTAINERS = {
+    "script": counting.SCRIPTS,
+    "playbook": counting.PLAYBOOKS,
+    "document": counting.DOCUMENTS,
+}
+_COPIED = "a copy or an example"
 _PRIVATE = ("lost+found", "nssdb", "qdevice", "qnetd")
 """Folders that only root can read, and that never hold a configuration."""
-TEMPLATE = "a template; check the file that is rendered from it"
 _LIKELY = re.compile(
     # corosync.conf.node2, old-corosync.conf, cib-5.raw, cib.txt.gz, pe-input-12.bz2, web.crm.bak
     r"corosync[\w.-]*\.conf|(?:\b|_)cib\b[\w.-]*\.(?:xml|raw|txt|bz2|gz|xz)\b|\bpe-(?:input|warn|error)-\d"
@@ -34,7 +56,10 @@ _COPY = re.compile(
     r"|[.-]\d{6}[\w.:-]*)$",
     re.IGNORECASE,
 )
-_CONFIGURES = re.compile(r"\bcrm (?:-\S+ ){0,5}configure \w|\btotem \{")
+_CONFIGURES = re.compile(
+    rb"\bcrm (?:-\S+ ){0,5}configure (?!show)\w|\btotem \{"
+    rb"|\bpcs (?:-f \S+ )?(?:\w+ create|constraint \w+ \S|property set|cluster setup)"
+)
 _HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
 _OF_BUNDLES = {
     "ha.txt": "basic-environment.txt",
@@ -51,6 +76,18 @@ class Unread(NamedTuple):
     why: str
 
 
+class Chosen(NamedTuple):
+    """A file to read."""
+
+    path: str
+    kind: str = ""
+    """One of `counting.KINDS`; empty if it always counts."""
+    notation: str = ""
+    """If it always counts: for which notation."""
+    sure: bool = True
+    """False if it may only mention a cluster."""
+
+
 def walk(path: str) -> Iterator[str | Unread | Input]:
     """The files in a folder and its subfolders, in order, without hidden folders. An Input is a
     folder that cannot be read."""
@@ -58,7 +95,7 @@ def walk(path: str) -> Iterator[str | Unread | Input]:
     inside = os.path.join(os.path.realpath(path), "")
     for folder, folders, files in os.walk(path, onerror=errors.append):
         folders[:] = sorted(f for f in folders if not f.startswith("."))
-        yield from (os.path.join(folder, name) for name in sorted(files))
+        yield from map(os.path.join(folder, "").__add__, sorted(files))
         for link in filter(os.path.islink, (os.path.join(folder, name) for name in folders)):
             if not os.path.join(os.path.realpath(link), "").startswith(inside):
                 yield Unread(link, "a link to another folder; give it by name to check it")
@@ -89,74 +126,104 @@ def tracked(path: str) -> Iterator[str | Input]:
             yield file
 
 
-def left_out(file: str) -> str | None:
-    """Why a file in a folder is not read: empty if it is read, None if it has nothing to do with a
-    cluster."""
-    folder, name = os.path.split(file)
+def look_at(file: str) -> Chosen | Unread | None:
+    """What to do with a file in a folder; None if it has nothing to do with a cluster."""
+    name = file[file.rfind(os.sep) + 1 :]
+    if _SPECIAL.search(name) or "uidgid.d" in file:
+        return _by_name(file, name)
+    ending = name[name.rfind(".") :].lower()
+    if ending in _NEVER:
+        return None
+    usual = ending in _LOOKED_INTO
+    try:
+        head = _head(file, _SIZES.get(ending, _HEAD))
+    except OSError as error:
+        return Unread(file, reason(error)) if usual and isinstance(error, PermissionError) else None
+    text = head.lower() if usual else head
+    for sign in _SIGNS_IF_USUAL if usual else _SIGNS:  # faster than a regex, and than any()
+        if text.find(sign) >= 0:
+            return _by_content(file, name, head, usual=usual)
+    return None
+
+
+def _by_name(file: str, name: str) -> Chosen | Unread | None:
+    """For the few files whose name may say something."""
     if name in _OF_BUNDLES and os.path.lexists(file.removesuffix(name) + _OF_BUNDLES[name]):
-        return "part of a support bundle; run: hadoctor diagnose FOLDER"
-    if os.path.basename(folder) == "uidgid.d":
-        return TEMPLATE if name.endswith(TEMPLATES) else ""
+        return Unread(file, "part of a support bundle; run: hadoctor diagnose FOLDER")
+    if os.path.basename(os.path.dirname(file)) == "uidgid.d":
+        return Unread(file, "a template") if name.endswith(TEMPLATES) else Chosen(file)
     named = "" if name.startswith(CONF) and name != CONF else language.by_name(name)
+    named = named if named in _ALWAYS_COUNT else ""
     likely = not named and _LIKELY.search(name) is not None
     if likely and _HISTORY.match(name):
-        return "an earlier state of the cluster"
+        return Unread(file, "an earlier state of the cluster")
     if likely and _COPY.search(name):
-        return "a copy or an example"
+        return Unread(file, _COPIED)
     if likely and name.endswith(TEMPLATES):
-        return TEMPLATE
+        return Chosen(file, counting.TEMPLATES)
     usual = likely or name.lower().endswith(_LOOKED_INTO)
-    if not named and not usual and name.lower().endswith((*foreign.SOURCES, ".log")):
+    if not named and not usual and os.path.splitext(name)[1].lower() in _NEVER:
         return None
     try:
-        head = _head(file, 1024 if name.endswith(".json") else _HEAD)
+        head = _head(file, _SIZES.get(os.path.splitext(name)[1], _HEAD))
     except OSError as error:
         # Reading it will fail the run, as it does for a file that is given by name.
         if named or (likely and isinstance(error, PermissionError)):
-            return ""
-        return reason(error) if likely or (usual and isinstance(error, PermissionError)) else None
+            return Chosen(file)
+        denied = usual and isinstance(error, PermissionError)
+        return Unread(file, reason(error)) if likely or denied else None
     if named:
-        return _not_as_named(file, named, head)
+        return _named(file, named, head)
     if likely and foreign.is_packed(head):
-        return "compressed; give it by name to check it"
-    kind = language.clearly(name, head) if usual else ""
-    if kind:
-        return TEMPLATE if _has_tags(file, kind, head) else ""
-    if name.endswith(".txt") and (output := foreign.printed(head.decode("latin-1"))):
-        return output
-    found = _resembled(name, head)
-    return found or (
-        language.recognise("", head).why or "not clearly a configuration" if likely else None
-    )
+        return Unread(file, "compressed; give it by name to check it")
+    found = _by_content(file, name, head, usual=usual)
+    if found or not likely:
+        return found
+    return Unread(file, language.recognise("", head).why or "not clearly a configuration")
 
 
-def _not_as_named(file: str, kind: str, head: bytes) -> str:
-    """Why a file is not what its name says. The daemon reads its own file whatever it contains."""
+def _named(file: str, kind: str, head: bytes) -> Chosen | Unread:
+    """The daemon reads its own file whatever it contains."""
     if os.path.realpath(file) in (f"/etc/corosync/{CONF}", f"/etc/pve/{CONF}"):
-        return ""
+        return Chosen(file, notation=kind)
     if language.misnamed(kind, head):
-        return "only named like a configuration; give it by name to check it"
-    return TEMPLATE if _has_tags(file, kind, head) else ""
+        return Unread(file, "only named like a configuration; give it by name to check it")
+    return Chosen(file, counting.TEMPLATES if _has_tags(file, kind, head) else "", kind)
+
+
+def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | Unread | None:
+    if foreign.is_packed(head) or (b"\0" in head and not usual):
+        return None
+    kind = language.clearly(name, head[:_HEAD]) if usual else ""
+    if kind in _ALWAYS_COUNT:
+        return Chosen(file, counting.TEMPLATES if _has_tags(file, kind, head) else "", kind)
+    container = embedded.container(Source(name, head))
+    if container in ("document", "playbook") or (container and _CONFIGURES.search(head)):
+        kind = language.PCS
+    elif not any(sign in head for sign in _SIGNS) and not name.endswith(".txt"):
+        return None
+    else:
+        kind, why, *_ = language.recognise(name, head[:_HEAD])
+        if not kind:
+            is_output = name.endswith(".txt") and foreign.printed(head.decode("latin-1"))
+            return Unread(file, why) if is_output or _CONFIGURES.search(head) else None
+    if _COPY.search(name):
+        return Unread(file, _COPIED)
+    if name.endswith(TEMPLATES) or (container in ("", "script") and _has_tags(name, kind, head)):
+        return Chosen(file, counting.TEMPLATES)
+    if container:
+        category = counting.DOCUMENTS if name.endswith(".html") else _OF_CONTAINERS.get(container)
+        sure = _CONFIGURES.search(head) is not None
+        return Chosen(file, category or counting.CONFIGURATIONS, sure=sure)
+    if kind in (CONF, language.CRM) and not language.clearly(name, head[:_HEAD]):
+        return Unread(file, "may be a configuration; give it by name to check it")
+    return Chosen(file, counting.CONFIGURATIONS)
 
 
 def _has_tags(file: str, kind: str, head: bytes) -> bool:
     """In crm text and XML, braces can also be part of a value."""
     tag = language.template_tag(file, head, kind)
     return tag is not None and (tag[1] or kind == CONF)
-
-
-def _resembled(name: str, head: bytes) -> str:
-    """Why a file that has something of a configuration is not read; empty for all others."""
-    if not any(sign in head for sign in _SIGNS) or b"\0" in head or foreign.is_packed(head):
-        return ""
-    kind = language.recognise("", head).kind
-    if kind and (name.endswith(TEMPLATES) or _has_tags(name, kind, head)):
-        return TEMPLATE
-    if kind:
-        why = language.recognise(name, head).why
-        return why or "may be a configuration; give it by name to check it"
-    text = head.decode("latin-1")
-    return foreign.pcs(text) or (foreign.playbook(text) if _CONFIGURES.search(text) else "")
 
 
 def _head(file: str, size: int) -> bytes:
@@ -166,5 +233,8 @@ def _head(file: str, size: int) -> bytes:
         raise OSError("not a regular file")
     if not status.st_size:
         return b""
-    with open(file, "rb") as stream:
-        return stream.read(size)
+    handle = os.open(file, os.O_RDONLY)  # a file object would double the time of a search
+    try:
+        return os.read(handle, min(size, status.st_size))
+    finally:
+        os.close(handle)

@@ -11,6 +11,7 @@ UNKNOWN = (
     "not recognised as corosync.conf, crm text, CIB XML or saved facts; the name corosync.conf"
     " (for standard input: --stdin-name corosync.conf) has it checked as one"
 )
+NO_CODE = "no code block or task with a cluster configuration, or not valid YAML"
 EMPTY = "the file is empty"
 
 _HEAD = 65536

@@ -118,6 +118,9 @@ def _unpacked(name: str, data: bytes, kind: str) -> Recognised:
     if why := foreign.binary(data) or too_large("", data):
         return Recognised("", why)
     found = Recognised(kind, "", data, data)
+    if b"\0" not in data and embedded.has_markup(Source(name, data)):
+        kind = kind or _within(name, data.decode("latin-1"))
+        return found._replace(kind=kind) if kind else Recognised("", foreign.NO_CODE)
     if _may_be_altered(data) and not foreign.structured(_text(data[:_HEAD])):
         from hadoctor.inputs.restore import restore
 

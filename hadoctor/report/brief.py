@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.report.gaps import gaps
 from hadoctor.report.text import printable
+from hadoctor.report.uncounted import as_infos
 
 if TYPE_CHECKING:
     from hadoctor.engine.run import Report
@@ -14,7 +15,7 @@ if TYPE_CHECKING:
 def render(report: Report, stream: TextIO) -> None:
     for gap in gaps(report):
         stream.write(f"{printable(gap.path)}:1:1: error {printable(gap.text)}\n")
-    for reported in report.findings:
+    for reported in (*report.findings, *as_infos(report)):
         at = reported.finding.at
         line, column = at.first
         stream.write(

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, TextIO
 from hadoctor.finding import Severity
 from hadoctor.report.gaps import gaps
 from hadoctor.report.text import printable
+from hadoctor.report.uncounted import as_infos
 
 if TYPE_CHECKING:
     from hadoctor.engine.run import Report
@@ -17,7 +18,7 @@ LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "
 def render(report: Report, stream: TextIO) -> None:
     for gap in gaps(report):
         stream.write(f"::error file={_property(gap.path)},title=not checked::{_text(gap.text)}\n")
-    for reported in report.findings:
+    for reported in (*report.findings, *as_infos(report)):
         at = reported.finding.at
         first, last = at.first, at.last
         place = (

@@ -12,6 +12,7 @@ from hadoctor.engine.fingerprint import digest, fingerprint
 from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
 from hadoctor.report.gaps import gaps
+from hadoctor.report.uncounted import as_infos
 
 LEVELS = {Severity.ERROR: "critical", Severity.WARNING: "major", Severity.INFO: "info"}
 
@@ -50,7 +51,7 @@ def render(report: Report, stream: TextIO) -> None:
 def _issues(report: Report) -> Iterator[_Issue]:
     for gap in gaps(report):
         yield _Issue(gap.check, gap.text, "critical", gap.path)
-    for one in report.findings:
+    for one in (*report.findings, *as_infos(report)):
         at = one.finding.at
         level = "blocker" if one.finding.blocks else LEVELS[one.severity]
         yield _Issue(one.code, str(one), level, at.source.name, at.line, fingerprint(one))

@@ -71,7 +71,7 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     infos = view.infos or view.verbose or view.full
     causes, rest = _current_causes(report, view) if report.causes and not view.full else ([], None)
     found = report.findings if rest is None else rest
-    folded = tuple(map(Shown, found)) if view.full else fold(found)
+    folded = _shown(found, view)
     shown = [one for one in folded if infos or not _is_info(one)]
     if not (view.full and report.causes):
         shown.sort(key=_weight)
@@ -85,6 +85,12 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     fixable = fixable_files(report)
     framed = len(shown) if view.full else _framed(shown, view.columns, fixable)
     yield from _findings(shown, framed, view.columns, fixable)
+    aside = _shown(report.uncounted_findings, view)
+    visible = sorted((one for one in aside if infos or not _is_info(one)), key=_weight)
+    drawn = len(visible) if view.full else 0 if shown else _framed(visible, view.columns, ())
+    if visible:
+        yield [("warning", "these findings do not count:")]
+        yield from _findings(visible, drawn, view.columns, ())
     for broken in report.broken:
         yield [
             HANG,
@@ -105,13 +111,16 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     if any(one.old and one not in shown for one in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
     hidden = len(folded) - len(shown)
-    yield from summary(
-        report, first + shown, hidden, listed=framed < len(shown), verbose=view.verbose
-    )
+    listed = framed < len(shown) or drawn < len(visible)
+    yield from summary(report, first + shown, hidden, visible, listed=listed, verbose=view.verbose)
     if report.verdicts is not None:
         from hadoctor.report import verdict
 
         yield from verdict.lines(report.verdicts, view.verbose)
+
+
+def _shown(findings: Sequence[Reported], view: View) -> tuple[Shown, ...]:
+    return tuple(map(Shown, findings)) if view.full else fold(findings)
 
 
 def _current_causes(report: Report, view: View) -> tuple[list[Folded], list[Reported]]:

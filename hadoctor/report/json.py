@@ -54,6 +54,7 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
         **_bundles(diagnosis),
         **_clusters(report),
         "findings": [finding_object(r) for r in report.findings],
+        **_uncounted(report),
         "skipped": [_skipped(s) for s in report.skipped],
         "broken": [
             {"code": b.code, "name": b.name, "path": b.input, "error": b.error}
@@ -104,6 +105,15 @@ def _baseline(report: Report) -> dict[str, Any]:
         return {}
     gone = [{"path": p, "code": code, "message": text} for p, code, text in report.baseline.gone]
     return {"baseline": {**report.baseline._asdict(), "gone": gone}}
+
+
+def _uncounted(report: Report) -> dict[str, Any]:
+    """Apart from the others, as programs decide by `findings` and `summary`."""
+    if report.uncounted is None:
+        return {}
+    inputs = [{"path": one.path, "kind": one.kind} for one in report.uncounted.inputs]
+    findings = [finding_object(one) for one in report.uncounted.findings]
+    return {"uncounted": {"inputs": inputs, "findings": findings}}
 
 
 def _unread(report: Report) -> dict[str, Any]:

@@ -8,6 +8,7 @@ from xml.sax.saxutils import escape, quoteattr
 
 from hadoctor.report.gaps import NOT_CHECKED, gaps
 from hadoctor.report.text import printable
+from hadoctor.report.uncounted import marked
 from hadoctor.report.unseen import sentences
 from hadoctor.util.record import NamedTuple
 
@@ -52,12 +53,15 @@ def _cases(report: Report) -> Iterator[_Case]:
         yield _Case(gap.path, name, "error", gap.text)
     # GitLab shows only one of the tests with the same name.
     seen: Counter[tuple[str, str]] = Counter()
-    for one in report.findings:
+    for number, one in enumerate((*report.findings, *report.uncounted_findings)):
         path, (line, column) = one.finding.at.source.name, one.finding.at.first
         name = f"{one.code} {one.name}, line {line}, column {column}"
         seen[path, name] += 1
         name += f" ({seen[path, name]})" if seen[path, name] > 1 else ""
-        yield _Case(path, name, "failure", one.finding.message, one)
+        if number < len(report.findings):
+            yield _Case(path, name, "failure", one.finding.message, one)
+        else:
+            yield _Case(path, name, "skipped", marked(one))
     for part in report.unseen:
         yield _Case(part.node, part.part.value, "skipped", "; ".join(sentences([part])))
 

@@ -9,6 +9,7 @@ from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
 from hadoctor.report.gaps import gaps
 from hadoctor.report.text import plural, printable
+from hadoctor.report.uncounted import total
 from hadoctor.report.unseen import by_node
 
 LONGEST = 300
@@ -43,7 +44,7 @@ def line(found: State, text: str) -> str:
 
 def _text(report: Report, found: State) -> str:
     if found is State.OK:
-        return "no errors or warnings"
+        return "; ".join(filter(None, ("no errors or warnings", total(report))))
     if found is State.UNKNOWN:
         return _gaps(report)[0]
     levels = (Severity.ERROR, Severity.WARNING)

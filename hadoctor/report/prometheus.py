@@ -26,6 +26,9 @@ def render(report: Report, stream: TextIO) -> None:
     complete = not (any(gaps(report)) or report.unseen)
     gauge("findings", "Findings by severity.", by_severity)
     gauge("rule_findings", "Findings by rule.", by_rule)
+    if report.uncounted:
+        number = len(report.uncounted.findings)
+        gauge("uncounted_findings", "Findings in files that do not count.", {"": number})
     gauge("skipped_checks", "Checks that were skipped.", {"": len(report.skipped)})
     gauge("complete", "0 if an input, a rule or an essential probe failed.", {"": int(complete)})
     gauge("last_run_timestamp_seconds", "When this report was written.", {"": int(time.time())})

@@ -11,6 +11,7 @@ from hadoctor.engine.page import parse
 from hadoctor.finding import Severity
 from hadoctor.report.gaps import gaps
 from hadoctor.report.links import page_url
+from hadoctor.report.uncounted import marked
 from hadoctor.report.unseen import by_node
 from hadoctor.source import Span
 
@@ -28,7 +29,7 @@ def render(report: Report, stream: TextIO) -> None:
 
 
 def document(report: Report) -> dict[str, Any]:
-    codes = sorted({r.code for r in report.findings})
+    codes = sorted({r.code for r in (*report.findings, *report.uncounted_findings)})
     failures = [_notice("error", f"{gap.path}: {gap.text}") for gap in gaps(report)]
     unseen = [_notice("warning", text) for text in by_node(report.unseen)]
     return {
@@ -50,7 +51,10 @@ def document(report: Report) -> dict[str, Any]:
                         "toolExecutionNotifications": failures + unseen,
                     }
                 ],
-                "results": [_result(r, codes) for r in report.findings],
+                "results": [
+                    *(_result(r, codes) for r in report.findings),
+                    *(_uncounted(r, codes) for r in report.uncounted_findings),
+                ],
             }
         ],
     }
@@ -90,6 +94,12 @@ def _result(reported: Reported, codes: list[str]) -> dict[str, Any]:
             for number, note in enumerate(found.notes)
         ]
     return result
+
+
+def _uncounted(reported: Reported, codes: list[str]) -> dict[str, Any]:
+    result = _result(reported, codes)
+    result["properties"]["counts"] = False
+    return result | {"level": "note", "message": _message(marked(reported))}
 
 
 def _notice(level: str, text: str) -> dict[str, Any]:

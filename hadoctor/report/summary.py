@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.finding import Applicability, Severity
+from hadoctor.inputs.language import NOTATIONS
 from hadoctor.report.entry import applicable
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.gaps import cut_off
@@ -19,14 +20,26 @@ if TYPE_CHECKING:
 
 _NAMED = 5
 _PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh", "pcs": "pcs"}
+_NOTATIONS = {"crm": "crm text", "cib": "CIB XML", "pcs": "pcs commands"}
 _ORIGINS = {"cib": "the CIB's ", "installed": "installed ", "default": "default "}
 
 
 def summary(
-    report: Report, shown: Sequence[Shown], hidden: int, *, listed: bool, verbose: bool
+    report: Report,
+    shown: Sequence[Shown],
+    hidden: int,
+    uncounted: Sequence[Shown],
+    *,
+    listed: bool,
+    verbose: bool,
 ) -> Iterator[list[Piece]]:
     """`hidden`: the number of info findings that are not in `shown`; `listed`: these got a line each."""
-    yield _counts(report, shown, hidden)
+    if report.searched and (read := _read(report)):
+        yield [HANG, ("dim", read)]
+    if report.inputs or not report.uncounted:
+        yield _counts(report, shown, hidden)
+    if report.uncounted:
+        yield _uncounted(report.uncounted, uncounted)
     fixes = _fixes(shown, fixable_files(report))
     if fixes:
         yield [HANG, ("dim", fixes)]
@@ -37,7 +50,7 @@ def summary(
 
         for line in baseline_lines(report.baseline, verbose=verbose):
             yield [HANG, ("plain", line)]
-    more = [f"hadoctor rule {shown[0].reported.code}"] if shown else []
+    more = [f"hadoctor rule {one.reported.code}" for one in (shown or uncounted)[:1]]
     if listed:
         more.append("--full (lines, reasons, fixes)")
     rest = [plural(hidden, "info finding")] if hidden else []
@@ -56,6 +69,24 @@ def summary(
 
         for line in by_node(report.unseen):
             yield [HANG, ("warning", line)]
+
+
+def _read(report: Report) -> str:
+    """How many files of each notation a search has found. A file can have several."""
+    aside = report.uncounted.inputs if report.uncounted else ()
+    read = [one for one in (*report.inputs, *aside) if not one.error and one.kind in NOTATIONS]
+    own = fixable_files(report) | {one.path for one in aside}
+    kinds = Counter(one.kind for one in read if one.path in own)
+    files = plural(len({one.path for one in read} & own), "file")
+    numbers = ", ".join(f"{_NOTATIONS.get(kind, kind)} ({n})" for kind, n in kinds.most_common())
+    return numbers and f"read {files}: {numbers}"
+
+
+def _uncounted(report: Report, shown: Sequence[Shown]) -> list[Piece]:
+    hidden = sum(one.severity is Severity.INFO for one in report.findings)
+    counts = _counts(report._replace(clusters=()), shown, hidden)
+    how = "; to make them count, name the file or use --count all" if shown else ""
+    return [("plain", "not counted: "), *counts, ("plain", how)]
 
 
 def failed_actions(report: Report) -> Iterator[str]:

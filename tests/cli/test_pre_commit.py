@@ -142,6 +142,12 @@ def test_hooks_from_the_repository(hooks: Path, tmp_path: Path) -> None:
     assert b"version: 2\n" in new.read_bytes()
     assert old.read_bytes() == broken
 
+    (tmp_path / "README.md").write_text("```\npcs resource create a IPaddr2 ip=::2 nicc=a\n```\n")
+    change(tmp_path / ".pre-commit-config.yaml", "id: hadoctor\n", "id: hadoctor-all\n")
+    git("commit", "--all", "--no-verify", "--message", "x", cwd=tmp_path)
+    assert "'nicc'" in run(*PRE_COMMIT, "run", "hadoctor-all", cwd=tmp_path, code=1)
+    assert "'nicc'" not in run("hadoctor", "check", "--pre-commit", cwd=tmp_path, code=1)
+
     run(*PRE_COMMIT, "autoupdate", cwd=tmp_path)
     pinned = git("rev-parse", "HEAD", cwd=hooks).strip()
     assert f"rev: {pinned}" in (tmp_path / ".pre-commit-config.yaml").read_text()

@@ -34,21 +34,23 @@ UNREAD = {
     "cib-5.raw": (CIB, "earlier state"),
     "pe-input-7.bz2": (b"BZh9", "earlier state"),
     "corosync.conf.gz": (b"\x1f\x8b\x08", "compressed"),
-    "corosync.conf.j2": (TEMPLATE, "a template"),
-    "salt/corosync.conf": (TEMPLATE, "a template"),
-    "resources.txt": (b"primitive vip IPaddr2 params ip={{ vip }}\n", "a template"),
-    "web.crm": (b"{% for n in nodes %}\nnode {{ n }}\n{% endfor %}\n", "a template"),
     "uidgid.d/admin.j2": (b"uidgid {\n    uid: {{ user }}\n}\n", "a template"),
     "checks/corosync.conf": (b'# smoke test\ncheck "up" systemctl is-active corosync\n', "named"),
     "checks/smoke.crm": (b"#!/bin/sh\nping -c1 192.0.2.1\n", "named"),
-    "corosync.cfg": (CONF, "by name"),
-    "crm.config": (CRM, "by name"),
-    "drbd_cfg": (CIB, "by name"),
-    "README.md": (b"Write this:\n" + CONF, "embedded"),
-    "RUNBOOK.md": (b"```sh\n$ sudo pcs resource create a Dummy\n```\n", "pcs commands"),
-    "tasks.yml": (b"- name: x\n  command: crm configure primitive a Dummy\n", "Ansible"),
+}
+UNCOUNTED = {
+    "corosync.conf.j2": TEMPLATE,
+    "salt/corosync.conf": TEMPLATE,
+    "resources.txt": b"primitive vip IPaddr2 params ip={{ vip }}\n",
+    "web.crm": b"{% for n in nodes %}\nnode {{ n }}\n{% endfor %}\n",
+    "corosync.cfg": CONF,
+    "crm.config": CRM,
+    "drbd_cfg": CIB,
+    "RUNBOOK.md": b"```sh\n$ sudo pcs resource create a Dummy\n```\n",
+    "tasks.yml": b"- name: x\n  command: crm configure primitive a Dummy\n",
 }
 UNRELATED = {
+    "README.md": b"Write this:\n" + CONF,
     "NEWS.md": b"We use pcs and crm on both nodes, with stonith.\n",
     "corosync.log": b"totem {\n",
     "package.json": b'{"name": "x"}',
@@ -61,7 +63,7 @@ UNRELATED = {
 
 def test_a_folder(tmp_path: Path) -> None:
     unread = {name: data for name, (data, _) in UNREAD.items()}
-    for name, data in {**READ, **unread, **UNRELATED}.items():
+    for name, data in {**READ, **unread, **UNCOUNTED, **UNRELATED}.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_bytes(data)
     report = check([str(tmp_path)])
@@ -69,6 +71,8 @@ def test_a_folder(tmp_path: Path) -> None:
         READ
     )
     assert not report.unreadable
+    aside = {os.path.relpath(one.path, tmp_path) for one in report.uncounted.inputs}
+    assert aside == UNCOUNTED.keys()
     said = {os.path.relpath(one.path, tmp_path): one.why for one in report.unread}
     assert said.keys() == UNREAD.keys()
     for name, (_, word) in UNREAD.items():
@@ -109,17 +113,6 @@ def test_a_link_that_leaves_the_folder_is_named(tmp_path: Path) -> None:
     (tmp_path / "here/same").symlink_to("a")
     (tmp_path / "here/other").symlink_to("../there")
     assert [one.path for one in check(str(tmp_path / "here")).unread] == [f"{tmp_path}/here/other"]
-
-
-@pytest.mark.parametrize("name", ["corosync.conf.j2", "templates/corosync.conf"])
-def test_a_template_given_by_name_is_not_an_error(tmp_path: Path, name: str) -> None:
-    file = tmp_path / name
-    file.parent.mkdir(exist_ok=True)
-    file.write_bytes(TEMPLATE)
-    report = check(str(file))
-    assert (report.inputs, [one.path for one in report.unread]) == ((), [str(file)])
-    file.write_bytes(CONF)
-    assert [one.kind for one in check(str(file)).inputs] == ["corosync.conf"]
 
 
 def test_prose_between_commands_is_not_checked(tmp_path: Path) -> None:

@@ -90,6 +90,7 @@ def test_removal_keeps_what_can_still_be_undone(tmp_path):
     "arguments",
     [
         f"check --exit-zero --format brief {EXAMPLE}",
+        f"check --exit-zero --format brief {CHECKOUT}/fixtures/playbooks",
         "rule RUN008",
         "explain IPaddr2",
         "show schema",

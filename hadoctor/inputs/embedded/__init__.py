@@ -9,10 +9,19 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from importlib import import_module
+from typing import TYPE_CHECKING
 
 from hadoctor.inputs.foreign import SOURCES
 from hadoctor.source import Source
 from hadoctor.util.record import NamedTuple
+
+if TYPE_CHECKING:
+    from hadoctor.finding import Finding
+    from hadoctor.syntax.remarks import Remark
+
+DOCUMENTS = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")
+YAML = (".yml", ".yaml", ".sls")
+_TASK = rb"[\s{.](?:command|shell|raw|cmd\.run):\s"
 
 
 class Part(NamedTuple):
@@ -23,6 +32,11 @@ class Part(NamedTuple):
     """Its row in `NOTATIONS`."""
     new: bool = False
     """Whether release 0.1 passed over it, in a file that it read."""
+    remarks: tuple[Remark, ...] = ()
+    """Comments for hadoctor in the text around it."""
+    keeps: Callable[[str, Finding], bool] | None = None
+    example: str = ""
+    """These two are explained in `Subject`."""
 
 
 class Container(NamedTuple):
@@ -34,13 +48,31 @@ class Container(NamedTuple):
     """A module of this package with a function `parts(source)`, imported on first use."""
 
 
+def container(source: Source) -> str:
+    """The row of `CONTAINERS` that a file may be, if any."""
+    return next((name for name, one in CONTAINERS.items() if one.detect(source)), "")
+
+
 def parts(source: Source) -> list[Part]:
     """The configurations in a file; none if it is a plain one, or something else."""
-    for container in CONTAINERS.values():
-        if container.detect(source):
-            found: list[Part] = import_module(f"{__name__}.{container.reader}").parts(source)
-            return found
-    return []
+    if not (name := container(source)):
+        return []
+    found: list[Part] = import_module(f"{__name__}.{CONTAINERS[name].reader}").parts(source)
+    return found
+
+
+def has_markup(source: Source) -> bool:
+    """Whether it is a document or a playbook, of which only the reader knows what to check."""
+    return bool(_is_document(source) or _is_playbook(source))
+
+
+def _is_document(source: Source) -> bool:
+    return source.name.lower().endswith(DOCUMENTS)
+
+
+def _is_playbook(source: Source) -> object:
+    begins = source.data.startswith((b"---", b"- "))
+    return (begins or source.name.endswith(YAML)) and re.search(_TASK, source.data)
 
 
 def is_script(source: Source) -> bool:
@@ -61,6 +93,8 @@ def _has_commands(source: Source) -> object:
 
 
 CONTAINERS = {
+    "document": Container(_is_document, "document"),
+    "playbook": Container(_is_playbook, "playbook"),
     # The first row that fits is taken, so this one, which looks least at the name, comes last.
     "script": Container(_has_commands, "script"),
 }

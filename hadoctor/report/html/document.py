@@ -19,6 +19,8 @@ from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
 from hadoctor.report.html.table import picture
 from hadoctor.report.summary import judged_for, skipped
 from hadoctor.report.text import plural
+from hadoctor.report.uncounted import lines as uncounted
+from hadoctor.report.uncounted import total
 from hadoctor.report.unread import unread
 from hadoctor.report.unseen import by_node
 from hadoctor.util.package_data import read_text
@@ -49,6 +51,7 @@ def document(
         tag("h1", headline, class_=tone),
         *(tag("p", styled([one])) for one in others),
         bullets(gaps, "warning"),
+        bullets(filter(None, [total(report)])),
         bullets(baseline_lines(report.baseline, verbose=False) if report.baseline else ()),
         tag("p", " · ".join(filter(None, about)), class_="dim"),
         tag("a", "Skip to the findings", href="#findings", class_="skip"),
@@ -116,6 +119,8 @@ def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
             f"{one.path}: {one.tool} of {one.node}, collected {stamp(one.taken, one.zone)}"
             for one in used(diagnosis)
         ]
+    if total(report):
+        yield folded(total(report), bullets(uncounted(report)))
     yield folded("Inputs", bullets([*inputs, *unread(report.unread, verbose=True)]))
     _, *reasons = [styled(line) for line in skipped(report) if line] or [Html()]
     yield folded(plural(len(report.skipped), "skipped check"), bullets(reasons))

@@ -1,0 +1,197 @@
+"""The configurations in the code blocks of a document.
+
+All commands are one script. Each other configuration is an example on its own.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+
+from hadoctor.finding import Finding
+from hadoctor.inputs.embedded import Part, markup
+from hadoctor.inputs.embedded.alternatives import as_script, compatible
+from hadoctor.inputs.embedded.markup import Block
+from hadoctor.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS
+from hadoctor.source import Source
+from hadoctor.syntax.derived import Derived, Piece, added, copy
+from hadoctor.syntax.remarks import Remark
+
+Line = tuple[int, int]
+"""The offsets of a line, with those that continue it."""
+
+MOST_EXAMPLES = 200
+OF_ONE_LINE = frozenset(
+    f"COR{number:03}" for number in (2, 3, 4, 5, 6, 7, 10, 12, 14, 15, 18, 19, 20, 23, 25, 26, 38)
+)
+"""The rules that can judge an excerpt of a corosync.conf: they do not depend on what is left out."""
+
+_TOOL = r"(?:sudo(?: +-\S+)* +)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t]"
+_PROMPT = re.compile(
+    r"[ \t]*(?:(?:\[[^\]\n]{1,80}\] ?[$#]|[\w.-]{1,40}[@:][\w.@~:/()-]{1,80} ?[$#>])[ \t]*"
+    r"|(?:[\w.~/-]{1,40} {0,8})?[$#](?:[ \t]+|(?=pcs |crm ))|[%>] (?=pcs |crm |sudo ))"
+)
+_SHOWS = re.compile(r"\b(?:cat|less|more|vim?|nano|show|config|cibadmin|cib|constraint)\b")
+_CUTS = re.compile(r"\||\b(?:head|tail|grep)\b")
+_GAP = re.compile(r"(?i)[\s#(\[<!-]*(?:\.{3,}|\xe2\x80\xa6|snip\b|truncated\b|omitted\b)[^{}=]*\Z")
+_QUOTED = r""""[^"]*"|'[^']*'|\{\{[^{}]*\}\}|\s# .*"""
+_SYNOPSIS = re.compile(r"\s\[[^\s\]]|\.\.\.|\xe2\x80\xa6|\s[{<(]?[\w-]+\|[\w|-]+[}>)]")
+_PROSE = re.compile(r"(?i)\s(?:is|are|the|to|an?|will|which|that|you|of|and)\s|[.:,?!]\s*\Z|`")
+_TYPED = re.compile(rf"{_TOOL}|(?:cat|cibadmin|vim?) [-/]|(?:crm_|corosync-)\w|systemctl |export ")
+_NO_OUTPUT = re.compile(r"\s*(?:crm\(|# ?hadoctor:)")
+_STATEMENT = re.compile(
+    r"(?:node|primitive|group|clone|ms|(?:co)?location|order|property|\w+_\w+) "
+)
+_OF_CIB = re.compile(
+    r"(?:<[?!][^>]*>\s*)*<(?:cib|crm_config|primitive|(?:group|clone|master) id="
+    r"|rsc_(?:order|location|colocation|defaults)"
+    r"|(?:configuration|resources|constraints)>\s*<(?:crm_config|primitive|group|clone|master|rsc_))"
+)
+_OTHER_LANGUAGES = "diff patch json yaml yml python py ruby puppet go c perl mermaid".split()
+
+
+def parts(source: Source) -> list[Part]:
+    name, text = source.name.lower(), markup.lines(source)
+    find = markup.restructured if name.endswith(".rst") else markup.markdown
+    found = (markup.asciidoc if name.endswith((".adoc", ".asciidoc")) else find)(text)
+    blocks = [one for one in found if one.pieces]
+    return _of_blocks(source, blocks) or _of_blocks(source, list(_unmarked(source)))
+
+
+def _of_blocks(source: Source, blocks: Sequence[Block]) -> list[Part]:
+    pieces: list[Piece] = []
+    ranges, size = [], 0
+    for block in blocks:
+        if block.language not in _OTHER_LANGUAGES:
+            pieces += *block.pieces, added("\n\n", block.pieces[-1].end)
+            length = sum(len(piece.text) for piece in block.pieces) + 2
+            ranges.append((size, size := size + length))
+    code = Derived(source, pieces)
+    commands, examples = [], []
+    for start, end in ranges:
+        lines, shown = _in_block(code, start, end)
+        commands.append(([copy(code, *line) for line in lines], True))
+        examples += shown
+    places = [(one.pieces[0].start, one.pieces[-1].end) for one in blocks]
+    keeps = compatible(source, places)
+    found = [one._replace(keeps=keeps, example=source.name) for one in as_script(code, commands)]
+    for number, one in enumerate(examples[:MOST_EXAMPLES]):
+        found.append(one._replace(example=f"{source.name} {number}"))
+    remarks = tuple(_remarks(source, places))
+    return [one._replace(remarks=remarks) for one in found[:1]] + found[1:]
+
+
+def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part]]:
+    """The commands in a block, without their prompts and output, and the examples."""
+
+    def text(line: Line) -> str:
+        return copy(code, *line).text
+
+    lines = list(_logical_lines(code, start, end))
+    prompts = _prompts(list(map(text, lines)))
+    if not any(prompts):
+        example = _example(code, lines, cut=False)
+        return ([], [example]) if example else ([n for n in lines if not _is_synopsis(text(n))], [])
+    starts = [number for number, prompt in enumerate(prompts) if prompt]
+    commands, examples = [one for one in lines[: starts[0]] if _NO_OUTPUT.match(text(one))], []
+    for number, following in pairwise((*starts, len(lines))):
+        command = lines[number][0] + prompts[number], lines[number][1]
+        typed, output = text(command), lines[number + 1 : following]
+        commands += [] if _is_synopsis(typed) else [command]
+        commands += (one for one in output if "<<" in typed or _NO_OUTPUT.match(text(one)))
+        if "<<" not in typed and _SHOWS.search(typed):
+            examples.append(_example(code, output, cut=bool(_CUTS.search(typed))))
+    return commands, [one for one in examples if one]
+
+
+def _logical_lines(source: Source, start: int, end: int) -> Iterator[Line]:
+    line = re.compile(rb"(?:\\[ \t\r]*\n(?![ \t\r]*\n)|.)+\n?|\n")
+    return (one.span() for one in line.finditer(source.data, start, end))
+
+
+def _prompts(lines: Sequence[str]) -> list[int]:
+    """For each line, the length of its prompt; 0 if it has none."""
+    # A `#` alone begins a comment, unless it is in front of all the commands.
+    comments = any(re.match(rf"#!|[ \t]*(?:\$ |{_TOOL})", line) for line in lines)
+
+    def length(line: str) -> int:
+        found = _PROMPT.match(line)
+        if found is None or (comments and found[0].strip() == "#"):
+            return 0
+        doubtful = re.fullmatch(r"[\w.~/ \t-]*[#$][ \t]*", found[0]) and found[0].strip() != "$"
+        return found.end() if not doubtful or _TYPED.match(line, found.end()) else 0
+
+    return list(map(length, lines))
+
+
+def _is_synopsis(line: str) -> bool:
+    """Whether a command shows its syntax, as in `pcs resource create <id> <agent> [options]`."""
+    if not re.match(rf"\s*(?:{_TOOL}|crm\()", line):
+        return False
+    line = re.sub(_QUOTED, "x", line)
+    general = re.search(r"\s<[^<>=]+>(?!\S)", line) and not re.search(r"\w=[^\s<]", line)
+    return bool(general or _SYNOPSIS.search(line))
+
+
+def _joined(code: Source, lines: Sequence[Line]) -> Source:
+    return Derived(code, [copy(code, *line) for line in lines])
+
+
+def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> Part | None:
+    """The configuration that these lines are, if any. `cut`: whether some are known to be missing."""
+    kept = [line for line in lines if not _GAP.match(copy(code, *line).text)]
+    source = _joined(code, kept)
+    text = source.data.decode("latin-1")
+    cut = cut or len(kept) < len(lines)
+    bare = re.sub(r"(?m)^[ \t]*#.*", "", text).strip()
+    if _SYNOPSIS.search(re.sub(_QUOTED, "x", bare)):
+        return None
+    if bare.startswith("<"):
+        return Part(source, CIB) if not cut and _OF_CIB.match(bare) and _closes(bare) else None
+    if re.match(r"(?:\w+:.*\n\s*)?\w+\s*\{", bare):
+        sections = set(re.findall(r"(?m)^[ \t]*(totem|nodelist|quorum)\s*\{", bare))
+        if sections == {"totem", "nodelist", "quorum"} and not cut:
+            return Part(source, CONF)
+        balanced = bare.count("{") == bare.count("}")
+        return Part(source, CONF, keeps=_of_one_line) if sections and balanced else None
+    if re.search(rf"(?m)^[ \t]*(?:{_TOOL}|crm\()|<<", bare):
+        return None
+    if _STATEMENT.match(bare):
+        defines = re.search(r"(?m)^primitive .* (?:params|op|meta) ", bare)
+        return Part(source, CRM) if defines or NOTATIONS[CRM].detect(text) else None
+    printed = (kind for kind in NOTATIONS if kind not in (CONF, CIB, CRM, PCS))
+    return next((Part(source, kind) for kind in printed if NOTATIONS[kind].detect(text)), None)
+
+
+def _closes(xml: str) -> bool:
+    """Whether each element is closed: a guide often shows only the beginning."""
+    tags = re.findall(r"<(/?)[a-z][^<>]*?(/?)>", xml)
+    return sum(-1 if closing else 0 if empty else 1 for closing, empty in tags) == 0
+
+
+def _of_one_line(code: str, _finding: Finding) -> bool:
+    return code in OF_ONE_LINE
+
+
+def _unmarked(source: Source) -> Iterator[Block]:
+    """In notes without code blocks: the paragraphs that consist of commands."""
+    first = True
+    for start, end in _logical_lines(source, 0, len(source.data)):
+        line = copy(source, start, end).text
+        prompt = _PROMPT.match(line)
+        is_command = re.match(rf"[ \t]*{_TOOL}", line[prompt.end() if prompt else 0 :])
+        if first and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
+            yield Block([copy(source, start, end)])
+        else:
+            first = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
+
+
+def _remarks(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Remark]:
+    """A comment applies to the next block."""
+    for text, at in markup.comments(source):
+        number = bisect_left(blocks, (at.start, 0))
+        if number == 0 or blocks[number - 1][1] <= at.start:
+            lines = source.span(*blocks[number]) if number < len(blocks) else at
+            yield Remark(text, at, lines.line, lines.last.line)

@@ -1,0 +1,86 @@
+"""Reads the configurations in a folder, and marks those that do not count."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable, Iterator
+
+from hadoctor.facts.subject import Input, Subject, counted, not_counting
+from hadoctor.inputs import counting
+from hadoctor.inputs.counting import Search
+from hadoctor.inputs.folders import Chosen, Unread, look_at, tracked, walk
+
+Read = Callable[[str], Iterable[Subject | Input]]
+
+
+def found_in(
+    path: str, read: Read, unread: list[Unread], search: Search
+) -> Iterator[Subject | Input]:
+    """`path`: a folder, or a file that a hook has passed."""
+    if not os.path.isdir(path):
+        for one in _sifted([path], read, unread, search):
+            yield one._replace(apart=True) if isinstance(one, Subject) else one
+        return
+    found, before = False, len(unread)
+    for one in _sifted(tracked(path) if search.hook else walk(path), read, unread, search):
+        found = found or _is_whole(one)
+        yield one
+    if not found and not search.hook:
+        which = " that can be checked" if unread[before:] else ""
+        yield Input(path, "folder", f"no cluster configuration in this folder{which}")
+
+
+def _is_whole(one: Subject | Input) -> bool:
+    return (one.input if isinstance(one, Subject) else one).kind != "uidgid.d"
+
+
+def _sifted(
+    files: Iterable[str | Unread | Input], read: Read, unread: list[Unread], search: Search
+) -> Iterator[Subject | Input]:
+    """First the files that always count, as they decide about the others."""
+    named = {os.path.realpath(path) for path in search.named if os.path.isfile(path)}
+    later, alone = [], not search.hook
+    for file in files:
+        chosen = look_at(file) if isinstance(file, str) else file
+        if chosen is None:
+            continue
+        if isinstance(chosen, Unread):
+            unread.append(chosen)
+        elif isinstance(chosen, Input):
+            yield chosen
+        elif named and os.path.realpath(chosen.path) in named:
+            alone = alone and bool(chosen.kind)
+            yield from read(chosen.path)
+        elif chosen.kind:
+            later.append(chosen)
+        else:
+            for one in read(chosen.path):
+                alone = alone and not _is_whole(one)
+                yield from _partly(one, chosen, search)
+    kinds = {*search.counted, *(counting.IF_ALONE if alone else ())}
+    for chosen in later:
+        if chosen.kind in kinds or search.uncounted:
+            yield from _further(chosen, read, unread, counts=chosen.kind in kinds)
+        elif chosen.sure:
+            what = "a " + chosen.kind.removesuffix("s")
+            unread.append(Unread(chosen.path, f"{what}; to check it: --count {chosen.kind}"))
+
+
+def _partly(subject: Subject | Input, chosen: Chosen, search: Search) -> Iterable[Subject | Input]:
+    """A file that always counts may have parts that do not."""
+    if isinstance(subject, Input) or subject.saved or counting.SCRIPTS in search.counted:
+        return [subject]
+    marked = [not_counting(subject, counting.further(subject, chosen.notation))]
+    return marked if search.uncounted else counted(marked, [])
+
+
+def _further(
+    chosen: Chosen, read: Read, unread: list[Unread], *, counts: bool
+) -> Iterator[Subject | Input]:
+    for one in read(chosen.path):
+        if isinstance(one, Subject):
+            yield one if counts else not_counting(one, counting.notations(one))
+        elif counts and one.kind != "unknown":
+            yield one
+        elif chosen.sure and (chosen.kind != counting.DOCUMENTS or one.kind != "unknown"):
+            unread.append(Unread(one.path, one.error))

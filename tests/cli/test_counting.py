@@ -1,0 +1,94 @@
+"""Files that are new to a folder check are reported, and count only on request."""
+
+import json
+import subprocess
+import sys
+
+import pytest
+
+import hadoctor
+from tests.rules.fleets import conf
+
+GOOD = conf("db", "10.0.0.1", "10.0.0.2", "10.0.0.3", totem="secauth: on")
+COMMAND = "pcs resource create vip IPaddr2 ip=192.0.2.50 cidr_netmaks=24\n"
+FURTHER = {
+    "scripts": ("setup.sh", f"#!/bin/sh\n{COMMAND}"),
+    "playbooks": ("site.yml", f"- command: {COMMAND}"),
+    "configurations": ("other.cfg", GOOD.replace("secauth", "tokn: 1\n    secauth")),
+    "documents": ("README.md", f"Run:\n\n```sh\n{COMMAND}```\n"),
+    "templates": ("corosync.conf.j2", "totem {\n    version: 2\n    tokn: {{ token }}\n}\n"),
+}
+
+
+def check(folder, *arguments):
+    command = [sys.executable, "-m", "hadoctor", "check", "--no-config", *arguments]
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True)
+
+
+@pytest.fixture
+def folder(tmp_path):
+    for name, text in (("corosync.conf", GOOD), *FURTHER.values()):
+        (tmp_path / name).write_text(text)
+    return tmp_path
+
+
+def files(findings):
+    return {one.finding.at.source.name.rpartition("/")[2] for one in findings if one.severity > 1}
+
+
+@pytest.mark.parametrize("kind", FURTHER)
+def test_a_setting_or_a_path_makes_a_kind_count(kind, folder):
+    name, everything = FURTHER[kind][0], {name for name, _ in FURTHER.values()}
+    for report in (
+        hadoctor.check(str(folder), settings={"count": [kind]}),
+        hadoctor.check([str(folder), str(folder / name)]),
+    ):
+        assert name in files(report.findings)
+        assert files(report.uncounted_findings) == everything - {name}
+
+
+@pytest.mark.parametrize("kind", FURTHER)
+def test_what_counts_in_a_folder_with_nothing_else(kind, tmp_path):
+    name, text = FURTHER[kind]
+    (tmp_path / name).write_text(text)
+    report = hadoctor.check(str(tmp_path))
+    aside = kind in ("documents", "templates")
+    assert (bool(report.findings), bool(report.uncounted_findings)) == (not aside, aside)
+    assert not report.unreadable
+
+
+def test_no_format_fails_and_nothing_is_changed(folder, tmp_path_factory):
+    out = tmp_path_factory.mktemp("reports")
+    (folder / "broken.yml").write_text(f"- shell: {COMMAND}  x: [\n")
+    formats = ("json", "sarif", "junit", "github", "gitlab", "nagios", "brief", "html")
+    also = [f"--output={name}={out / name}" for name in formats]
+    done = check(folder, ".", "--fix", "--unsafe-fixes", *also)
+    assert done.returncode == 0
+    assert "read 6 files: corosync.conf (3), pcs commands (3)" in done.stdout
+    assert "these findings do not count:" in done.stdout
+    assert "not read: ./broken.yml" in done.stdout
+    assert all((folder / name).read_text() == text for name, text in FURTHER.values())
+    report = json.loads((out / "json").read_text())
+    assert report["summary"]["errors"] == report["summary"]["warnings"] == 0
+    assert "RES003" in [one["code"] for one in report["uncounted"]["findings"]]
+    for name, failure in (
+        ("sarif", '"level": "warning",\n          "message"'),
+        ("junit", '<failure type="warning"'),
+        ("github", "::warning"),
+        ("gitlab", '"major"'),
+        ("nagios", "WARNING"),
+        ("brief", ": warning"),
+    ):
+        text = (out / name).read_text()
+        assert failure not in text
+        assert "not count" in text
+    assert check(folder, ".", "--count", "all").returncode == 1
+
+
+def test_a_script_counts_for_its_crm_commands_only(tmp_path):
+    (tmp_path / "setup.sh").write_text(
+        f"#!/bin/sh\n{COMMAND}crm configure primitive ip IPaddr2 params ip=192.0.2.9 nicc=eth0\n"
+    )
+    report = hadoctor.check(str(tmp_path))
+    assert [one.finding.at.line for one in report.findings if one.code == "RES003"] == [3]
+    assert [one.finding.at.line for one in report.uncounted_findings if one.code == "RES003"] == [2]

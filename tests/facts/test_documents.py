@@ -1,0 +1,89 @@
+"""Code blocks in documents, and tasks in playbooks."""
+
+import pytest
+
+import hadoctor
+
+VIP = "pcs resource create vip IPaddr2 ip=192.0.2.50 cidr_netmaks=24"
+PRIMITIVE = "primitive vip IPaddr2 params ip=192.0.2.50 cidr_netmaks=24"
+
+
+def marked(name, text, codes=("RES003", "COR005")):
+    report = hadoctor.check(text=text, name=name)
+    assert not report.broken
+    return [one.finding.at.text for one in report.findings if one.code.startswith(codes)]
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("a.md", f"<p>é</p>\n\n```sh\n$ sudo {VIP}\nError: pcs resource create x y z=1\n```\n"),
+        ("a.md", f"Run:\n\n    # {VIP}\n"),
+        ("a.md", f"1. Run:\n\n   ~~~\n   [root@n1 ~]# {VIP}\n   ~~~\n"),
+        ("a.md", f"> ```\r\n> {VIP}\r\n> ```\r\n"),
+        ("a.md", f"<pre><code>$ <b>{VIP}</b> &amp;&amp; true</code></pre>\n"),
+        ("a.md", f"# Notes\n\n{VIP}\n"),
+        ("a.md", f"```\n{PRIMITIVE}\n```\n"),
+        ("a.md", f"```\n# crm configure show\n{PRIMITIVE}\n```\n"),
+        ("a.adoc", f"Title\n-----\n\n[source,sh]\n----\n{VIP} <1>\n----\n"),
+        ("a.rst", f"Run::\n\n\t# {VIP}\n\nDone.\n"),
+        ("a.rst", f".. code-block:: sh\n   :linenos:\n\n   {VIP}\n"),
+        ("a.yml", f"- name: é\n  command: {VIP} creates=/x\n"),
+        ("a.yml", f"- hosts: all\n  handlers:\n  - block:\n    - shell:\n        cmd: '{VIP}'\n"),
+        ("a.yml", "- ansible.builtin.command: >\n    " + VIP.replace(" ", "\n    ") + "\n"),
+        ("a.yml", "- command: |\n    " + VIP.replace(" ", "\n    ") + "\n"),
+        ("a.yml", "- command:\n    argv: [" + VIP.replace(" ", ", ") + "]\n"),
+        ("a.yml", f'- shell: "pcs {{{{ item }}}}"\n  loop:\n  - {VIP[4:]}\n'),
+        ("a.yml", f"- shell: {VIP}\n- shell: pcs resource delete vip\n"),
+        ("a.sls", f"vip:\n  cmd.run:\n    - name: {VIP}\n"),
+    ],
+)
+def test_a_mistake_is_found_in_its_place(name, text):
+    assert marked(name, text) == ["cidr_netmaks"]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"Do not run\n{VIP}\nbefore the nodes are up.\n",
+        f"- Item\n\n    {VIP} is wrong.\n",
+        f"<!--\n```\n{VIP}\n```\n-->\n",
+        f"```\n{VIP} [options]\n{VIP} ...\npcs resource create <id> <agent>\n```\n",
+        "```\ntotem {\n    token: 5000\n    ...\n}\n```\n",
+        '```xml\n<primitive id="a" class="ocf" type="IPaddr2">\n```\n',
+    ],
+)
+def test_prose_synopses_and_what_is_missing_are_not_judged(text):
+    assert marked("a.md", text, ("",)) == []
+
+
+def test_an_excerpt_is_checked_for_what_it_has():
+    assert marked("a.md", "```\ntotem {\n    tokn: 5000\n}\n```\n", ("",)) == ["tokn"]
+
+
+@pytest.mark.parametrize(
+    ("name", "form"), [("a.md", "```\n{}\n```\n"), ("a.yml", "- command: {}\n  when: x\n")]
+)
+def test_alternatives_are_no_contradiction(name, form):
+    commands = (
+        "pcs resource create a IPaddr2 ip=192.0.2.1",
+        "pcs resource create a IPaddr2 ip=192.0.2.1 nic=eth0",
+        "pcs resource create b IPaddr2 ip=192.0.2.1",
+        "pcs constraint order a then b",
+        "pcs constraint order b then a",
+    )
+    assert marked(name, "".join(map(form.format, commands)), ("PCM", "CON005", "RES011")) == []
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("a.md", "<!-- hadoctor: ignore[RES003] -->\n\n```\n{}\n```\n```\n{}\n```\n"),
+        ("a.md", "```\n# hadoctor: ignore[RES003]\n$ {}\n$ {}\n```\n"),
+        ("a.rst", ".. hadoctor: ignore[RES003]\n\n::\n\n  {}\n\n::\n\n  {}\n"),
+        ("a.yml", "# hadoctor: ignore[RES003]\n- name: a\n  command: {}\n- command: {}\n"),
+    ],
+)
+def test_a_suppression_applies_to_what_follows(name, text):
+    other = "pcs resource create other IPaddr2 ip=192.0.2.51 nicc=eth0"
+    assert marked(name, text.format(VIP, other)) == ["nicc"]
