@@ -49,7 +49,7 @@ def parts(source: Source) -> list[Part]:
         return []
     tasks = [task for root in roots for task in (*_tasks(root, conditional=False), *_states(root))]
     steps, size = [], 0
-    for pieces, task in ((one, task) for task in tasks for one in _commands(task)):
+    for pieces, task in ((own, one) for one in tasks for own in _commands(one)):
         text = _text(pieces)
         if (size := size + len(text)) > MOST_BYTES:
             return []
