@@ -67,7 +67,7 @@ class Flow:
         self.active: set[str] = set()
         self.branches: tuple[Branch, ...] = ()
         self.choices = self.doubts = self.depth = 0
-        self.budget = 300_000 + 3 * len(source.data)
+        self.budget = 100_000 + 3 * len(source.data)
 
     def finish(self) -> list[Call | Other]:
         """Functions without a call may be called by a computed name, or from another file."""

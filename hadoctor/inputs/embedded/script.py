@@ -232,6 +232,8 @@ class _Found:
         words = statement_of(" ".join((CRM, *(one.text for one in call.program.arguments))))
         changes = bool(words) and words.split()[0].lower() not in COMMANDS
         if call.input:
+            if call.input.line.start < call.lead.start:
+                pieces = [Piece(CRM, call.input.line.start, call.lead.end)]  # the whole pipeline
             self._statements(call, call.input, pieces)
         elif not changes:
             self.programs[CRM].line(pieces)
@@ -262,9 +264,8 @@ class _Found:
             outputs = [(text, appends) for text in texts if not text.startswith("-")]
         content = given.content if given and name in ("cat", "tee") else None
         for path, appends in outputs[:1]:
-            if given and content and NOTATIONS[CRM].detect(content.text):
-                if not content.text.startswith("#!") and not path.endswith((".md", ".sh")):
-                    self._statements(call, given, [given.line._replace(text=CRM)])
+            if given and content and _is_crm_file(path, content.text):
+                self._statements(call, given, [given.line._replace(text=CRM)])
             elif not appends:
                 self.confs += filter(None, [self.files.get(path)])
                 self.files[path] = list(content.value) if content else None
@@ -287,6 +288,13 @@ class _Found:
             yield Piece(gap if gap and not gap.strip(" \t") else " ", min(end, start), start)
             yield from map(_for_crm, argument.written) if name == CRM else argument.written
             end = argument.written[-1].end
+
+
+def _is_crm_file(path: str, text: str) -> bool:
+    if text.startswith("#!") or path.endswith((".md", ".sh")):
+        return False
+    named = re.search(r"\bcrm\b", path) and re.search(rf"(?m)^[ \t]*{_STATEMENT}", text)
+    return bool(named or NOTATIONS[CRM].detect(text))
 
 
 def _for_crm(piece: Piece) -> Piece:
