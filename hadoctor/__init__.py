@@ -23,6 +23,7 @@ def check(
     target: str | None = None,
     pacemaker: str | None = None,
     crmsh: str | None = None,
+    pcs: str | None = None,
 ) -> Report:
     """Checks files and folders like `hadoctor check`, or a text, which the report calls `name`.
 
@@ -40,7 +41,8 @@ def check(
 
     config = config_of("settings", settings or {})
     targets = config.targets
-    for program, release in (("corosync", target), ("pacemaker", pacemaker), ("crmsh", crmsh)):
+    releases = {"corosync": target, "pacemaker": pacemaker, "crmsh": crmsh, "pcs": pcs}
+    for program, release in releases.items():
         if release:
             targets = targets.with_(program, release)
     unread: list[Unread] = []

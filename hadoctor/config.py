@@ -3,7 +3,7 @@
     select = ["COR", "TOT"]             # only these rules
     ignore = ["TOT015"]                 # not these
     severity = { SEC001 = "error" }     # instead of the rule's own
-    target = { corosync = "3.0", pacemaker = "3.0", crmsh = "5" }
+    target = { corosync = "3.0", pacemaker = "3.0", crmsh = "5", pcs = "0.12" }
     per-file-ignores = { "lab/*" = ["FEN"] }
 
 hadoctor.schema.json describes all of them. A run has one settings file (see `discover`). Options on
@@ -248,7 +248,7 @@ def _path(path: str, key: str, value: object) -> str:
 def _targets(path: str, value: object) -> Targets:
     if not isinstance(value, dict) or set(value) - set(PROGRAMS):
         raise ConfigError(
-            f'{path}: target must be {{ corosync = "…", pacemaker = "…", crmsh = "…" }}'
+            f'{path}: target must be {{ corosync = "…", pacemaker = "…", crmsh = "…", pcs = "…" }}'
         )
     targets = DEFAULTS
     for program, release in value.items():

@@ -37,7 +37,8 @@ TARGET = Option(
     "target",
     ("--target",),
     "The releases to check for: corosync=2.4|3.0|3.1|next, pacemaker=2.0|2.1|3.0, crmsh=4.4|4.5|4.6|5,"
-    " or an exact one (pacemaker=3.0.1); repeatable. Default: as in the input, or as installed.",
+    " pcs=0.9|0.10|0.11|0.12, or an exact one (pacemaker=3.0.1); repeatable."
+    " Default: as in the input, or as installed.",
     "PROGRAM=RELEASE",
 )
 FAIL_ON = Option(

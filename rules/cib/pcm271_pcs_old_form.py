@@ -6,7 +6,7 @@ The command has a form that newer releases of pcs no longer accept.
 
 Many guides were written for pcs 0.9, as in RHEL 7. pcs 0.10 dropped `resource master`, `--clone`,
 `cluster setup --name` and colocations without `with`. pcs 0.12 dropped the roles `Master` and `Slave`,
-`defaults` without `update`, commas between fence devices, and the `show` commands.
+`defaults` without `update`, `constraint rule`, and commas between fence devices.
 
 With `--target pcs=SERIES`, each form that this release rejects is an error. Without a target, one finding says
 which release the text was written for, and the text is read as that release would.

@@ -227,8 +227,6 @@ class _Found:
     def _crm(self, call: Call) -> None:
         self.runs_crm = True
         pieces = list(self._line(CRM, call, call.lead.start))
-        if call.comment and re.match("#[a-z]", call.comment.text):
-            pieces += added(" ", call.comment.start), call.comment  # #uname, which the shell drops
         words = statement_of(" ".join((CRM, *(one.text for one in call.program.arguments))))
         changes = bool(words) and words.split()[0].lower() not in COMMANDS
         if call.input:
@@ -288,6 +286,9 @@ class _Found:
             yield Piece(gap if gap and not gap.strip(" \t") else " ", min(end, start), start)
             yield from map(_for_crm, argument.written) if name == CRM else argument.written
             end = argument.written[-1].end
+        if call.comment and re.match("#[a-z]", call.comment.text):
+            # The reader reports #uname, which the shell drops.
+            yield from (added(" ", call.comment.start), call.comment)
 
 
 def _is_crm_file(path: str, text: str) -> bool:

@@ -12,7 +12,6 @@ from pkgutil import iter_modules
 
 from hadoctor.model.pcs import commands as topics
 from hadoctor.model.pcs.arguments import NotUnderstoodError
-from hadoctor.model.pcs.cib import OldForm
 from hadoctor.source import suggest
 from hadoctor.syntax.pcs import Invocation, Word
 
@@ -52,24 +51,6 @@ _SKIPPED = {
     "tag": "config list",
 }
 """They only read or operate."""
-_REPLACED = {
-    "cluster standby": ("0.10", "node standby"),
-    "cluster unstandby": ("0.10", "node unstandby"),
-    "cluster quorum": ("0.10", "quorum"),
-    "cluster certkey": ("0.12", "pcsd certkey"),
-    "cluster pcsd-status": ("0.12", "pcsd status"),
-    "constraint list": ("0.12", "constraint config"),
-    "property list": ("0.12", "property config"),
-    "tag list": ("0.12", "tag config"),
-    **{
-        f"{topic} show": ("0.12", f"{topic} config")
-        for topic in (
-            *("acl", "alert", "constraint", "property", "resource", "stonith"),
-            *(f"constraint {one}" for one in ("colocation", "location", "order", "ticket")),
-        )
-    },
-}
-"""Skipped commands that got another name, with the first series that lacks them."""
 _INSTEAD_OF_RUNNING = ("--help", "-h", "--fullhelp", "--version")
 
 
@@ -99,18 +80,6 @@ def handler(command: Invocation) -> tuple[topics.Handler, Invocation] | None:
     if rest and rest[0].text != "help" and (known := _followers()[name]):
         raise unexpected(rest[0], sorted(known), "unknown command")
     return None
-
-
-def renamed(command: Invocation) -> OldForm | None:
-    """The old form, if a command that only reads or operates has another name now."""
-    name = _name(command)
-    if (text := " ".join(name)) not in _REPLACED:
-        return None
-    gone, new = _REPLACED[text]
-    at = command.words[0].at._replace(end=command.words[len(name) - 1].at.end)
-    # These two became `status` and `config`, depending on the arguments.
-    simple = at.text == text and text not in ("resource show", "stonith show")
-    return OldForm(at, f"'{text}'", gone, new, new if simple else "")
 
 
 def _name(command: Invocation) -> Name:

@@ -10,7 +10,7 @@ from hadoctor.finding import Unchecked
 from hadoctor.model.cib.schema import validate
 from hadoctor.model.cib.schemas import newest, number_of
 from hadoctor.model.pcs.arguments import NotUnderstoodError
-from hadoctor.model.pcs.catalogue import MisspeltError, handler, renamed
+from hadoctor.model.pcs.catalogue import MisspeltError, handler
 from hadoctor.model.pcs.cib import Cib, OldForm
 from hadoctor.model.pcs.commands.properties import node
 from hadoctor.model.pcs.conf import Conf
@@ -48,8 +48,6 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
     old_forms = rejected(loaded.old_forms, loaded.targets.pcs)
     if older := as_written(old_forms, targets):
         loaded = _load(source, given, older)
-    elif not targets.pcs.assumed:
-        old_forms += rejected(filter(None, map(renamed, given)), targets.pcs)
     return loaded._replace(old_forms=old_forms)
 
 
