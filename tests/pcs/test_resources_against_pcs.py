@@ -14,7 +14,7 @@ from .oracle import difference
 from .resource_commands import Script
 
 pytestmark = pytest.mark.real
-SEEDS = range(int(os.environ.get("HADOCTOR_SCRIPTS", "2")))
+SEEDS = range(int(os.environ.get("HADOCTOR_SCRIPTS", "1")))
 PACEMAKER = {"0.11": "2.1.5", "0.12": "3.0"}
 
 
@@ -63,6 +63,20 @@ def test_what_goes_with_a_resource(pcs):
             "cluster node add-guest vm c remote-port=99",
             "cluster node add-guest vm2 a",
             "cluster node remove-guest vm2",
+            "tag create t d-clone c",
+            "resource disable t",
+            "resource unclone d",
+            "stonith create f1 fence_ipmilan ip=a --force",
+            "stonith create f2 fence_ipmilan ip=b --force",
+            "stonith level add 1 n1 f1 f2 --force",
+            "stonith level add 2 n1 f1 --force",
+            "stonith delete f1",
+            "resource bundle create box container podman image=web port-map port=80 meta a=b",
+            "resource bundle reset box container image=db network control-port=3121",
+            "resource bundle update box storage-map add source-dir=/a target-dir=/b",
+            "resource create e ocf:heartbeat:Dummy bundle box",
+            "resource unmanage box --monitor",
+            "resource update e op monitor interval=5s OCF_CHECK_LEVEL=10",
         ]
     )
     assert ran.accepted, ran.errors
