@@ -56,8 +56,7 @@ def _devices(cib: Cib, words: Sequence[Word]) -> Word:
     for word in words:
         if "," in word.text:
             new = word.text.replace(",", " ").strip()
-            plain = new if word.at.text == word.text else ""
-            old = OldForm(word.at, "a comma between fence devices", "0.12", new, plain)
+            old = OldForm(word.at, "a comma between fence devices", "0.12", new)
             cib.notices.old_forms.append(old)
     return Word(",".join(word.text for word in words), spanning(words[0], words))
 
