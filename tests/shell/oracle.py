@@ -3,23 +3,20 @@
 from __future__ import annotations
 
 import base64
-import json
 import os
-import select
 import shutil
-import subprocess
 from collections.abc import Iterable
 from pathlib import Path
 from types import TracebackType
 from typing import Any, NamedTuple
 
+from tests.stacks.driven import Driver
 from tests.stacks.stack import HOST, Stack
 
 DRIVER = Path(__file__).with_name("driver.py")
 SYSTEM_PATH = os.pathsep.join(("/usr/sbin", "/usr/bin", "/sbin", "/bin"))
 START = 60.0
 """Seconds until the driver must be ready: importing crmsh takes one, on a busy machine many."""
-PATIENCE = 5.0
 
 
 class ShellError(Exception):
@@ -70,7 +67,7 @@ class Shell:
         self.stack = stack
         self.limit = limit
         self.modules = modules
-        self._process: subprocess.Popen[bytes] | None = None
+        self._driver: Driver | None = None
 
     def __enter__(self) -> Shell:
         self._start()
@@ -85,18 +82,9 @@ class Shell:
         self.close()
 
     def close(self) -> None:
-        process, self._process = self._process, None
-        if process is None:
-            return
-        assert process.stdin is not None
-        assert process.stdout is not None
-        process.stdin.close()
-        try:
-            process.wait(PATIENCE)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            process.wait()
-        process.stdout.close()
+        if self._driver is not None:
+            self._driver.close()
+        self._driver = None
 
     def load(self, data: bytes, *, real: bool = False, verify: bool = False) -> Verdict:
         """Load crm text into an empty CIB. `real`: let cibadmin store it, which is ten times
@@ -126,44 +114,20 @@ class Shell:
         environment = {"PATH": SYSTEM_PATH}
         if self.modules is not None:
             environment["PYTHONPATH"] = str(self.modules)
-        self._process = subprocess.Popen(
-            [*self.stack.enter(), python, "-B", str(DRIVER), str(self.limit)],
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            env=environment,
-            # Ctrl-C is for the tests, which then close the oracle cleanly.
-            start_new_session=True,
-        )
-        if self._answer(self._process, {"data": ""}, START) is None:
+        argv = [*self.stack.enter(), python, "-B", str(DRIVER), str(self.limit)]
+        self._driver = Driver(argv, environment)
+        if self._driver.ask({"data": ""}, START) is None:
             self.close()
             raise ShellError("crmsh does not start; its standard error says why")
 
     def _ask(self, request: dict[str, Any]) -> dict[str, Any] | None:
         """The answer; None if there is none, and the driver was then replaced."""
-        if self._process is None:
+        if self._driver is None:
             raise ShellError("the oracle is not open: use it in a with block")
-        answer = self._answer(self._process, request, 2.0 * self.limit)
+        answer = self._driver.ask(request, 2.0 * self.limit)
         if answer is None:
-            self._process.kill()
             self.close()
             self._start()
-        return answer
-
-    def _answer(
-        self, process: subprocess.Popen[bytes], request: dict[str, Any], limit: float
-    ) -> dict[str, Any] | None:
-        assert process.stdin is not None
-        assert process.stdout is not None
-        try:
-            process.stdin.write(json.dumps(request).encode() + b"\n")
-            process.stdin.flush()
-        except BrokenPipeError:
-            return None
-        # Each request has an answer of one line: once it begins, the rest follows.
-        if not select.select([process.stdout], [], [], limit)[0]:
-            return None
-        line = process.stdout.readline()
-        answer: dict[str, Any] | None = json.loads(line) if line.endswith(b"\n") else None
         return answer
 
 
