@@ -38,7 +38,7 @@ def test_every_release_knows_the_names(series: str, number: str, agent: str) -> 
     fencing = {"agent": agent, "parameters": told if agent != "none" else {}}
     data = {**sound(1), "fencing": fencing, "versions": {"pacemaker": series}}
     description = read(toml(data))
-    (set_by_pcs,) = [c[2:] for c in commands(description) if c[:2] == ["property", "set"]]
+    (set_by_pcs,) = [c[2:] for c, *_ in commands(description) if c[:2] == ("property", "set")]
     written = {*properties(description), *(pair.partition("=")[0] for pair in set_by_pcs)}
     assert [n for n in written if option(Place.PROPERTY, n, target) is None] == []
     assert [n for n in defaults(description) if option(Place.RESOURCE, n, target) is None] == []
