@@ -1,4 +1,4 @@
-"""`hadoctor convert FILE --to cmap|cib|crm|json|tree`: a file as the real program reads it."""
+"""`hadoctor convert FILE --to cmap|cib|crm|pcs|json|tree`: a file as the real program reads it."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from hadoctor.cli.options import Target
 from hadoctor.cli.parsed import DEFAULTS
 from hadoctor.cli.progress import working
 
-ALL_FORMS = ("cmap", "cib", "crm", "json", "tree")
+ALL_FORMS = ("cmap", "cib", "crm", "pcs", "json", "tree")
 
 
 def convert(
@@ -24,8 +24,8 @@ def convert(
             metavar="|".join(ALL_FORMS),
             autocompletion=one_of(ALL_FORMS),
             help="cmap: corosync's flat map; cib: the <configuration> that the crm shell would"
-            " store; crm: what crm configure show would print; json: as nested values;"
-            " tree: with places.",
+            " store; crm: what crm configure show would print; pcs: a script with pcs commands;"
+            " json: as nested values; tree: with places.",
         ),
     ],
     target: Target = None,
@@ -37,9 +37,10 @@ def convert(
     from hadoctor.cli.exit import Exit, fail
     from hadoctor.cli.ineffective import name_ineffective
     from hadoctor.cli.target import for_files
-    from hadoctor.convert import convert, forms
+    from hadoctor.convert import configurations, convert
     from hadoctor.inputs.reading import read
     from hadoctor.report.text import printable
+    from hadoctor.syntax.derived import origin
     from hadoctor.syntax.element import TooLargeError
 
     named = stdin_name != DEFAULTS.stdin_name
@@ -51,21 +52,22 @@ def convert(
     if isinstance(found, str):
         fail(f"{file}: {found}", Exit.INPUT)
     source, kind, undone = found
-    known = forms(kind)
-    if to not in known:
-        fail(f"cannot convert {file} to {to}; choose {', '.join(known)}", Exit.USAGE)
     try:
         with working("converting"):
-            converted = convert(source, kind, to, targets)
+            inside = list(configurations(source, kind, targets))
+            converted = convert(inside, to)
     except TooLargeError as error:
         fail(f"{file}: {error}", Exit.INPUT)
+    if converted is None:
+        known = [form for form in ALL_FORMS if any(form in one.forms for one in inside)]
+        fail(f"cannot convert {file} to {to}; choose {', '.join(known)}", Exit.USAGE)
     text = converted.text
     if to == "tree":
         text = "\n".join(map(printable, text.split("\n")))
     sys.stdout.buffer.write(text.encode("utf-8", "backslashreplace"))
     sys.stdout.flush()
     refusals = (*((source.span(0, 0), cause) for cause in undone), *converted.refusals)
-    for at, why in refusals:
-        line, column = at.first
+    for at, why in (*converted.notes, *refusals):
+        line, column = origin(at).first
         print(printable(f"{source.name}:{line}:{column}: {why}"), file=sys.stderr)
     sys.exit(Exit.FINDINGS if refusals else Exit.CLEAN)

@@ -6,10 +6,11 @@ import json
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from hadoctor.convert.result import Converted
+from hadoctor.convert.result import Configuration, Converted
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source, shown
 from hadoctor.syntax.corosync import parse
+from hadoctor.syntax.derived import origin
 from hadoctor.syntax.tree import Comment, Document, Pair, Section
 from hadoctor.target import Target, Targets
 
@@ -59,7 +60,7 @@ def _tree(root: Section) -> Iterator[str]:
     todo: list[tuple[int, Any]] = [(0, child) for child in reversed(root.children)]
     while todo:
         depth, node = todo.pop()
-        line, column = node.span.first if not isinstance(node, Section) else node.name_span.first
+        line, column = origin(node.name_span if isinstance(node, Section) else node.span).first
         place = f"{line}:{column}".ljust(8) + "  " * min(depth, DEEPEST)
         if isinstance(node, Pair):
             yield f"{place}pair {_text(node.key)} = {_text(node.value)}"
@@ -76,7 +77,7 @@ def _tree(root: Section) -> Iterator[str]:
 def document_line(section: Section) -> str:
     if not section.closed:
         return "(not closed)"
-    return f"(to line {section.source.line_number(section.close_start)})"
+    return f"(to line {origin(section.source.span(section.close_start, section.close_start)).line})"
 
 
 def _text(latin: str) -> str:
@@ -90,8 +91,10 @@ FORMS: dict[str, Callable[[Document, Target], str]] = {
 }
 
 
-def convert(source: Source, to: str, targets: Targets) -> Converted:
-    form = FORMS[to]
-    document = parse(source, targets.corosync)
-    refusals = ((p.at, p.kind.value) for p in document.problems if p.refused)
-    return Converted(form(document, targets.corosync), tuple(refusals))
+def configuration(source: Source, targets: Targets) -> Configuration:
+    def convert(to: str) -> Converted:
+        document = parse(source, targets.corosync)
+        refusals = ((p.at, p.kind.value) for p in document.problems if p.refused)
+        return Converted(FORMS[to](document, targets.corosync), tuple(refusals))
+
+    return Configuration(source.span(0, 0), FORMS, convert)

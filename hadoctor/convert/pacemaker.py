@@ -1,4 +1,5 @@
-"""A configuration of Pacemaker in other forms: CIB XML, the shell's dump, nested JSON, the tree."""
+"""A configuration of Pacemaker in other forms: CIB XML, the shell's dump, pcs commands, nested JSON,
+the tree."""
 
 from __future__ import annotations
 
@@ -6,53 +7,77 @@ import json
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from hadoctor.convert.result import Converted
+from hadoctor.convert.result import Configuration, Converted
+from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.subject import Input
+from hadoctor.inputs.cib import subject
+from hadoctor.model.cib.load import schema_name
 from hadoctor.model.cib.schemas import newest, number_of
-from hadoctor.model.refusal import Refusal
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source, Span
-from hadoctor.syntax.element import Element
+from hadoctor.syntax.derived import origin
+from hadoctor.syntax.element import Element, TooLargeError
 from hadoctor.target import Targets
 
 
-def convert(source: Source, kind: str, to: str, targets: Targets) -> Converted:
-    form = FORMS[to]
-    if kind == "crm":
-        from hadoctor.model.crm.load import load
+def with_confs(source: Source, kind: str, targets: Targets) -> Iterator[Configuration]:
+    """The configuration in a text, and each corosync.conf that its commands write."""
+    at, found = source.span(0, 0), subject(source, kind, targets)
+    if isinstance(found, Input):
+        if found.kind == kind:
+            raise TooLargeError(found.error)
+        foreign = Converted("", ((at, f"this is {found.error}"),))
+        yield Configuration(at, FORMS, lambda _: foreign)
+        return
+    file, model = found.facts.get(PacemakerFile), found.facts.get(Pacemaker)
+    assert isinstance(file, PacemakerFile)
+    pacemaker = model if isinstance(model, Pacemaker) else None
+    missing = tuple(_missing(file))
 
-        loaded = load(source, targets)
-        schema = number_of(newest(targets.pacemaker))
-        text = form(loaded.configuration, targets, schema)
-        return Converted(text, tuple(_said(loaded.refusals)))
-    from hadoctor.model.cib.load import load as load_cib
-    from hadoctor.model.cib.load import schema_name
+    def convert(to: str) -> Converted:
+        if pacemaker is None:
+            return Converted("", missing or ((at, "there is no <configuration> in it"),))
+        schema = schema_name(file.cib, targets) or number_of(newest(targets.pacemaker))
+        converted = FORMS[to](pacemaker.configuration, targets, schema)
+        return converted._replace(refusals=(*missing, *converted.refusals))
 
-    cib = load_cib(source, targets)
-    if cib.configuration is None:
-        why = f"this is {cib.foreign}" if cib.foreign else "there is no <configuration> in it"
-        return Converted("", tuple(_said(cib.refusals)) or ((source.span(0, 0), why),))
-    schema = schema_name(cib.cib, targets) or number_of(newest(targets.pacemaker))
-    return Converted(form(cib.configuration, targets, schema), tuple(_said(cib.refusals)))
+    filled = pacemaker and any(one.children for one in pacemaker.configuration.children)
+    if filled or missing or not file.confs:
+        yield Configuration(at, FORMS, convert)
+    for conf, corosync_2 in file.confs:
+        from hadoctor.convert.corosync import configuration
 
-
-def _said(refusals: tuple[Refusal, ...]) -> Iterator[tuple[Span, str]]:
-    return ((r.at, r.text) for r in refusals if r.refused)
+        yield configuration(conf, targets.with_("corosync", "2.4") if corosync_2 else targets)
 
 
-def cib(configuration: Element, targets: Targets, schema: str) -> str:
+def _missing(file: PacemakerFile) -> Iterator[tuple[Span, str]]:
+    yield from ((one.at, one.text) for one in file.refusals if one.refused)
+    yield from ((at, f"'{at.text}' is not defined in this file") for at in file.elsewhere)
+    yield from ((at, "not converted: it contains a shell variable") for at in file.variables)
+    yield from ((one.at, f"not converted: {one.why}") for one in file.not_understood)
+
+
+def cib(configuration: Element, targets: Targets, schema: str) -> Converted:
     """The `<configuration>` as XML."""
     from hadoctor.model.cib.text import render
 
-    return render(configuration)
+    return Converted(render(configuration))
 
 
-def crm(configuration: Element, targets: Targets, schema: str) -> str:
+def crm(configuration: Element, targets: Targets, schema: str) -> Converted:
     """What `crm configure show` prints."""
     from hadoctor.model.crm.dump import dump
 
-    return dump(configuration, targets.crmsh, schema=schema)
+    return Converted(dump(configuration, targets.crmsh, schema=schema))
 
 
-def nested(configuration: Element, targets: Targets, schema: str) -> str:
+def pcs(configuration: Element, targets: Targets, schema: str) -> Converted:
+    from hadoctor.convert.pcs import script
+
+    return script(configuration, targets)
+
+
+def nested(configuration: Element, targets: Targets, schema: str) -> Converted:
     """Elements as they nest, with their attributes."""
     # From the leaves up: depth costs no stack here; what is too deep is no CIB and not printed.
     made: dict[int, dict[str, Any]] = {}
@@ -62,19 +87,19 @@ def nested(configuration: Element, targets: Targets, schema: str) -> str:
             "attributes": {name: value.text for name, value in element.attributes.items()},
             "content": [made.pop(id(child)) for child in element.children],
         }
-    return json.dumps(made[id(configuration)], indent=2, ensure_ascii=False) + "\n"
+    return Converted(json.dumps(made[id(configuration)], indent=2, ensure_ascii=False) + "\n")
 
 
-def tree(configuration: Element, targets: Targets, schema: str) -> str:
+def tree(configuration: Element, targets: Targets, schema: str) -> Converted:
     """Every element with its line and column, and what nobody has written marked as made."""
-    return "".join(f"{line}\n" for line in _tree(configuration))
+    return Converted("".join(f"{line}\n" for line in _tree(configuration)))
 
 
 def _tree(configuration: Element) -> Iterator[str]:
     todo = [(0, configuration)]
     while todo:
         depth, element = todo.pop()
-        line, column = element.span.first
+        line, column = origin(element.span).first
         attributes = "".join(
             f" {name}={value.text!r}" + ("" if value.written else " (made)")
             for name, value in element.attributes.items()
@@ -83,9 +108,10 @@ def _tree(configuration: Element) -> Iterator[str]:
         todo.extend((depth + 1, child) for child in reversed(element.children))
 
 
-FORMS: dict[str, Callable[[Element, Targets, str], str]] = {
+FORMS: dict[str, Callable[[Element, Targets, str], Converted]] = {
     "cib": cib,
     "crm": crm,
+    "pcs": pcs,
     "json": nested,
     "tree": tree,
 }

@@ -20,6 +20,7 @@ NOT_PRINTED = (
     "hadoctor/probe/log_tasks.py",
     # Files for /bin/sh, which may not know how sh() spells a character that cannot be printed.
     *(f"hadoctor/generate/{name}.py" for name in ("firewall", "install", "pcs_commands")),
+    "hadoctor/convert/pcs.py",
 )
 
 

@@ -64,6 +64,8 @@ def command(app: Any, argv: list[str]) -> int:
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     for number in (1, 2):
         os.dup2(os.open(f".{number}", os.O_WRONLY | os.O_CREAT | os.O_TRUNC), number)
+    if argv[1:2] == ["cibadmin"]:
+        os.execvpe("cibadmin", argv[1:], {**os.environ, "CIB_file": argv[0].partition("=")[2]})
     vars(subprocess)["Popen"] = Tool
     sys.argv = ["pcs", *argv]
     try:

@@ -93,7 +93,7 @@ class Pcs:
     ) -> Ran:
         """Run all the commands, even after one fails. Each is a list of arguments or a line with
         shell quoting, with or without the word `pcs`. `cib` is a CIB or a <configuration> to
-        start from, and `files` are put in the folder first."""
+        start from, and `files` are put in the folder first. `CIB_file=FILE cibadmin …` works too."""
         given = [_arguments(command) for command in commands]
         request = {"commands": [*map(_on_file, given)], "cib": cib, "files": dict(files or {})}
         answer = self._driver.ask(request, LIMIT)
@@ -113,7 +113,7 @@ def _arguments(command: str | Sequence[str]) -> tuple[str, ...]:
 
 
 def _on_file(argv: tuple[str, ...]) -> tuple[str, ...]:
-    own = any(word == "-f" or word.startswith("--corosync_conf") for word in argv)
+    own = any(word == "-f" or word.startswith(("--corosync_conf", "CIB_file=")) for word in argv)
     return argv if own else ("-f", CIB, *argv)
 
 
