@@ -12,6 +12,8 @@ from .oracle import Oracle
 from .pool import Pool
 
 CORPUS = Path(__file__).parents[2] / "fixtures" / "corpus" / "corosync"
+CONFS = [path for path in sorted(CORPUS.glob("*.conf")) if b"{%" not in path.read_bytes()]
+"""Without the template, of which we do not say what the daemon would do."""
 HOSTS = (CORPUS / "hosts").read_text()
 
 

@@ -14,9 +14,9 @@ from hypothesis import strategies as st
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.options import OPTIONS
 from hadoctor.target import Target
-from tests.daemon.fixtures import CORPUS
+from tests.daemon.fixtures import CONFS, CORPUS
 
-FILES = [path.read_bytes() for path in sorted(CORPUS.glob("*.conf"))]
+FILES = [path.read_bytes() for path in CONFS]
 GOOD = [path.read_bytes() for path in sorted(CORPUS.glob("good-*.conf"))]
 
 NUMBERS = (

@@ -13,7 +13,7 @@ from hadoctor.generate.read import read
 from hadoctor.generate.write_toml import toml
 from hadoctor.target import DEFAULTS
 from tests.daemon.addresses import first_local
-from tests.daemon.fixtures import CORPUS, HOSTS
+from tests.daemon.fixtures import CONFS, HOSTS
 from tests.daemon.oracle import Oracle
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
 from tests.differential.shell_cases import compare
@@ -51,7 +51,7 @@ def shell(versions):
         yield opened
 
 
-@pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", CONFS, ids=lambda path: path.stem)
 def test_corosync_agrees(path: Path, oracle, targets) -> None:
     data = path.read_bytes()
     report = check(data, targets=targets)

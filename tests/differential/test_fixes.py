@@ -23,7 +23,7 @@ from hadoctor.syntax.corosync import parse
 from hadoctor.target import TARGETS
 from tests.daemon import available
 from tests.daemon.addresses import first_local
-from tests.daemon.fixtures import CORPUS, HOSTS
+from tests.daemon.fixtures import CONFS, HOSTS
 from tests.daemon.oracle import Started
 from tests.daemon.pool import Pool
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
@@ -61,7 +61,7 @@ def _texts() -> dict[str, bytes]:
                 if example.name != "corosync.conf":
                     continue
                 found.setdefault(example.text.encode(), f"{rule.code} {heading} {number + 1}")
-    for path in sorted(CORPUS.glob("*.conf")):
+    for path in CONFS:
         found.setdefault(path.read_bytes(), path.stem)
     return {name: data for data, name in found.items()}
 
