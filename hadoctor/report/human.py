@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, TextIO
 
 from hadoctor.finding import Severity
 from hadoctor.inputs.language import CONF, NOTATIONS
+from hadoctor.phrase import listed
 from hadoctor.report.entry import has_lines, line_numbers, on_a_line
 from hadoctor.report.fold import FOR_COROSYNC_2, Shown, fold
 from hadoctor.report.frame import HANG, Piece
@@ -111,8 +112,8 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     if any(one.old and one not in shown for one in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
     hidden = len(folded) - len(shown)
-    listed = framed < len(shown) or drawn < len(visible)
-    yield from summary(report, first + shown, hidden, visible, listed=listed, verbose=view.verbose)
+    in_list = framed < len(shown) or drawn < len(visible)
+    yield from summary(report, first + shown, hidden, visible, listed=in_list, verbose=view.verbose)
     if report.verdicts is not None:
         from hadoctor.report import verdict
 
@@ -152,10 +153,17 @@ def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
     """Which files a program rejects or does not start with, and the lines to look at."""
     kinds = {item.path: item.kind for item in report.inputs}
     lines: dict[str, list[int]] = {}
+    old: dict[str, None] = {}
     for one in shown:
-        if one.reported.finding.blocks:
-            at = one.reported.finding.at
+        at = one.reported.finding.at
+        if one.reported.upgrade:
+            old[at.source.name] = None
+        elif one.reported.finding.blocks:
             lines.setdefault(at.source.name, []).append(at.line)
+    if old:
+        names = "this file" if len(kinds) == 1 else listed(list(map(printable, old)), REJECTED)
+        said = f"{names} {'is' if len(old) == 1 else 'are'} for corosync 2, not 3"
+        yield [HANG, ("warning", said), ("plain", "; if that is intended: --target corosync=2.4")]
     more = len(lines) - REJECTED
     named = REJECTED if more > 1 else len(lines)
     for name, numbers in list(lines.items())[:named]:
@@ -164,7 +172,7 @@ def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
         yield [HANG, ("error", f"{said} {file}"), ("plain", f": {line_numbers(numbers)}")]
     if more > 1:
         yield [("error", f"{more} more files are rejected")]
-    if lines:
+    if lines or old:
         yield []
 
 

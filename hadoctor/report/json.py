@@ -40,7 +40,8 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
                 {
                     "program": program,
                     "release": target.words,
-                    "origin": target.origin,
+                    # The schema has a closed list of origins.
+                    "origin": "default" if target.origin == "file" else target.origin,
                     "treated_as": None if target.known else dotted(target.release),
                 }
                 for program, target in report.releases
@@ -199,6 +200,7 @@ def finding_object(reported: Reported) -> dict[str, Any]:
         "why": found.why or None,
         **_about(found),
         "blocks": found.blocks.value if found.blocks else None,
+        **({"upgrade": True} if reported.upgrade else {}),
         "follows_from": reported.follows_from or None,
         **({"on": list(reported.on), "affects": list(reported.affects)} if reported.on else {}),
         **_place(found.at),

@@ -1,0 +1,124 @@
+"""A file that was written for corosync 2, when nobody has named a target."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from hadoctor.engine import corosync_2
+from hadoctor.probe import local_releases
+
+OLD = """\
+totem {
+    version: 2
+    cluster_name: store
+    transport: udpu
+    rrp_mode: passive
+    crypto_cipher: aes256
+    crypto_hash: sha256
+}
+nodelist {
+    node {
+        ring0_addr: 10.0.0.1
+        ring1_addr: 10.0.1.1
+        nodeid: 1
+    }
+    node {
+        ring0_addr: 10.0.0.2
+        ring1_addr: 10.0.1.2
+        nodeid: 2
+    }
+}
+quorum {
+    provider: corosync_votequorum
+    two_node: 1
+}
+"""
+THIRD = "node {\nring0_addr: 10.0.0.3\nring1_addr: 10.0.1.3\nnodeid: 3\n}"
+NO_RRP = OLD.replace("    rrp_mode: passive\n", "")
+NAMED = NO_RRP.replace("nodeid: 1", "nodeid: 1\nname: a").replace("nodeid: 2", "nodeid: 2\nname: b")
+
+
+@pytest.fixture
+def check(cli):
+    def run(text, options=""):
+        Path("corosync.conf").write_text(text)
+        return cli(f"check corosync.conf {options}")
+
+    return run
+
+
+def findings(done):
+    found = json.loads(done.out)["findings"]
+    return {(one["code"], one["message"], one["blocks"], one["severity"]) for one in found}
+
+
+def test_people_see_one_finding(check):
+    done = check(OLD)
+    first = done.out.splitlines()[0]
+    assert "for corosync 2" in first
+    assert "--target corosync=2.4" in first
+    assert "will not start" not in done.out
+    assert done.out.count("blocking error") == 1
+    assert "corosync 2.4)" in done.out
+    assert (done.code, check(OLD, "--target corosync=2.4").code) == (1, 0)
+
+
+def test_json_keeps_the_findings_for_corosync_3(check):
+    done = check(OLD, "--format json")
+    assert findings(done) >= findings(check(OLD, "--format json --target corosync=3.1"))
+    blocking = [one for one in json.loads(done.out)["findings"] if one["blocks"]]
+    assert blocking
+    assert all(one["upgrade"] for one in blocking)
+
+
+def test_a_baseline_for_corosync_3_still_applies(check):
+    check(OLD, "--target corosync=3.1 --write-baseline known.json")
+    assert check(OLD, "--baseline known.json").code == 0
+
+
+def test_the_rules_use_the_defaults_of_corosync_2(check):
+    text = OLD.replace("version: 2", "version: 2\n    consensus: 1500").replace("two_node: 1", "")
+    text = text.replace("nodelist {", "nodelist {\n" + THIRD)
+    for_2 = findings(check(text, "--format json --target corosync=2.4"))
+    only_2 = for_2 - findings(check(text, "--format json --target corosync=3.1"))
+    (short,) = (one for one in only_2 if one[0] == "TOT017")
+    assert short in findings(check(text, "--format json"))
+
+
+def test_a_template_can_be_for_corosync_2_too(cli):
+    Path("corosync.conf.j2").write_text(OLD.replace("store", "{{ name }}"))
+    assert "for corosync 2" in cli("check corosync.conf.j2").out.splitlines()[0]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        NAMED,
+        NO_RRP.replace("    transport: udpu\n", ""),
+        OLD.replace("version: 2", "version: 2\n    link_mode: passive"),
+        OLD.replace("version: 2", "version: 3"),
+    ],
+    ids=["udpu by mistake", "names forgotten", "a newer key", "corosync 2 rejects it"],
+)
+def test_other_files_are_for_corosync_3(check, text):
+    assert check(text).out.startswith("corosync will not start with this file")
+
+
+def test_a_chosen_target_counts(check):
+    assert check(OLD, "--target corosync=3.1").out.startswith("corosync will not start")
+
+
+def test_the_file_of_this_node_is_for_its_release(check, monkeypatch, tmp_path):
+    monkeypatch.delenv(local_releases.IGNORE_INSTALLED, raising=False)
+    monkeypatch.setattr(local_releases, "_installed", lambda: {"corosync": "3.1.7"})
+    assert "for corosync 2" in check(OLD).out.splitlines()[0]
+    monkeypatch.setattr(corosync_2, "_INSTALLED", (str(tmp_path / "corosync.conf"),))
+    assert check(OLD).out.startswith("corosync will not start")
+
+
+def test_only_a_target_lets_fixes_migrate_the_file(check):
+    check(OLD, "--fix --unsafe-fixes")
+    assert Path("corosync.conf").read_text() == OLD
+    check(OLD, "--fix --unsafe-fixes --target corosync=3.1")
+    assert "rrp_mode" not in Path("corosync.conf").read_text()
