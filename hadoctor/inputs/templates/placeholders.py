@@ -37,6 +37,7 @@ _DEFINES = (
     "primitive rsc_template group clone ms master bundle location colocation order tag rsc_ticket"
 ).split()
 _BEFORE_PAIRS = ("params", "meta", "attributes", "utilization", "property", "rsc_defaults")
+_OF_HOSTS = r" (?:cluster (?:setup|auth|start|stop|enable|node (?:add|remove|delete))|host auth) "
 _REFERS = "rsc with-rsc first then id-ref template type class provider name uname".split()
 
 
@@ -45,6 +46,7 @@ class Role(Enum):
     ID = "the id of something that is defined here"
     WORD = "a keyword, an agent, or a reference"
     PAIRS = "any number of options"
+    NODES = "any number of nodes for corosync"
     LINES = "any number of lines"
 
 
@@ -173,6 +175,7 @@ def _in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]:
         yield Hole(*statement, Role.LINES, statement)
         return
     takes_pairs = not {"cluster", "constraint", "location", "quorum"}.intersection(texts[:4])
+    hosts = kind == PCS and re.search(_OF_HOSTS, " ".join(texts[:6]))
     pairs = False
     for number, (word, text) in enumerate(zip(words, texts, strict=True)):
         before = texts[max(0, number - 4) : number]
@@ -187,6 +190,11 @@ def _in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]:
             yield Hole(start, end, Role.ID, (start, end))
         elif before[-1:] == ["-f"]:
             yield Hole(start, end, Role.VALUE, (start, end), "file")
+        elif hosts and before[-1:] in (["setup"], ["--name"], ["-u"], ["-p"]):
+            name = "password" if before[-1] == "-p" else "name"
+            yield Hole(start, end, Role.VALUE, (start, end), name)
+        elif hosts:
+            yield Hole(start, end, Role.NODES, (start, end))
         elif kind != PCS and re.fullmatch(f"-?{UNKNOWN}+:", text):
             yield Hole(start, start + word[0].index(":"), Role.VALUE, (start, end), "score")
         elif pairs and before[-1] != "op" and not text.strip(UNKNOWN):

@@ -48,6 +48,11 @@ def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject 
         found = read(filled)
         if isinstance(found, Input):
             return found
+        if any(hole.role is Role.NODES for hole in text.holes):
+            from hadoctor.inputs.cib import as_partial
+
+            # There may be more nodes, and nobody knows the corosync.conf that pcs would write.
+            found = as_partial(found)._replace(parts=())
         included = [(block.start, block.end) for block, _ in chosen]
         readings.append(Reading(found, filled, included, values.names))
     return _subject(text, targets, readings, read, blocks or [])
@@ -151,7 +156,7 @@ class _Text:
             return ""
         if choices := self._values(hole):
             return values.value(choices, text, rounds)
-        word = values.word(_plain(text), rounds, name=hole.role in (Role.ID, Role.WORD))
+        word = values.word(_plain(text), rounds, name=hole.role in (Role.ID, Role.WORD, Role.NODES))
         return f"{word}=1" if hole.role is Role.PAIRS else word
 
     def is_defined(self, hole: Hole) -> bool:
