@@ -65,8 +65,7 @@ def run(
             continue
         before = len(judge.found)
         judge.judge(group)
-        for keeps in filter(None, (member.keeps for member in group.members)):
-            judge.found[before:] = [r for r in judge.found[before:] if keeps(r.code, r.finding)]
+        judge.drop_untrue(group, before)
         # The findings of saved nodes may still be merged.
         if early and not any(member.saved for member in group.members):
             early(_unsuppressed(merged(judge.found[before:], ()), by_file))
@@ -206,8 +205,14 @@ class _Judge:
         judge = _Judge(self.rules, self.settings, ())
         for group in found:
             if isinstance(group, Group):
+                before = len(judge.found)
                 judge._judge(group)
+                judge.drop_untrue(group, before)
         return judge
+
+    def drop_untrue(self, group: Group, since: int) -> None:
+        for keeps in filter(None, (member.keeps for member in group.members)):
+            self.found[since:] = [r for r in self.found[since:] if keeps(r.code, r.finding)]
 
     def _judge(self, group: Group) -> None:
         facts, name, prefix = group.facts, group.name, group.prefix

@@ -83,7 +83,8 @@ def _within_file(part: Part, targets: Targets, beside: str | None) -> Subject | 
 
         found = as_partial(found)
     first, *others = (
-        one._replace(keeps=part.keeps, example=part.example) for one in (found, *found.parts)
+        one._replace(keeps=one.keeps or part.keeps, example=part.example)
+        for one in (found, *found.parts)
     )
     return first._replace(parts=tuple(others), remarks=(*first.remarks, *part.remarks))
 

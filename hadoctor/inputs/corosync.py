@@ -8,6 +8,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.kinds import AlteredConf, AuthkeyFile, DefaultsFile, ServiceFiles, UidgidFile
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.facts.template import Template
+from hadoctor.finding import Finding
 from hadoctor.inputs.companions import beside as facts_beside
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source
@@ -25,6 +26,8 @@ ABSENT = {
     ),
 }
 """The reason to give when there is no such file next to a configuration."""
+_OF_DEFAULTS = ("COR024", "NET008", "TOT015")
+"""Advice against what pcs does by itself: no node names in 0.9, names as addresses, one link."""
 
 
 def subject(source: Source, target: Target, beside: str | None = None) -> Subject:
@@ -52,7 +55,11 @@ def written_by_pcs(source: Source, targets: Targets, *, corosync_2: bool) -> Sub
     if target.before("3") != corosync_2:
         target = COROSYNC_2 if corosync_2 else DEFAULT
     found = subject(source, target)
-    return found._replace(targets=targets._replace(corosync=target))
+    return found._replace(targets=targets._replace(corosync=target), keeps=_is_about_the_commands)
+
+
+def _is_about_the_commands(code: str, _finding: Finding) -> bool:
+    return code not in _OF_DEFAULTS
 
 
 def uidgid(source: Source, target: Target) -> Subject:
