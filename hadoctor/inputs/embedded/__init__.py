@@ -89,7 +89,12 @@ def _has_commands(source: Source) -> object:
     if b"totem" in data and (b"<<" in data or is_script(source)):
         return True
     named = any(name in data for name in (b"pcs", b"crm", b"PCS", b"CRM"))
-    return named and re.search(rb"""(?:pcs|crm)[\s"'\\)}\xc2]|\$\{?(?:PCS|CRM)""", data)
+    command = rb"""(?:pcs|crm)[ \t"'\\)}\xc2]|[=/](?:pcs|crm)\s|\$\{?(?:PCS|CRM)"""
+    if not named or not re.search(command, data):
+        return False
+    # A plain configuration may mention commands in its comments.
+    code = re.sub(rb"(?m)^[ \t]*#.*", b"", data)
+    return re.search(command, code) or not re.match(rb"\s*(?:totem|node|primitive) ", code)
 
 
 CONTAINERS = {
