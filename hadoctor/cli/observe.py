@@ -83,8 +83,9 @@ class Looker:
 
     def _from_bundles(self) -> Snapshots:
         from hadoctor.bundle.cluster import UnrelatedError, snapshots
-        from hadoctor.bundle.nodes import Capture, read
+        from hadoctor.bundle.nodes import Capture
         from hadoctor.facts.subject import Input
+        from hadoctor.pasted.sources import read
 
         with working("reading the bundles"):
             inputs = [one for path in dict.fromkeys(self.bundles) for one in read(path)]
