@@ -54,6 +54,7 @@ def everything(rounds: int) -> list[Aim]:
         return [
             *cold_start(Path(folder), rounds),
             *many(Path(folder)),
+            *search(Path(folder), rounds),
             *large(Path(folder)),
             *pacemaker(Path(folder)),
             *(Aim(*aim) for aim in editor.delays(Path(folder))),
@@ -108,6 +109,20 @@ def many(folder: Path) -> list[Aim]:
         return []
     ratio = found["hadoctor check, 1000 files"] / found["1000 x corosync -t"]
     return [Aim("1000 files / 1000 x corosync -t", ratio, 0.5)]
+
+
+def search(folder: Path, rounds: int) -> list[Aim]:
+    """The search for one cluster among other files."""
+    root, check = inputs.unrelated(folder), [*beside("hadoctor"), "check"]
+    runs = {
+        "hadoctor check": lambda: cpu([*check, str(root)]),
+        "only the cluster": lambda: cpu([*check, str(root / "cluster")]),
+        "grep -rl pcs": lambda: cpu(["grep", "-rl", "pcs", str(root)]),
+    }
+    found = in_turn(runs, rounds)
+    table("10,000 unrelated files", found, "grep -rl pcs")
+    whole, start, grep = found.values()
+    return [Aim("search of 10,000 files / grep -rl pcs", (whole - start) / grep, 3)]
 
 
 def large(folder: Path) -> list[Aim]:

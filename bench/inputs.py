@@ -105,6 +105,20 @@ def thousand(folder: Path) -> Path:
     return root
 
 
+def unrelated(folder: Path) -> Path:
+    """A repository of 10,000 files of all kinds, with 4 KB each, and one corosync.conf."""
+    line = b"  - name: copy the settings of the service to each host, and restart it if needed\n"
+    endings = (".py", ".md", ".yml", ".json", ".sh", ".txt", ".j2", ".js", ".html", "")
+    root = folder / "unrelated"
+    for number in range(10_000):
+        file = root / str(number // 50) / f"file{number}{endings[number % len(endings)]}"
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(line * 50)
+    (root / "cluster").mkdir()
+    two_nodes(root / "cluster")
+    return root
+
+
 def megabyte() -> bytes:
     """A nodelist of about 8,000 nodes."""
     rows = ["totem {", "    version: 2", "    transport: knet", "}", "nodelist {"]

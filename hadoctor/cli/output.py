@@ -115,6 +115,7 @@ def write_outputs(
     from hadoctor.util.write import put
 
     read = [one.path for one in report.inputs] + [one.path for one in report.unread]
+    read += (one.path for one in (report.uncounted.inputs if report.uncounted else ()))
     for one in also:
         if one.existing:
             one.existing.refuse_if_read(read, options.paths)

@@ -197,6 +197,8 @@ def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | U
     kind = language.clearly(name, head[:_HEAD]) if usual else ""
     if kind in _ALWAYS_COUNT:
         return Chosen(file, counting.TEMPLATES if _has_tags(file, kind, head) else "", kind)
+    if foreign.structured(head[:_HEAD].decode("latin-1")):
+        return None
     container = embedded.container(Source(name, head))
     if container in ("document", "playbook") or (container and _CONFIGURES.search(head)):
         kind = language.PCS
@@ -206,7 +208,7 @@ def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | U
         kind, why, *_ = language.recognise(name, head[:_HEAD])
         if not kind:
             is_output = name.endswith(".txt") and foreign.printed(head.decode("latin-1"))
-            return Unread(file, why) if is_output or _CONFIGURES.search(head) else None
+            return Unread(file, why) if is_output else None
     if _COPY.search(name):
         return Unread(file, _COPIED)
     if name.endswith(TEMPLATES) or (container in ("", "script") and _has_tags(name, kind, head)):

@@ -12,6 +12,9 @@ from hadoctor.inputs.folders import Chosen, Unread, look_at, tracked, walk
 
 Read = Callable[[str], Iterable[Subject | Input]]
 
+_MAY_ONLY_QUOTE = (counting.DOCUMENTS, counting.SCRIPTS)
+"""If nothing is found in such a file, it is unrelated. The report of an earlier run is an example."""
+
 
 def found_in(
     path: str, read: Read, unread: list[Unread], search: Search
@@ -82,5 +85,5 @@ def _further(
             yield one if counts else not_counting(one, counting.notations(one))
         elif counts and one.kind != "unknown":
             yield one
-        elif chosen.sure and (chosen.kind != counting.DOCUMENTS or one.kind != "unknown"):
+        elif one.kind != "unknown" or (chosen.sure and chosen.kind not in _MAY_ONLY_QUOTE):
             unread.append(Unread(one.path, one.error))

@@ -84,7 +84,7 @@ def _read(report: Report) -> str:
 
 def _uncounted(report: Report, shown: Sequence[Shown]) -> list[Piece]:
     hidden = sum(one.severity is Severity.INFO for one in report.findings)
-    counts = _counts(report._replace(clusters=()), shown, hidden)
+    *counts, _target = _counts(report._replace(clusters=()), shown, hidden)
     how = "; to make them count, name the file or use --count all" if shown else ""
     return [("plain", "not counted: "), *counts, ("plain", how)]
 

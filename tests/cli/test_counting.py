@@ -85,6 +85,12 @@ def test_no_format_fails_and_nothing_is_changed(folder, tmp_path_factory):
     assert check(folder, ".", "--count", "all").returncode == 1
 
 
+def test_reports_in_the_folder_can_be_written_again(folder):
+    also = [f"--output={name}=report.{name}" for name in ("sarif", "html", "json", "junit")]
+    assert [check(folder, ".", *also).returncode for _ in range(2)] == [0, 0]
+    assert check(folder, ".", "--output=brief=README.md").returncode == 2
+
+
 def test_a_script_counts_for_its_crm_commands_only(tmp_path):
     (tmp_path / "setup.sh").write_text(
         f"#!/bin/sh\n{COMMAND}crm configure primitive ip IPaddr2 params ip=192.0.2.9 nicc=eth0\n"

@@ -49,6 +49,7 @@ def test_a_mistake_is_found_in_its_place(name, text):
         f"- Item\n\n    {VIP} is wrong.\n",
         f"<!--\n```\n{VIP}\n```\n-->\n",
         f"```\n{VIP} [options]\n{VIP} ...\npcs resource create <id> <agent>\n```\n",
+        "```\npcs property set maintenance-mode=true\n```\n",
         "```\ntotem {\n    token: 5000\n    ...\n}\n```\n",
         '```xml\n<primitive id="a" class="ocf" type="IPaddr2">\n```\n',
     ],

@@ -27,6 +27,8 @@ OF_ONE_LINE = frozenset(
     f"COR{number:03}" for number in (2, 3, 4, 5, 6, 7, 10, 12, 14, 15, 18, 19, 20, 23, 25, 26, 38)
 )
 """The rules that can judge an excerpt of a corosync.conf: they do not depend on what is left out."""
+OF_A_MOMENT = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
+"""The rules about what was left behind or not finished. A guide shows such steps on purpose."""
 
 _TOOL = r"(?:sudo(?: +-\S+)* +)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t]"
 _PROMPT = re.compile(
@@ -75,10 +77,14 @@ def _of_blocks(source: Source, blocks: Sequence[Block]) -> list[Part]:
         commands.append(([copy(code, *line) for line in lines], True))
         examples += shown
     places = [(one.pieces[0].start, one.pieces[-1].end) for one in blocks]
-    keeps = compatible(source, places)
+    fits = compatible(source, places)
+
+    def keeps(code: str, finding: Finding) -> bool:
+        return code not in OF_A_MOMENT and fits(code, finding)
+
     found = [one._replace(keeps=keeps, example=source.name) for one in as_script(code, commands)]
     for number, one in enumerate(examples[:MOST_EXAMPLES]):
-        found.append(one._replace(example=f"{source.name} {number}"))
+        found.append(one._replace(keeps=one.keeps or keeps, example=f"{source.name} {number}"))
     remarks = tuple(_remarks(source, places))
     return [one._replace(remarks=remarks) for one in found[:1]] + found[1:]
 
