@@ -197,9 +197,9 @@ def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | U
     kind = language.clearly(name, head[:_HEAD]) if usual else ""
     if kind in _ALWAYS_COUNT:
         return Chosen(file, counting.TEMPLATES if _has_tags(file, kind, head) else "", kind)
-    if foreign.structured(head[:_HEAD].decode("latin-1")):
-        return None
     container = embedded.container(Source(name, head))
+    if container != "document" and foreign.structured(head[:_HEAD].decode("latin-1")):
+        return None
     if container in ("document", "playbook") or (container and _CONFIGURES.search(head)):
         kind = language.PCS
     elif not any(sign in head for sign in _SIGNS) and not name.endswith(".txt"):

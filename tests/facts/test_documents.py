@@ -1,8 +1,13 @@
 """Code blocks in documents, and tasks in playbooks."""
 
+import random
+
 import pytest
 
 import hadoctor
+from hadoctor.inputs import embedded
+from hadoctor.source import Source
+from hadoctor.syntax.derived import origin
 
 VIP = "pcs resource create vip IPaddr2 ip=192.0.2.50 cidr_netmaks=24"
 PRIMITIVE = "primitive vip IPaddr2 params ip=192.0.2.50 cidr_netmaks=24"
@@ -56,6 +61,22 @@ def test_a_mistake_is_found_in_its_place(name, text):
 )
 def test_prose_synopses_and_what_is_missing_are_not_judged(text):
     assert marked("a.md", text, ("",)) == []
+
+
+def test_any_mix_of_markup_is_read_without_a_crash():
+    words = (
+        "\n", "\n", "\n\n", "    ", "```", "----", "::", "> ", "- ", "$ ", "# ", "<pre>", "</pre>",
+        "<!--", "-->", "...", "\\", "'", "é", "totem {", "}", "shell: ", "command: ", "|", VIP,
+        PRIMITIVE, "hadoctor: ignore[RES003]",
+    )  # fmt: skip
+    chance = random.Random(1)
+    for name in ("a.md", "a.adoc", "a.rst", "a.yml") * 150:
+        text = "- command: " * name.endswith("yml") + "".join(chance.choices(words, k=14))
+        source = Source(name, text.encode())
+        for part in embedded.parts(source):
+            at = origin(part.source.span(0, len(part.source.data)))
+            assert at.source is source
+            assert at.end <= len(source.data)
 
 
 def test_an_excerpt_is_checked_for_what_it_has():

@@ -37,7 +37,7 @@ _PROMPT = re.compile(
 )
 _SHOWS = re.compile(r"\b(?:cat|less|more|vim?|nano|show|config|cibadmin|cib|constraint)\b")
 _CUTS = re.compile(r"\||\b(?:head|tail|grep)\b")
-_GAP = re.compile(r"(?i)[\s#(\[<!-]*(?:\.{3,}|\xe2\x80\xa6|snip\b|truncated\b|omitted\b)[^{}=]*\Z")
+_GAP = re.compile(r"(?i)[\s#(\[<!-]*(?:\.{3}|\xe2\x80\xa6|snip\b|truncated\b|omitted\b)[^{}=]*\Z")
 _QUOTED = r""""[^"]*"|'[^']*'|\{\{[^{}]*\}\}|\s# .*"""
 _SYNOPSIS = re.compile(r"\s\[[^\s\]]|\.\.\.|\xe2\x80\xa6|\s[{<(]?[\w-]+\|[\w|-]+[}>)]")
 _PROSE = re.compile(r"(?i)\s(?:is|are|the|to|an?|will|which|that|you|of|and)\s|[.:,?!]\s*\Z|`")

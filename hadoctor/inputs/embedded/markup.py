@@ -10,7 +10,7 @@ from typing import NamedTuple
 from hadoctor.source import Source, Span
 from hadoctor.syntax.derived import Piece, copy
 
-_FENCE = re.compile(r"([ \t>]*(?:(?:[-*+]|\d{1,3}[.)])[ \t]+)?)(`{3,}|~{3,})[ \t]*([^`]*)\Z")
+_FENCE = re.compile(r"([ \t>]*(?:(?:[-*+]|\d{1,3}[.)])[ \t]+)?)(`{3,}|~{3,}(?!~))([^`]*)\Z")
 _ITEM = re.compile(r"[ \t]*(?:[-*+]|\d{1,3}[.)])[ \t]{1,4}(?=\S)|(?=!!! |\?\?\?\+? |=== \")")
 _QUOTE = re.compile(r"(?: {0,3}> ?)*")
 _SPAN = re.compile(r"[ \t]*(`{1,3})([^`]+)\1\s*\Z")
@@ -61,7 +61,7 @@ def markdown(text: Sequence[Piece]) -> Iterator[Block]:
             yield Block(_dedented([_unquoted(one) for one in text[number:end]]))
         elif line.lstrip().startswith("<!--"):
             end = _next(text, number, "-->") + 1
-        elif pre := re.match(r"[ \t]*(?:<\w+[^<>]*>)*?<pre[ >]", line):
+        elif pre := re.match(r"[ \t]*(?:<\w[^<>]*>)*?<pre[ >]", line):
             end = _next(text, number, "</pre>") + 1
             first = after(_unquoted(text[number]), pre.end() - len("<pre>"))
             yield Block(list(_without_html([first, *text[number + 1 : end]])))
@@ -133,7 +133,7 @@ def _fenced(text: Sequence[Piece], number: int, fence: re.Match[str]) -> tuple[B
             body.append(Piece(content, line.start, line.start + len(content)))
             break
         body.append(line)
-    language = re.match(r"[\w-]*", fence[3])
+    language = re.match(r"[\w-]*", fence[3].strip())
     return Block(_dedented(body), language[0].lower() if language else ""), end
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
-from itertools import accumulate
+from itertools import accumulate, islice
 from typing import NamedTuple
 
 from hadoctor.inputs.embedded import Part
@@ -16,7 +16,8 @@ from hadoctor.syntax.remarks import MARK, Remark
 from hadoctor.syntax.yaml import Mapping, Node, Scalar, Sequence, YamlError, documents
 
 MOST_BYTES = 4 * 1024 * 1024
-"""Loops and aliases multiply the text of a task."""
+MOST_USES = 20
+"""Limits for the whole script and for the item of a loop, as loops and aliases multiply a text."""
 
 _MODULE = re.compile(r"(?:ansible\.(?:builtin|legacy)\.)?(command|shell|raw)")
 _ALWAYS = ("pre_tasks", "tasks", "post_tasks", "block", "always")
@@ -103,7 +104,7 @@ def _commands(task: Task) -> Iterator[list[Piece]]:
 
 def _with_item(pieces: list[Piece], item: Node | None) -> list[Piece]:
     changes: list[Change] = []
-    for found in _ITEM.finditer(_text(pieces)) if item else ():
+    for found in islice(_ITEM.finditer(_text(pieces)), MOST_USES) if item else ():
         value = item if not found[1] else item.get(found[1]) if isinstance(item, Mapping) else None
         if isinstance(value, Scalar):
             changes.append((*found.span(), value.pieces))
