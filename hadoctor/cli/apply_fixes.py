@@ -17,7 +17,7 @@ from hadoctor.engine.run import Settings
 from hadoctor.facts.subject import Input, Subject, counted, never, not_counting
 from hadoctor.finding import Applicability, Reported
 from hadoctor.inputs.files import from_bytes
-from hadoctor.inputs.language import CONF
+from hadoctor.inputs.language import CONF, is_template
 from hadoctor.report.difference import difference
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
@@ -129,7 +129,7 @@ class Fixer:
         data = subject.read or subject.source.file.data
         if subject.allows is never:
             self.lines.append(
-                f"{printable(path)}: not fixed: compressed files, templates and files in another"
+                f"{printable(path)}: not fixed: compressed files and files in another"
                 " encoding are never changed"
             )
             return subject
@@ -161,7 +161,7 @@ class Fixer:
             self.lines += difference(data, fixed.data, path, path)
             self.changed.append(kind)
             return subject
-        if not write(path, data, fixed.data, kind):
+        if not write(path, data, fixed.data, "template" if is_template(path) else kind):
             return subject
         after = from_bytes(path, fixed.data, self.targets, subject.beside, kind)
         return not_counting(after, subject.uncounted)

@@ -74,6 +74,9 @@ def run(
         elif group.scope == PEERS and not per_node:
             nodes.append(tuple(member.prefix for member in group.members))
     kept, suppressed, unused = suppress.apply(merged(judge.found, nodes), comments, None)
+    # A suppression in a template may be for the text that is rendered from it.
+    templates = {s.input.path for s in subjects if isinstance(s.facts.get(Template), Template)}
+    unused = [one for one in unused if not (one.codes and one.at.source.name in templates)]
     releases = tuple(sorted(set(_releases(subjects, targets))))
     return Report(
         __version__,

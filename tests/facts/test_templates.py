@@ -177,6 +177,6 @@ def test_altered_text_with_placeholders_fails():
 
 
 def test_suppression():
-    text = conf("{{ name }}", "# hadoctor: ignore[COR005]\n    tokn: 5000")
+    text = conf("{{ name }}", "# hadoctor: ignore[COR005, COR006]\n    tokn: 5000")
     report = hadoctor.check(text=text, name="corosync.conf.j2")
     assert (report.suppressed, report.unused) == (1, ())

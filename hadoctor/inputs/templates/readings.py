@@ -18,7 +18,7 @@ from hadoctor.inputs.language import CIB, CONF, CRM, is_template
 from hadoctor.inputs.templates import stand_ins, tags
 from hadoctor.inputs.templates.placeholders import UNKNOWN, Hole, Role, covered, holes, placeholders
 from hadoctor.source import Source, Span, shown
-from hadoctor.syntax.derived import Derived, Piece, copy
+from hadoctor.syntax.derived import Derived, Piece, changes_words, copy
 from hadoctor.target import Targets
 from hadoctor.util.secret import is_secret_name
 
@@ -231,6 +231,7 @@ def _subject(
         source=source,
         remarks=tuple(r for one in parts if isinstance(one, Subject) for r in one.remarks),
         targets=readings[0].subject.targets if readings else None,
+        allows=changes_words,
     )
 
 
