@@ -7,7 +7,7 @@ from importlib import import_module
 
 from hadoctor.facts import Facts
 from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.facts.subject import PACEMAKER, Input, Subject
+from hadoctor.facts.subject import PACEMAKER, Input, Subject, never
 from hadoctor.inputs.language import NOTATIONS, PCS
 from hadoctor.model.pacemaker.cib_release import for_cib, for_crm
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -32,6 +32,7 @@ def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
     if isinstance(read, str):
         return Input(source.name, "unknown", read)
     file, pacemaker, remarks = read
+    typed = file.session or kind == PCS or source.data[:2] == b"#!"
     return Subject(
         Input(source.name, kind),
         Facts({PacemakerFile: file} | ({Pacemaker: pacemaker} if pacemaker else {})),
@@ -39,7 +40,7 @@ def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
         source=file.source,
         remarks=tuple(remarks),
         targets=file.targets,
-        allows=changes_words if file.session or kind == PCS or source.data[:2] == b"#!" else None,
+        allows=never if NOTATIONS[kind].output else changes_words if typed else None,
         parts=tuple(_written(file)),
     )
 

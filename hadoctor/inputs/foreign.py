@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
 
 from hadoctor.util.record import NamedTuple
 
@@ -47,22 +46,6 @@ _GIVE_FACTS = (
     "run 'hadoctor diagnose' on the node, or give its facts: hadoctor show facts > node.json"
 )
 _OUTPUTS = (
-    _Output(
-        "Cluster Name:",
-        r"(?m)^ *Cluster Name:.*\n(?:.*\n){0,3}?.*Nodes:",
-        "output of pcs config",
-        _GIVE_CIB,
-    ),
-    _Output("(class=", r"(?m)^[ \t]*Resource: \S+ \(class=", "output of pcs config", _GIVE_CIB),
-    _Output(
-        " Constraints:",
-        r"(?m)^ *(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:",
-        "output of pcs constraint",
-        _GIVE_CIB,
-    ),
-    _Output(
-        "Cluster Properties:", r"(?m)^Cluster Properties:", "output of pcs property", _GIVE_CIB
-    ),
     _Output("Quorate:", r"(?m)^Quorate: ", "output of corosync-quorumtool", _GIVE_FACTS),
     _Output("Local node ID", r"(?m)^Local node ID \d", "output of corosync-cfgtool", _GIVE_FACTS),
     _Output("Cluster Summary:", r"(?m)^Cluster Summary:", *_STATUS),
@@ -127,10 +110,10 @@ def structured(text: str) -> str:
     return ""
 
 
-def printed(text: str, outputs: Iterable[_Output] = _OUTPUTS) -> str:
+def printed(text: str) -> str:
     """Human-readable output of cluster tools."""
     head = text[:_HEAD]
-    for one in outputs:
+    for one in _OUTPUTS:
         if one.hint in head and re.search(one.pattern, head):
             return f"{one.what}; {one.instead}"
     return ""
@@ -180,15 +163,6 @@ def xml(text: str) -> str:
 
 def without_comments(text: str) -> str:
     return re.sub(r"(?m)^[ \t]*#.*", "", text)
-
-
-def pcs(text: str) -> str:
-    """pcs commands anywhere in a text, or a configuration that pcs has printed."""
-    if re.search(_PCS, text):
-        return f"pcs commands; {_GIVE_CIB}"
-    return printed(
-        text, [one for one in _OUTPUTS if one.instead == _GIVE_CIB and one.hint != "pcs "]
-    )
 
 
 def around(base: str, text: str, *, commands: bool = False) -> str:

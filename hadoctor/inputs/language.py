@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from hadoctor.inputs import embedded, foreign
+from hadoctor.inputs.pcs_signs import is_pcs_output
 from hadoctor.source import Source, suggest
 from hadoctor.util.record import NamedTuple
 
@@ -18,6 +19,7 @@ CONF = "corosync.conf"
 CRM = "crm"
 CIB = "cib"
 PCS = "pcs"
+PCS_CONFIG = "pcs-config"
 FACTS = "facts"
 BACKUP = "backup"
 SIZE_MAX = 64 * 1024 * 1024
@@ -82,6 +84,8 @@ class Notation(NamedTuple):
     """The endings of file names that only this notation has."""
     commands: bool = False
     """Whether it is also read from scripts and documents."""
+    output: bool = False
+    """Whether a program prints it. To change such a text would change nothing."""
 
 
 class Recognised(NamedTuple):
@@ -226,6 +230,8 @@ def _identify(name: str, text: str) -> Recognised:
         kind = CONF
     elif named == CONF and "{" not in text and _is_crm(text[:_ENDS]):
         kind = CRM
+    elif named and is_pcs_output(text):
+        kind = _language(text) or named
     if not kind:
         return Recognised("", foreign.other_file(base, text))
     other = "" if named else foreign.around(base, text, commands=NOTATIONS[kind].commands)
@@ -244,7 +250,7 @@ def _foreign(text: str, named: str) -> str:
     content has to be even clearer."""
     if other := foreign.structured(text):
         return other
-    other = foreign.printed(text)
+    other = "" if is_pcs_output(text) else foreign.printed(text)
     if other and not re.search(_SECTION, text) and not _runs_crm(text):
         return other
     if named:
@@ -287,7 +293,8 @@ def clearly(name: str, head: bytes) -> str:
         return ""
     if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
         return CONF if not foreign.around(name, text) else CRM if _runs_crm(text) else ""
-    return next((kind for kind, one in NOTATIONS.items() if one.commands and one.detect(text)), "")
+    plain = ((kind, one) for kind, one in NOTATIONS.items() if one.commands or one.output)
+    return next((kind for kind, one in plain if one.detect(text)), "")
 
 
 def _is_xml(text: str) -> bool:
@@ -364,6 +371,9 @@ _CRM_NAMES = (".crm", "cib.txt", "configure_show.txt", "crm_configure_show")
 _SHELL = ("pacemaker", "crmsh")
 NOTATIONS = {
     CONF: Notation(re.compile(_SECTION).search, ("corosync",), "corosync will not start with"),
+    PCS_CONFIG: Notation(
+        is_pcs_output, ("pacemaker",), "Pacemaker rejects", "pcs_config.from_output", output=True
+    ),
     CRM: Notation(_is_crm, _SHELL, "the crm shell rejects", "cib.from_crm", _CRM_NAMES, True),
     CIB: Notation(_is_cib, ("pacemaker",), "Pacemaker rejects", "cib.from_xml"),
     PCS: Notation(

@@ -11,6 +11,8 @@ from collections.abc import Callable
 from enum import Enum
 from typing import NamedTuple
 
+from hadoctor.inputs.pcs_signs import is_pcs_output
+
 
 class Alteration(Enum):
     """The value names the cause."""
@@ -110,7 +112,9 @@ def restore(data: bytes) -> Restored:
     # The commands of a session are needed, in whichever block they are.
     if not re.search(_SESSION, found.text[:_HEAD]):
         found = found.then(Alteration.FENCE, _unfenced(found.text))
-        if not re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", found.text[:_HEAD]):
+        # A command tells where its output begins, and what that is.
+        shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", found.text[:_HEAD])
+        if not shown and not is_pcs_output(found.text):
             found = found.then(Alteration.PROMPT, replaced(_PROMPT, "", found.text))
     if _on_every_line(r"[^\n]*\$\r?$", found.text):
         ends = replaced(r"(?m)\$(?=\r?$)", "", found.text).replace("^M\n", "\r\n")

@@ -34,6 +34,9 @@ _BLANKS = rb"(?:[ \t]|\\\r?\n)*"
 _REST = rb"(?:[^\\\r\n]|\\\r?\n?)*"
 _NEXT = rb"[\"']?\$?[\w.-]+=[^\s=]|(?:op|meta|params|utilization|operations)\s|[\r\n]|\Z"
 """What can follow a parameter in crm text."""
+_LONG = 30
+_WRAPPED = rb"(?:\r?\n {8,99}[^\s=:]+=*(?=\r?\n|\Z))*"
+"""On a terminal, pcs breaks a word that is too long for one line, and indents the rest."""
 _ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
 
 
@@ -221,11 +224,10 @@ def _statement(name: re.Match[bytes]) -> bytes:
 
 
 def _in_parameters(name: re.Match[bytes]) -> bool:
-    """Whether a name is among the parameters of a resource in crm text."""
+    """Whether a name is among the parameters of a resource, in crm text or the output of pcs."""
     before = _statement(name)
-    return any(
-        re.search(one, before) for one in (rb"params\s", b"stonith:", rb"primitive +\S{1,99} +\S")
-    )
+    signs = (rb"params\s", b"stonith:", rb"primitive +\S{1,99} +\S", rb"(?:Attributes|Options): ")
+    return any(re.search(one, before) for one in signs)
 
 
 def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
@@ -278,6 +280,7 @@ def _words_end(text: bytes, at: int, listed: bool) -> int:
             # It is not closed, or in the next line if the text was wrapped.
             wrapped = rb"(?:\r?\n[^\n=%s]*%s(?!\S))?" % (quote, quote)
             return _past(_REST + wrapped, text, end)
+        end = _past(_WRAPPED, text, end) if end - at > _LONG else end
         following = _past(_BLANKS, text, end)
         if not listed or following == at or re.compile(_NEXT).match(text, following):
             return end

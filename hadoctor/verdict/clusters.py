@@ -13,7 +13,8 @@ from hadoctor.inputs.language import NOTATIONS
 from hadoctor.model.cib.schemas import SHIPPED, newest
 from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.connectivity import readers, writers
+from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
 from hadoctor.verdict.survive import Configuration, judge
 from hadoctor.verdict.types import Verdict
 
@@ -51,6 +52,10 @@ def _configuration(subject: Subject, partner: Subject | None) -> Configuration |
         return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejects} it")
     if not pacemaker.whole:
         return Verdict(path, unchecked="this is only a part of a configuration")
+    if command := _needed_output(pacemaker):
+        return Verdict(
+            path, unchecked=f"placement depends on the nodes; add the output of {command}"
+        )
     corosync = partner.facts.get(Corosync) if partner is not None else None
     return Configuration(
         path,
@@ -60,6 +65,18 @@ def _configuration(subject: Subject, partner: Subject | None) -> Configuration |
         _schemas(file),
         tuple(_running(subject, pacemaker)),
     )
+
+
+def _needed_output(pacemaker: Pacemaker) -> str:
+    """The command that shows what the scheduler needs and `pcs config` leaves out."""
+    if Hidden.CAPACITIES in pacemaker.hidden and pacemaker.property("placement-strategy"):
+        return "pcs node utilization"
+    if Hidden.NODE_ATTRIBUTES not in pacemaker.hidden:
+        return ""
+    names = [*readers(pacemaker), *(one.get("target-attribute") for one in pacemaker.elements)]
+    measured = writers(pacemaker)
+    own = any(name and name not in measured and not name.startswith("#") for name in names)
+    return "pcs node attribute" if own else ""
 
 
 def _running(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:

@@ -42,9 +42,9 @@ property cluster-infrastructure=corosync
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule
 
@@ -68,6 +68,10 @@ def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unk
             guarded = any(part.get("attribute") == name for part in one.walk())
             nodes = [node.name for node in pacemaker.members if name not in node.attributes]
             if guarded or not nodes or name in transient(file):
+                continue
+            if Hidden.NODE_ATTRIBUTES in pacemaker.hidden:
+                why = f"the output does not show whether a node has '{name}'"
+                yield Unchecked(why, one.place("score-attribute"))
                 continue
             bans = pacemaker.target.before("3.0")
             yield Finding(

@@ -48,7 +48,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.model.pacemaker.agent_info import plain
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import did_you_mean
 from hadoctor.rule import Findings, rule
@@ -78,6 +78,9 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
         ):
             continue
         at = expression.place("attribute")
+        if Hidden.NODE_ATTRIBUTES in pacemaker.hidden:
+            yield Unchecked(f"the output does not show whether a node has '{name}'", at)
+            continue
         if foreign is not None:
             yield Unchecked(f"the agent of '{foreign.id}' may set the node attribute '{name}'", at)
             continue

@@ -12,6 +12,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from hadoctor.inputs.foreign import SOURCES
+from hadoctor.inputs.pcs_signs import is_pcs_output
 from hadoctor.source import Source
 from hadoctor.util.record import NamedTuple
 
@@ -88,6 +89,8 @@ def _has_commands(source: Source) -> object:
         return False
     if b"totem" in data and (b"<<" in data or is_script(source)):
         return True
+    if not is_script(source) and is_pcs_output(source.text):
+        return False
     named = any(name in data for name in (b"pcs", b"crm", b"PCS", b"CRM"))
     command = rb"""(?:pcs|crm)[ \t"'\\)}\xc2]|[=/](?:pcs|crm)\s|\$\{?(?:PCS|CRM)"""
     if not named or not re.search(command, data):

@@ -20,6 +20,7 @@ class Sample(Pacemaker):
             partial=whole.partial,
             sure=whole.sure,
             translated=whole.translated,
+            hidden=whole.hidden,
         )
         self._whole = whole
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import builtins  # The class has a method called property.
 from collections.abc import Callable, Iterator
+from enum import Flag, auto
 from functools import cached_property
 from typing import Any, TypeVar
 
@@ -31,6 +32,16 @@ from hadoctor.target import Target
 T = TypeVar("T")
 
 
+class Hidden(Flag):
+    """What a cluster may have although the output of pcs does not show it."""
+
+    NOTHING = 0
+    NODE_ATTRIBUTES = auto()
+    CAPACITIES = auto()
+    STATEMENTS = auto()
+    """Further resources, constraints, properties and defaults."""
+
+
 class Pacemaker:
     """`configuration` is the `<configuration>` element, from crm text or from CIB XML."""
 
@@ -45,6 +56,7 @@ class Pacemaker:
         partial: bool = False,
         sure: bool = True,
         translated: bool = False,
+        hidden: Hidden = Hidden.NOTHING,
     ) -> None:
         self.configuration = configuration
         self.target = target
@@ -58,6 +70,7 @@ class Pacemaker:
         """False when statements were not understood: what they define seems to be missing."""
         self.translated = translated
         """Whether Pacemaker translates the CIB from a schema before 3.0 when it reads it."""
+        self.hidden = hidden
         self._derived: dict[Callable[[Pacemaker], Any], Any] = {}
 
     def once(self, derive: Callable[[Pacemaker], T]) -> T:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import plain
 from hadoctor.model.pacemaker.constraints import Colocation, Member, Order
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
 from hadoctor.model.pacemaker.relations import pairs
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.syntax.element import Element
@@ -101,6 +101,8 @@ def complete(pacemaker: Pacemaker) -> bool:
     configuration, or the commands for a new one, with properties and resources."""
     if pacemaker.whole:
         return True
+    if Hidden.STATEMENTS in pacemaker.hidden:
+        return False
     filled = {part.tag for part in pacemaker.configuration.children if part.children}
     return pacemaker.sure and "resources" in filled and has_properties(pacemaker.configuration)
 
