@@ -21,7 +21,12 @@ if TYPE_CHECKING:
 _NAMED = 5
 _PROGRAMS = {"corosync": "corosync", "pacemaker": "Pacemaker", "crmsh": "crmsh", "pcs": "pcs"}
 _NOTATIONS = {"crm": "crm text", "cib": "CIB XML", "pcs": "pcs commands"}
-_ORIGINS = {"cib": "the CIB's ", "installed": "installed ", "default": "default "}
+_ORIGINS = {
+    "cib": "the CIB's ",
+    "file": "the file's ",
+    "installed": "installed ",
+    "default": "default ",
+}
 
 
 def summary(
