@@ -23,6 +23,7 @@ if TYPE_CHECKING:
 DOCUMENTS = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")
 YAML = (".yml", ".yaml", ".sls")
 _TASK = rb"[\s{.](?:command|shell|raw|cmd\.run):\s"
+_OF_ROLE = rb"|ha_cluster_(?:resource_|constraints_|cluster_prop|alerts|node_options|stonith_lev)"
 
 
 class Part(NamedTuple):
@@ -73,7 +74,7 @@ def _is_document(source: Source) -> bool:
 
 def _is_playbook(source: Source) -> object:
     begins = source.data.startswith((b"---", b"- "))
-    return (begins or source.name.endswith(YAML)) and re.search(_TASK, source.data)
+    return (begins or source.name.endswith(YAML)) and re.search(_TASK + _OF_ROLE, source.data)
 
 
 def is_script(source: Source) -> bool:

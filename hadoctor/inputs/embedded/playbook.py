@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from itertools import accumulate, islice
 from typing import NamedTuple
 
-from hadoctor.inputs.embedded import Part
+from hadoctor.inputs.embedded import Part, ha_cluster
 from hadoctor.inputs.embedded.alternatives import as_script, compatible
 from hadoctor.source import Source, Span
 from hadoctor.syntax.derived import Piece, added
@@ -58,6 +58,7 @@ def parts(source: Source) -> list[Part]:
         steps.append((pieces, task.conditional or bool(_REMOVES.search(text))))
     keeps = compatible(source, [task.at[1:] for task in tasks if task.conditional])
     found = [one._replace(keeps=keeps) for one in as_script(source, steps)]
+    found += ha_cluster.parts(source, roots)
     return [one._replace(remarks=tuple(_remarks(source, roots))) for one in found[:1]] + found[1:]
 
 
