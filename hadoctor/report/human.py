@@ -151,7 +151,8 @@ def _weight(one: Shown) -> tuple[bool, int]:
 
 def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
     """Which files a program rejects or does not start with, and the lines to look at."""
-    kinds = {item.path: item.kind for item in report.inputs}
+    # Of several configurations in a file, the first is the one that the file is about.
+    kinds = {item.path: item.kind for item in reversed(report.inputs)}
     lines: dict[str, list[int]] = {}
     old: dict[str, None] = {}
     for one in shown:
