@@ -75,8 +75,10 @@ def test_a_name_used_too_early_is_an_error_only_in_a_whole_text():
         ("cluster.pcs", "pcs node attribute n1 rack=1\n", False),
     ],
 )
-def test_only_a_whole_text_lacks_fence_devices(name, before, whole):
+def test_only_a_whole_text_lacks_fence_devices_and_constraints(name, before, whole):
     assert bool(found(before + WHOLE, "FEN002", name)) == whole
+    service = "pcs resource create web systemd:nginx\n"
+    assert bool(found(before + WHOLE + service, "RES007", name)) == whole
 
 
 def test_old_forms_are_one_hint_unless_a_target_is_chosen():

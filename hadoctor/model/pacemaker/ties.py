@@ -101,7 +101,8 @@ def complete(pacemaker: Pacemaker) -> bool:
     configuration, or the commands for a new one, with properties and resources."""
     if pacemaker.whole:
         return True
-    if Hidden.STATEMENTS in pacemaker.hidden:
+    # The reader of pcs commands has judged them already.
+    if Hidden.STATEMENTS in pacemaker.hidden or pacemaker.notation == "pcs":
         return False
     filled = {part.tag for part in pacemaker.configuration.children if part.children}
     return pacemaker.sure and "resources" in filled and has_properties(pacemaker.configuration)
