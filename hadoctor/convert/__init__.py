@@ -6,6 +6,7 @@ pcs commands.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from hadoctor.convert.result import Configuration, Converted, Messages
@@ -13,6 +14,9 @@ from hadoctor.inputs import embedded
 from hadoctor.inputs.language import CONF, PCS, is_template, may_have_placeholders
 from hadoctor.source import Source
 from hadoctor.target import Targets
+
+_QUOTED = r"""\\.|"(?:\\.|[^"\\])*"?|#.*|('[^']*'?)"""
+"""The group is a text in single quotes, where the shell expands nothing."""
 
 
 def configurations(source: Source, kind: str, targets: Targets) -> Iterator[Configuration]:
@@ -43,7 +47,10 @@ def _placeholders(part: embedded.Part) -> Messages:
     from hadoctor.inputs.templates import placeholders, tags
 
     found = list(tags.tags(source.text))
-    places = placeholders.placeholders(tags.masked(source.text, found), kind, found)
+    text = tags.masked(source.text, found)
+    if kind == PCS:
+        text = re.sub(_QUOTED, lambda one: re.sub("[$`]", " ", one[1]) if one[1] else one[0], text)
+    places = placeholders.placeholders(text, kind, found)
     places += [(tag.start, tag.end) for tag in found]
     why = "this and any other placeholders were converted as plain text"
     return ((source.span(*min(places)), why),) if places else ()

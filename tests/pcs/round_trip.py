@@ -47,9 +47,9 @@ def run(pcs, script, configuration):
         if node.get("type") != "remote":
             ET.SubElement(nodes, "node", id=node.get("id"), uname=node.get("uname"))
     sections = f"<crm_config/>{ET.tostring(nodes, 'unicode')}<resources/><constraints/>"
-    forced = (["resource", "create"], ["stonith", "create"], ["property", "set"])
+    forced = ("resource create", "resource clone", "stonith create", "property set")
     commands = [
-        [*one, "--force"] if one[3:5] in forced and "--force" not in one else one
+        [*one, "--force"] if " ".join(one[3:5]) in forced and "--force" not in one else one
         for one in commands_of(script)
     ]
     return pcs.run(commands, f"<configuration>{sections}</configuration>")

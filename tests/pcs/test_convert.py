@@ -69,6 +69,15 @@ def test_a_name_never_becomes_an_option(name):
     assert name not in "".join(commands)
 
 
+@pytest.mark.parametrize("release", ["0.11", "0.12"])
+def test_our_reader_gives_the_cib_back(release):
+    # pcs commands do not create nodes.
+    text = PLAIN.replace("node 2: n2\n", "")
+    again = converted(converted(text, "crm", "pcs", release).text, "pcs", "cib", release)
+    assert again.refusals == ()
+    assert round_trip.difference(converted(text, "crm", "cib").text, again.text) == ""
+
+
 def test_what_is_lost_has_a_place():
     result = converted("node n1\nnode n2 attributes rule #uname eq n2 a=b\n", "crm", "pcs")
     assert [at.line for at, _ in result.refusals] == [2]
@@ -93,5 +102,5 @@ def test_a_script_has_both_configurations():
 
 
 def test_placeholders_are_reported():
-    text = "#!/bin/sh\npcs resource create a ocf:heartbeat:IPaddr2 ip=$ADDRESS # $b\n"
+    text = "#!/bin/sh\npcs resource create a ocf:heartbeat:IPaddr2 nic='$a' ip=$ADDRESS # $b\n"
     assert [at.text for at, _ in converted(text, "pcs", "cib").refusals] == ["$ADDRESS"]
