@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 
 from hadoctor.convert.result import Converted
-from hadoctor.model.pcs.write.step import Command, Lost, Xml
+from hadoctor.model.pcs.write.step import Call, Lost, Xml
 from hadoctor.model.pcs.write.steps import steps
 from hadoctor.syntax.element import Element
 from hadoctor.target import Targets
@@ -28,7 +28,7 @@ def script(configuration: Element, targets: Targets) -> Converted:
     lines, lost, notes = [], [], []
     for step in steps(configuration, targets):
         match step:
-            case Command(words):
+            case Call(words):
                 lines.append(shlex.join(("pcs", "-f", "new.xml", *words)))
             case Xml(words, at, what):
                 lines.append(f"CIB_file=new.xml {shlex.join(('cibadmin', *words))}")

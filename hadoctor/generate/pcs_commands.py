@@ -7,7 +7,7 @@ import shlex
 from hadoctor.generate.crm_script import crm_script
 from hadoctor.generate.description import Description
 from hadoctor.model.crm.load import load
-from hadoctor.model.pcs.write.step import Command, Lost, Step, copy
+from hadoctor.model.pcs.write.step import Call, Lost, Step, copy
 from hadoctor.model.pcs.write.steps import steps
 from hadoctor.source import Source
 
@@ -48,5 +48,5 @@ def commands(cluster: Description) -> list[Step]:
 
 def _line(step: Step) -> str:
     assert not isinstance(step, Lost), "only attributes of nodes get lost"
-    program = 'pcs "$@"' if isinstance(step, Command) else '${2:+env "CIB_file=$2"} cibadmin'
+    program = 'pcs "$@"' if isinstance(step, Call) else '${2:+env "CIB_file=$2"} cibadmin'
     return f"{program} {shlex.join(step.words)}"

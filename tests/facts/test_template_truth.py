@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import hadoctor
-from hadoctor.convert import convert
+from hadoctor.convert import configurations, convert
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 
@@ -74,7 +74,8 @@ def test_placeholders_add_no_finding(seed):
 def test_placeholders_add_no_finding_in_xml(seed):
     dice = random.Random(seed)
     path = dice.choice([one for one in FILES if one.suffix == ".crm"])
-    text = convert(Source(path.name, path.read_bytes()), "crm", "cib", DEFAULTS).text
+    found = configurations(Source(path.name, path.read_bytes()), "crm", DEFAULTS)
+    text = convert(list(found), "cib").text
     template, name = with_placeholders(text, VALUES[".xml"], dice), "templates/cib.xml"
     assert found(template, name) <= found(text, name, notes=True), template
 

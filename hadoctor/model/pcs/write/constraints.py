@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.model.pcs.write.rules import expression
 from hadoctor.model.pcs.write.step import (
-    Command,
+    Call,
     NoCommandError,
     Steps,
     after,
@@ -68,7 +68,7 @@ class Constraints:
         else:
             raise NoCommandError(f"<{one.tag}>")
 
-    def _command(self, words: list[str], force: bool) -> Command:
+    def _command(self, words: list[str], force: bool) -> Call:
         negative = [at for at, text in enumerate(words) if text.startswith("-")]
         if negative and self.pcs.since("0.10.8"):
             at = negative[0]

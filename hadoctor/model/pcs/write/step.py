@@ -14,7 +14,7 @@ SETS = ("instance_attributes", "meta_attributes", "utilization")
 RESOURCES = ("primitive", "group", "clone", "master", "bundle")
 
 
-class Command(NamedTuple):
+class Call(NamedTuple):
     """The arguments of pcs, without `-f`."""
 
     words: tuple[str, ...]
@@ -35,7 +35,7 @@ class Lost(NamedTuple):
     what: str
 
 
-Step = Command | Xml | Lost
+Step = Call | Xml | Lost
 Steps = Iterator[Step]
 
 
@@ -43,8 +43,8 @@ class NoCommandError(Exception):
     """pcs cannot write an element. The text completes "pcs has no command for"."""
 
 
-def command(*words: str, force: bool = False) -> Command:
-    return Command((*words, "--force") if force else words)
+def command(*words: str, force: bool = False) -> Call:
+    return Call((*words, "--force") if force else words)
 
 
 def word(text: str | None, keywords: Collection[str] = (), pattern: str = r"\w[\w.:@-]*") -> str:
