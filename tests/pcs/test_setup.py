@@ -1,11 +1,13 @@
 """The corosync.conf of `pcs cluster setup` and the commands after it."""
 
 import random
+import re
 
 import pytest
 
 import hadoctor
 from hadoctor.model.outline import outline
+from hadoctor.model.pcs.commands import HANDLERS
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
@@ -185,3 +187,21 @@ def test_unknown_nodes_hide_only_what_depends_on_them(tmp_path):
 def test_an_unknown_name_hides_nothing(tmp_path):
     commands = "cluster setup $NAME a b totem token=300", "property set stonith-enabled=false"
     assert {"TOT006", "QUO005"} <= dict(found(tmp_path, *commands)).keys()
+
+
+def test_any_words_can_be_read():
+    rng = random.Random(1)
+    written(TWO)  # loads the handlers
+    names = [" ".join(name) for name in HANDLERS if name[0] in ("cluster", "quorum", "host")]
+    names = sorted(name for name in names if re.search("setup|node|link|quorum|update|auth", name))
+    words = (
+        "a b a,b , '' = addr= addr=[ transport knet udp link linknumber=9 linknumber= model".split()
+    )
+    words += "net 1 options totem heuristics a=\udcff x={ --name --addr0 --transport".split()
+    for _ in range(300):
+        lines = (
+            " ".join([rng.choice(names), *rng.choices(words, k=rng.randrange(7))]) for _ in "abc"
+        )
+        data = script(TWO, *lines).encode("utf-8", "surrogateescape")
+        for conf in load(Source("setup.pcs", data)).confs:
+            assert parse(conf.text()).nesting_sure, data

@@ -76,7 +76,8 @@ def spanning(first: Word, rest: Sequence[Word | Pair]) -> Span:
 def name_of(command: Invocation) -> list[Word]:
     """The words before the first argument, such as `resource op add`."""
     source, options = command.at.source, [one.at for one in command.options.values()]
-    found = _WORD.finditer(source.text, command.program.at.end, command.words[0].at.start)
+    end = command.words[0].at.start if command.words else command.at.end
+    found = _WORD.finditer(source.text, command.program.at.end, end)
     return [
         Word(unquoted(one[0]), Span(source, *one.span()))
         for one in found
