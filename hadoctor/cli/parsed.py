@@ -41,7 +41,7 @@ class Options(NamedTuple):
     unfixable: tuple[str, ...] = ()
     show_files: bool = False
     pre_commit: bool = False
-    counted: tuple[str, ...] = ()
+    count: tuple[str, ...] = ()  # type: ignore[assignment]  # hides the method of tuples
 
     @property
     def names(self) -> list[str]:

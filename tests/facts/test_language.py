@@ -80,7 +80,7 @@ FOREIGN = {
     "twice.gz": (gzip.compress(gzip.compress(CIB)), "twice"),
     "corosync.conf": (bytes(range(256)), "binary"),
     "log": (b"May 1 corosync[9]: [TOTEM ] A processor failed\n", "a log"),
-    "play.yml": (b"- name: x\n  command: crm configure primitive a Dummy\n", "Ansible"),
+    "play.yml": (b"- name: x\n  command: uptime\n", "no code block or task"),
     "pe-input-1.bz2": (b"BZh91AY&SY\0\1", "truncated"),
     "key": (bytes(range(256)), "binary"),
     "empty": (b" \n", "empty"),
