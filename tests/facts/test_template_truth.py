@@ -74,8 +74,8 @@ def test_placeholders_add_no_finding(seed):
 def test_placeholders_add_no_finding_in_xml(seed):
     dice = random.Random(seed)
     path = dice.choice([one for one in FILES if one.suffix == ".crm"])
-    found = configurations(Source(path.name, path.read_bytes()), "crm", DEFAULTS)
-    text = convert(list(found), "cib").text
+    inside = configurations(Source(path.name, path.read_bytes()), "crm", DEFAULTS)
+    text = convert(list(inside), "cib").text
     template, name = with_placeholders(text, VALUES[".xml"], dice), "templates/cib.xml"
     assert found(template, name) <= found(text, name, notes=True), template
 
