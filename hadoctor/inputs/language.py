@@ -240,7 +240,7 @@ def _identify(name: str, text: str) -> Recognised:
 
 def _within(name: str, text: str) -> str:
     """The notation of the first configuration in a script, a document or a playbook."""
-    if foreign.structured(text):
+    if not name.lower().endswith(embedded.DOCUMENTS) and foreign.structured(text):
         return ""
     return next((part.kind for part in embedded.parts(Source(name, text.encode("latin-1")))), "")
 
