@@ -16,12 +16,14 @@ pytestmark = pytest.mark.real
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 HEAD = '<cib validate-with="pacemaker-3.7" epoch="1" num_updates="0" admin_epoch="0">'
 NAMES = ("id", "rsc", "with-rsc", "first", "then", "reference")
+NOT_IN_FULL = (".//resource_set", ".//instance_attributes/rule")
 NOT_PRINTED = {
     "PCM004": "node attributes",
     "PCM005": "node attributes",
     "CON163": "node attributes",
     "CON166": "node attributes",
     "SEC018": "ACLs",
+    "CON009": "the old wording leaves out symmetrical=true",
     "RES019": "pcs prints the new names of roles, and <master> as a clone",
     "PCM019": "pcs prints the new names of a bundle's options",
 }
@@ -37,7 +39,7 @@ def _texts(value):
 
 @cache
 def cibs():
-    """A start of pcs is expensive, so all but the whole clusters are merged into one CIB."""
+    """A start of pcs is expensive, so all but the whole clusters are merged into two CIBs."""
     lines = (FIXTURES / "corpus/crm/verdicts.jsonl").read_text().splitlines()
     stored = {one["file"]: one["cib"] for one in map(json.loads, lines) if one["accepted"]}
     for path in sorted(FIXTURES.rglob("*.json")):
@@ -46,7 +48,7 @@ def cibs():
             str(path): one for one in texts if one.startswith("<cib ") and "<resources" in one
         }
     stored |= {path.name: path.read_text() for path in sorted(FIXTURES.rglob("*.xml"))}
-    found, small = {}, []
+    found, small, lossy = {}, [], []
     for name, text in stored.items():
         root = next(ElementTree.fromstring(text).iter("configuration"), None) if text else None
         # pcs crashes on a template, and does not follow an id-ref.
@@ -54,9 +56,11 @@ def cibs():
             continue
         if name.startswith(("cluster-", "shop")):
             found[name] = root
+        elif any(root.find(path) is not None for path in NOT_IN_FULL):
+            lossy.append(root)
         else:
             small.append(root)
-    found["merged"] = _merged(small)
+    found |= {"merged": _merged(small), "merged, not printed in full": _merged(lossy)}
     return {
         name: f"{HEAD}{ElementTree.tostring(root, encoding='unicode')}<status/></cib>"
         for name, root in found.items()
@@ -97,10 +101,10 @@ def test_same_model_and_findings(pcs, name):
     file, pacemaker, _ = read(text)
     assert not [one for one in file.not_understood if not one.why.startswith("pcs prints")]
     ours, real = findings(text), findings_of(name)
-    assert not ours - real
+    assert not dict(ours - real)
     if not file.not_understood:
         assert pacemaker.whole == ("cib-bootstrap-options" in cib)
-        assert set(real - ours) <= set(NOT_PRINTED)
+        assert not set(real - ours) - set(NOT_PRINTED)
 
 
 def test_parts_in_a_session(pcs):
