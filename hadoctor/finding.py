@@ -95,6 +95,8 @@ class Finding(NamedTuple):
     """What this finding causes, in addition to what all findings of its rule do."""
     mirror: Finding | None = None
     """For a difference between two files: the same finding, seen from the other file."""
+    shows: Condition = Condition.NONE
+    """The state that a log message reports. If it also `causes` that, the message gives the reason."""
 
 
 class Unchecked(NamedTuple):

@@ -113,7 +113,7 @@ class Explanations:
 
 def _can_explain(cause: Located, symptom: Located, shown: Condition) -> bool:
     first, second = cause.reported, symptom.reported
-    if first.code == second.code:
+    if first.code == second.code and not first.finding.shows:
         return False
     if both := cause.role.shows & symptom.role.shows:
         effects = both if cause.role.evidence > symptom.role.evidence else Condition.NONE

@@ -47,6 +47,10 @@ def role(reported: Reported) -> Role:
     rule, found = rule_of(reported.code), reported.finding
     if rule is None:
         return Role()
+    if found.shows:
+        effects = found.causes | leads_to(found.shows)
+        certain = effects if found.causes else Condition.NONE
+        return Role(LOGGED, found.shows & ~found.causes, found.causes, effects, certain)
     if rule.when is When.PAST:
         return Role(LOGGED, rule.shows, explains=rule.explains)
     sure = rule.causes | found.causes

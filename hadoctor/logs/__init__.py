@@ -1,7 +1,9 @@
 """The one reader of logs, for this node, other nodes and bundles.
 
 * `records` turns the lines of any format into records. It runs where the log is, as does `times`.
-* `catalogue` has all known messages, from `messages.txt`.
+* `catalogue` has all known messages, from `messages.txt` and `causes/`.
 * `events` turns records into events, which the fact `Log` keeps.
+* `explanation` says what a message means, and what to do.
+* `complaints` finds what went wrong in pasted lines.
 * `timeline` tells the events of all nodes in order.
 """

@@ -1,4 +1,5 @@
-"""The known log messages. `messages.txt` has them, and describes its own format."""
+"""The known log messages. `messages.txt` describes the format, and has those that nodes are searched
+for. `causes/` has the many that explain a failure; it is only read when there is one."""
 
 from __future__ import annotations
 
@@ -7,8 +8,10 @@ import re
 from functools import cache
 from typing import Any
 
-from hadoctor.util.package_data import read_text
+from hadoctor.util.package_data import list_folder, read_text
 from hadoctor.util.record import NamedTuple
+
+_HERE = os.path.dirname(__file__)
 
 
 class Wording(NamedTuple):
@@ -35,6 +38,14 @@ class Kind(NamedTuple):
     best: str = ""
     stopped: bool = False
     echoed: bool = False
+    says: str = ""
+    do: str = ""
+    causes: str = ""
+    shows: str = ""
+    enough: int = 1
+    until: str = ""
+    then: str = ""
+    owned: bool = False
 
     @property
     def pattern(self) -> str:
@@ -52,8 +63,15 @@ class Kind(NamedTuple):
 @cache
 def kinds() -> dict[str, Kind]:
     """By the kind of their events."""
-    text = read_text(os.path.join(os.path.dirname(__file__), "messages.txt"))
-    return {one.event: one for one in map(_kind, text.split("\nkind: ")[1:])}
+    return _read(os.path.join(_HERE, "messages.txt"))
+
+
+@cache
+def causes() -> dict[str, Kind]:
+    """By their kind. Of those that match a line, the first one counts."""
+    folder = os.path.join(_HERE, "causes")
+    files = (_read(os.path.join(folder, name)) for name in list_folder(folder))
+    return {name: kind for one in files for name, kind in one.items()}
 
 
 @cache
@@ -76,6 +94,10 @@ def vocabulary() -> set[str]:
     return words | {word for word in re.findall(r"\w+", lines) if word.lower() in words}
 
 
+def _read(path: str) -> dict[str, Kind]:
+    return {one.event: one for one in map(_kind, read_text(path).split("\nkind: ")[1:])}
+
+
 def _kind(block: str) -> Kind:
     event = block.partition("\n")[0]
     fields: dict[str, Any] = {"name": event}
@@ -83,7 +105,7 @@ def _kind(block: str) -> Kind:
     for key, value in re.findall(r"(?m)^(\w+): (.*)", block):
         if key == "match":
             wordings.append(Wording(value, _clue(value), []))
-        elif key == "line":
+        elif key in ("line", "made"):
             line, _, values = value.partition("  => ")
             wordings[-1].samples.append((line, values))
         else:

@@ -66,9 +66,9 @@ def events(origin: str, records: Iterable[Record], zone: int) -> Iterator[Event]
                 break
 
 
-def quotable(line: str) -> str:
+def quotable(line: str, most: int = SHOWN) -> str:
     """Text of an unknown program, short and without passwords."""
-    return _masked(line)[:SHOWN]
+    return _masked(line)[:most]
 
 
 def _masked(line: str) -> str:

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hadoctor.bundle.collected import Collected, command_name
-from hadoctor.bundle.logs import events
 from hadoctor.bundle.nodes import Capture
 from hadoctor.bundle.snapshot import snapshot, undecided
 from hadoctor.bundle.tree import File, Tree
+from hadoctor.facts.node.log import Log
 from hadoctor.pasted.part import Answers
+from hadoctor.pasted.readers.log import pasted_log
 from hadoctor.pasted.split import split
 
 TOOL = "pasted text"
@@ -22,8 +23,10 @@ def captures(path: str, text: str, now: float) -> Iterator[Capture]:
             by_node.setdefault(answers.node or part.node, []).append(answers)
     for name, every in by_node.items():
         node = _collected(name, every, now)
-        found = snapshot(node, events(node))
+        log = pasted_log(node.journal, node.taken) if node.journal else None
+        found = snapshot(node, log.events if log else ())
         facts = {kind: fact for one in every for kind, fact in one.facts.items()}
+        facts.update({Log: log} if log else {})
         yield Capture(
             path, TOOL, found._replace(facts={**found.facts, **facts}), 0, undecided(node)
         )

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
 
 from hadoctor.logs.catalogue import kinds, known
+from hadoctor.logs.complaints import Complaint
 from hadoctor.logs.events import STARTS_AND_EXITS, Event
 from hadoctor.logs.timeline import Entry, timeline
 from hadoctor.util.record import NamedTuple
@@ -106,6 +107,10 @@ class Log(NamedTuple):
     """The names of the nodes, by ID."""
     running: bool = True
     """Whether corosync runs."""
+    pasted: bool = False
+    """Whether somebody chose these lines. The period is then theirs, and `now` is the last one."""
+    complaints: tuple[Complaint, ...] = ()
+    """What went wrong in pasted lines, in order of time."""
 
     def between(self, since: float, until: float = float("inf")) -> list[Event]:
         """Events without a time count as the latest."""

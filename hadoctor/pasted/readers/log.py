@@ -1,19 +1,115 @@
-"""Log lines."""
+"""Log lines: syslog, the formats of journalctl, pacemaker.log, corosync.log and dmesg, also without
+their time or host. Each line goes to its host, in a form that `logs/records.py` reads."""
 
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Iterator
 
+from hadoctor.facts.node.log import Log
+from hadoctor.logs.catalogue import causes, clues
+from hadoctor.logs.complaints import complaints
+from hadoctor.logs.events import events
+from hadoctor.logs.records import LINE_MAX, in_json, in_text
 from hadoctor.pasted.part import Answers, Part, Reader
 
-_LINE = r"[A-Z][a-z]{2} +\d+ \d\d:\d\d:\d\d\S* (\S+) "
+ORIGIN = "the pasted log"
+_PROGRAMS = (
+    "corosync|pacemaker|crmd|pengine|stonith|lrmd|cib|attrd|sbd|pmxcfs|pve-ha-|watchdog-mux|fence_"
+    "|dlm_controld|kernel"
+)
+_AGENT = r"[\w.-]{1,40}\([\w.:-]{1,200}\)"
+_CLOCK = r"\d\d:\d\d:\d\d"
+_TIME = (
+    rf"(?:[A-Z][a-z]{{2}} )?(?P<day>2\d{{3}}[-/]\d\d[-/]\d\d)[T _](?P<clock>{_CLOCK})[.,\d]{{0,10}}"
+    r"(?:Z| ?[+-]\d\d:?\d\d| [A-Z]{3,4}(?= ))?"
+    rf"|(?P<month>[A-Za-zä-ü]{{3,5}})\.? {{1,2}}(?P<date>\d\d? {_CLOCK})(?:\.\d{{1,9}})?"
+    r"|(?P<unix>\d{10})\.\d{6}"
+    rf"|\[ {{0,8}}\d{{1,9}}\.\d{{6}}\]|\[\w{{3}} \w{{3}} [ \d]\d {_CLOCK} \d{{4}}\]"
+)
+_HOST = r"(?P<host>\w[\w.-]{0,252})"
+_PID = r"\[\d{1,10}\]"
+_LINE = re.compile(
+    rf"(?:[\w./-]{{1,80}}(?:log|messages)[\w.-]{{0,20}}:)?(?:{_TIME})\s+"
+    # Corosync's own log, and Pacemaker's up to 1.1, have the process ID before the host.
+    rf"(?:(?:{_PID} )?(?!(?:corosync|kernel)\s){_HOST}\s+(?=(?:{_PROGRAMS})|[^\s:]{{1,250}}: ))?"
+)
+_UNTIMED = re.compile(
+    rf"(?:{_PID} )?{_HOST} +(?=(?:{_PROGRAMS})[\w-]{{0,20}}(?:{_PID}:|:| +\w+ +\[))"
+)
+_BARE = (
+    r"(?:\w{3,7} +)?\[(?:TOTEM|KNET|MAIN|QUORUM|VOTEQ|SERV|CMAP|CPG|CFG|QB|WD) {0,4}\] "
+    rf"|(?:(?:{_PROGRAMS})[\w-]{{0,20}} {{0,12}}(?:{_PID})?|(?:systemd|{_AGENT}){_PID}):\s"
+    rf"|(?:{_PROGRAMS})[\w-]{{0,20}} {{1,20}}(?:{_PID} \(|\[[A-Z])|{_AGENT}:\s"
+    r"|(?:\(\w{1,60}(?:@[\w.:]{1,60})?\)\s{1,20})?(?:emerg|crit|error|warning|notice): "
+    r"|ocf-exit-reason:|(?:corosync|pacemaker|sbd)\.service: "
+)
+_JSON = r'\{ ?"(?:_|MESSAGE|SYSLOG_|PRIORITY|CODE_)'
+_MARK = (
+    r"-- (?:Boot|Reboot|Logs begin|Journal begins|No entries|Subject:|Unit |Defined-By|Support:)|░░"
+)
+_FIRST = re.sub(
+    r"\?P<\w+>", "?:", rf" {{0,12}}(?:{_LINE.pattern}\S|{_UNTIMED.pattern}|{_BARE}|{_JSON}|{_MARK})"
+)
+_BEGINS = re.compile(f"{_BARE}|{_MARK}|--|\\.\\.\\.")
+_OURS = re.compile(
+    rf"{_PROGRAMS}|chronyd|audit|{_AGENT}: |\S+: (?:{_PROGRAMS}|pve-)[\w-]*\.service: "
+)
+_MONTHS = {"Mär": "Mar", "Mai": "May", "Okt": "Oct", "Dez": "Dec", "Ene": "Jan", "Abr": "Apr"}
+WRAPPED = 50
+"""A mail program does not break a shorter line."""
 
 
-def _by_host(part: Part) -> Iterator[Answers]:
-    for line in part.text.splitlines(keepends=True):
-        if found := re.match(_LINE, line):
-            yield Answers(found[1], log=line)
+def by_host(part: Part) -> Iterator[Answers]:
+    """A line without a host belongs to that of the line before it, or to the prompt's."""
+    logs: dict[str, list[str]] = {}
+    host, stamp, open_ended = "", "", False
+    for line in map(_from_json, map(str.strip, part.text.split("\n"))):
+        found = _LINE.match(line) or _UNTIMED.match(line)
+        if found:
+            host, stamp = found["host"] or host, _stamp(found) if found.re is _LINE else ""
+            logs.setdefault(host, []).append(_joined(stamp, line[found.end() :]))
+        elif open_ended and line and not _BEGINS.match(line):
+            logs[host][-1] = f"{logs[host][-1]} {line}"[:LINE_MAX]
+            continue
+        elif line:
+            logs.setdefault(host, []).append(_joined(stamp, line))
+        open_ended = bool(found) and len(line) >= WRAPPED
+    for name, lines in logs.items():
+        yield Answers(name, log="\n".join((*lines, "")))
 
 
-READERS = (Reader("log lines", _LINE, "-- ", _by_host),)
+def pasted_log(text: str, now: float) -> Log:
+    """The fact for all lines of one host. Times are as the lines have them, whatever their zone."""
+    wanted = {one.clue: 0 for kind in causes().values() for one in kind.wordings}
+    every = in_text(text, {**wanted, **clues()}, now, 0)
+    records = [one for one in every if not one.program or _OURS.match(one.line)]
+    found = tuple(events(ORIGIN, records, 0))
+    end = max((one.time for one in records), default=0) or now
+    log = Log(read=(ORIGIN,), now=end, events=found, running=False, pasted=True)
+    return log.summarized()._replace(complaints=complaints(records, found))
+
+
+def _joined(stamp: str, message: str) -> str:
+    return f"{stamp} - {message}" if stamp else message
+
+
+def _stamp(found: re.Match[str]) -> str:
+    if found["month"]:
+        month = found["month"][:3].title()
+        return f"{_MONTHS.get(month, month)} {found['date']}"
+    if found["unix"]:
+        return time.strftime("%Y-%m-%dT%H:%M:%S+0000", time.gmtime(int(found["unix"])))
+    return f"{found['day'].replace('/', '-')}T{found['clock']}+0000" if found["day"] else ""
+
+
+def _from_json(line: str) -> str:
+    for one in in_json(line) if line.startswith("{") else ():
+        host = re.search(r'"_HOSTNAME" ?: ?"([\w.-]{1,253})"', line)
+        return f"{one.time:.6f} {host[1] if host else ''} {one.line}"
+    return line
+
+
+_COMMANDS = r"journalctl\b|dmesg\b|(?:cat|tail|less|z?e?grep) .{0,200}(?:/var/log/|\.log\b)"
+READERS = (Reader("log lines", _FIRST, "-- ", by_host, _COMMANDS),)

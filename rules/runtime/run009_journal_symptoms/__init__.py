@@ -5,7 +5,7 @@ The logs of the last hour report trouble.
 Some faults between nodes are visible nowhere else: packets that cannot be authenticated, messages that have
 to be sent again, a daemon that got no CPU time. Only lines since corosync was started count, and only those
 of the last hour; what ended more than ten minutes ago is an info finding. A daemon that was killed is
-also reported from before the restart, as an info finding, for three days.
+also reported from before the restart, as an info finding, for three days. In pasted text, all lines count.
 """
 
 from collections.abc import Iterator
@@ -19,6 +19,8 @@ from hadoctor.model.symptoms import known
 from hadoctor.thing import file
 from hadoctor.thing import log as line
 
+from .._complaints import finding, understood
+
 RECENT = 600.0
 """Seconds. What ended before is over, or was fixed."""
 
@@ -26,6 +28,12 @@ RECENT = 600.0
 def logged(log: Log, *kinds: str, layer: str = "", earlier: bool = False) -> Iterator[Finding]:
     """The lines of these kinds (`logs/messages.txt`), where there are more than a healthy cluster writes.
     `earlier`: if the current period has none, those from before it."""
+    if log.pasted:
+        for one, meant in understood(log):
+            if meant.name in kinds:
+                found = finding(one, meant, log)
+                yield found._replace(layer=layer or found.layer)
+        return
     current = {one.kind for one in log.symptoms}
     over = [one for one in log.counted(0, log.since) if one.kind not in current] if earlier else []
     for symptom in (*log.symptoms, *over):

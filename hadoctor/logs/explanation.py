@@ -1,0 +1,94 @@
+"""What a message of a daemon or an agent means, and what to do about it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from functools import cache, reduce
+from operator import or_
+
+from hadoctor.command import sh
+from hadoctor.condition import Condition
+from hadoctor.logs.catalogue import Kind, causes, kinds
+from hadoctor.logs.records import LINE_MAX
+from hadoctor.util.record import NamedTuple
+
+_FIELD = re.compile(r"\{(\w+)(?::(\w+))?\}")
+_OPTIONAL = re.compile(r"<<(.*?)>>")
+TOKEN, PER_NODE = 3000, 650
+"""The defaults of corosync 3.1 for token and token_coefficient, in ms."""
+
+
+class Explanation(NamedTuple):
+    name: str
+    """That of its kind, as a symptom."""
+    says: str
+    """What is wrong, as a sentence for a finding."""
+    do: str
+    """The next step."""
+    causes: Condition
+    """Empty if the message only reports a symptom."""
+    shows: Condition
+    owned: bool = False
+    """Whether a rule of RUN009 reports this kind."""
+
+
+def explained(message: str, resource: str = "") -> Explanation | None:
+    """For an exit reason, an agent's error output or a log line. None unless it names a cause."""
+    message = message[:LINE_MAX]
+    logged = ((kind, kind.values(message)) for kind in kinds().values() if kind.causes)
+    for kind, values in (*matching(message), *logged):
+        if values is not None and kind.causes and not kind.then:
+            return explanation(kind.event, {"resource": resource, **values})
+    return None
+
+
+def explanation(name: str, values: Mapping[str, str]) -> Explanation | None:
+    """None for a kind that says nothing, or that only another release of hadoctor knows."""
+    kind = kinds().get(name) or causes().get(name)
+    if kind is None or not kind.says:
+        return None
+    says, do = _filled(kind.says, values, quote=False), _filled(kind.do, values, quote=True)
+    caused, shown = _condition(kind.causes), _condition(kind.shows)
+    return Explanation(kind.name, says, do, caused, shown, kind.owned)
+
+
+def matching(line: str) -> Iterator[tuple[Kind, dict[str, str]]]:
+    """The first entry in `causes/` that matches, if any, with its values."""
+    lowered = line.lower()
+    for clue, kind in _clues():
+        if clue in lowered and (values := kind.values(line)) is not None:
+            yield kind, values
+            return
+
+
+@cache
+def _clues() -> list[tuple[str, Kind]]:
+    return [(one.clue, kind) for kind in causes().values() for one in kind.wordings]
+
+
+def _condition(names: str) -> Condition:
+    return reduce(or_, (Condition[name] for name in names.split()), Condition.NONE)
+
+
+def _filled(text: str, values: Mapping[str, str], *, quote: bool) -> str:
+    def optional(part: re.Match[str]) -> str:
+        return part[1] if all(values.get(name) for name, _ in _FIELD.findall(part[1])) else ""
+
+    def field(found: re.Match[str]) -> str:
+        value = values.get(found[1])
+        if not value:
+            return found[1].upper()
+        if found[2]:
+            return _duration(int(value), found[2])
+        return sh("{}", value) if quote else value
+
+    return _FIELD.sub(field, _OPTIONAL.sub(optional, text))
+
+
+def _duration(ms: int, form: str) -> str:
+    if form != "token":
+        return f"{ms * (2 if form == 'twice' else 1) / 1000:g}"
+    more, rest = divmod(ms - TOKEN, PER_NODE)
+    usual = not rest and 0 <= more <= 30
+    return f"{ms} ms" + (f", the default for {more + 2} nodes" if usual else "")

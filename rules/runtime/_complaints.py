@@ -1,0 +1,65 @@
+"""Findings for what went wrong in pasted log lines."""
+
+import time
+from collections.abc import Iterator
+
+from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.place import evidence
+from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.model.symptoms import AGENT_LEAD, Complaint, Explanation, explanation
+from hadoctor.rule import Condition
+from hadoctor.source import Span
+from hadoctor.thing import node, resources
+
+LAYERS = (
+    (Condition.RESOURCE_DOWN, "resources"),
+    (Condition.FENCING_BROKEN | Condition.SBD_DOWN, "fencing"),
+    (Condition.CUT_OFF, "network"),
+    (Condition.NO_QUORUM | Condition.QDEVICE_LOST, "quorum"),
+    (Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING | Condition.NOT_JOINED, "pacemaker"),
+    (Condition.FENCED | Condition.NODE_UNCLEAN, "fencing"),
+)
+
+
+def understood(log: Log) -> Iterator[tuple[Complaint, Explanation]]:
+    for one in log.complaints:
+        meant = explanation(one.kind, one.values)
+        if meant and meant.causes | meant.shows:
+            yield one, meant
+
+
+def finding(one: Complaint, meant: Explanation, log: Log) -> Finding:
+    """An error if the message gives a reason, a warning if it only reports a symptom."""
+    resource, target = one.values.get("resource"), one.values.get("target")
+    state = meant.causes | meant.shows
+    return Finding(
+        meant.says + _how_often(one),
+        at=quoted(one),
+        notes=tuple(
+            Note(quoted(said), "the last error of its agent")
+            for said in log.complaints
+            if said.kind == AGENT_LEAD and resource and said.values.get("resource") == resource
+        ),
+        severity=Severity.ERROR if meant.causes else Severity.WARNING,
+        fix=guided(meant.do),
+        about=(*(resources(resource) if resource else ()), *((node(target),) if target else ())),
+        layer=next((layer for conditions, layer in LAYERS if conditions & state), "corosync"),
+        causes=meant.causes,
+        shows=state,
+    )
+
+
+def quoted(one: Complaint) -> Span:
+    when = time.strftime(" at %b %d %H:%M:%S", time.gmtime(one.last)) if one.last else ""
+    return evidence(f"the log{when}", one.line)
+
+
+def _how_often(one: Complaint) -> str:
+    seconds = one.last - one.first
+    if one.times == 1 or (one.first and seconds < 5):
+        return ""
+    if not one.first:
+        return f" (logged {one.times} times)"
+    units = (("days", 86400), ("hours", 3600), ("min", 60), ("s", 1))
+    unit, size = next(pair for pair in units if seconds >= 2 * pair[1])
+    return f" (logged {one.times} times in {seconds / size:.0f} {unit})"

@@ -1,0 +1,47 @@
+"""# RUN300 failure-logged
+
+In pasted log lines, a daemon or an agent says what went wrong.
+
+## Why
+
+The programs of a cluster usually log why they give up, but between hundreds of other lines. hadoctor knows these
+messages, what they mean and what they lead to. One that gives a reason is an error; one that only reports a symptom
+is a warning.
+
+On nodes and in bundles, the state decides what is wrong. There, these messages only explain why a daemon is down or an
+action has failed.
+
+## When to ignore it
+
+If the lines are old, and the cause is gone.
+
+## Bad
+
+```facts
+{"Log": {"pasted": true, "complaints": [
+  {"kind": "watchdog-timeout-short", "values": {"value": "20", "ms": "40000"},
+   "line": "emerg: Shutting down: stonith-watchdog-timeout (20) too short (must be >40000ms)"}
+]}}
+```
+
+## Good
+
+```facts
+{"Log": {"pasted": true}}
+```
+
+## Sources
+
+* the sources of corosync, libknet, corosync-qdevice, Pacemaker, sbd, Proxmox VE, and the resource and fence agents
+"""
+
+from hadoctor.facts.node.log import Log
+from hadoctor.finding import Severity
+from hadoctor.rule import Findings, When, rule
+
+from ._complaints import finding, understood
+
+
+@rule("RUN300", severity=Severity.ERROR, when=When.NOW, since="0.2")
+def failure_logged(log: Log) -> Findings:
+    yield from (finding(one, meant, log) for one, meant in understood(log) if not meant.owned)
