@@ -25,7 +25,7 @@ _PARTS = (
     ("resource '", r"(?:\w+ )?resource '[^'\s]+' (?:prefers|avoids|then|with|depends on) "),
     (
         " defaults",
-        r".{0,99}\bpcs resource (?:op )?defaults(?: config)?\s{1,999}[\w-]+(?:: |=)\S+\r?\n",
+        r".{0,99}\bpcs resource (?:op )?defaults(?: config)? ?\r?\n\s{0,99}[\w-]+(?:: |=)\S+\r?\n",
     ),
     ("pcs tag", r".{0,99}\bpcs tag(?: config| list)?\r?\n[ \t]*[\w.-]+\r?\n[ \t]+\w"),
 )
