@@ -32,8 +32,6 @@ class Part(NamedTuple):
     source: Source
     kind: str
     """Its row in `NOTATIONS`."""
-    new: bool = False
-    """Whether release 0.1 passed over it, in a file that it read."""
     remarks: tuple[Remark, ...] = ()
     """Comments for hadoctor in the text around it."""
     keeps: Callable[[str, Finding], bool] | None = None

@@ -163,11 +163,11 @@ class _Found:
                 text = Derived(self.source, pieces)
                 shown = kind == CRM and self.runs_crm and NOTATIONS[CRM].detect(text.text)
                 if part in commands.changed or shown:
-                    yield Part(text, kind, new=kind != CRM)
+                    yield Part(text, kind)
         for pieces in (*self.confs, *filter(None, self.files.values())):
             text = Derived(self.source, pieces)
             if re.search(r"(?m)^[ \t]*totem\s*\{", text.text):
-                yield Part(text, CONF, new=True)
+                yield Part(text, CONF)
 
     def add(self, one: Call | Other) -> None:
         crm = self.programs[CRM]
