@@ -11,12 +11,12 @@ from collections.abc import Collection
 
 from hadoctor.syntax.shell_tree import (
     Bit,
-    Command,
     Compound,
     Document,
     Kind,
     Line,
     Node,
+    SimpleCommand,
     Step,
     Word,
 )
@@ -182,7 +182,7 @@ class Parser:
             bodies = [[Step(body, "")] if body else []]
             return Compound("function", start, self.at, bodies, function[1] or function[2])
         if self._take(_TEST):
-            return Command(start, start, self.at)
+            return SimpleCommand(start, start, self.at)
         if keyword := self._take(_KEYWORD):
             return self._compound(keyword[0], start) if self.depth <= DEEPEST else None
         return self._command()
@@ -233,9 +233,9 @@ class Parser:
         ahead = self.text[self.at : min(self.at + 400, self.end)]
         return bool(re.match(r".*(?:;|\n>?)\s*(?:then|do)\s", ahead))
 
-    def _command(self) -> Command:
+    def _command(self) -> SimpleCommand:
         start = end = self.at
-        command = Command(start if self.lead is None else self.lead, start, start)
+        command = SimpleCommand(start if self.lead is None else self.lead, start, start)
         self.lead = None
         while self._take(_BLANKS) and self.at < self.end:
             if self.text.startswith("#", self.at):
@@ -256,7 +256,7 @@ class Parser:
         command.end = end
         return command
 
-    def _redirect(self, command: Command, operator: str, target: Word) -> None:
+    def _redirect(self, command: SimpleCommand, operator: str, target: Word) -> None:
         if operator.lstrip("0") in ("<<", "<<-") and target:
             written = self.text[target[0].start : target[-1].end]
             marker = re.sub(r"""['"\\]""", "", written)

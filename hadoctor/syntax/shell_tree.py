@@ -49,7 +49,7 @@ class Document(NamedTuple):
     bits: list[Bit]
 
 
-class Command:
+class SimpleCommand:
     """A simple command. `lead`: where it begins with its prompt and words such as `if`."""
 
     def __init__(self, lead: int, start: int, end: int) -> None:
@@ -72,7 +72,7 @@ class Compound(NamedTuple):
     words: Sequence[Word] = ()
 
 
-Node = Command | Compound | Line
+Node = SimpleCommand | Compound | Line
 
 
 class Step(NamedTuple):

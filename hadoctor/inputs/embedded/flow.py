@@ -13,7 +13,7 @@ from hadoctor.inputs.embedded.wrappers import ASSIGNMENT, SHELL, Program, progra
 from hadoctor.source import Source
 from hadoctor.syntax.derived import Derived, Piece, added
 from hadoctor.syntax.shell import Parser
-from hadoctor.syntax.shell_tree import Command, Compound, Line, Step, Word
+from hadoctor.syntax.shell_tree import Compound, Line, SimpleCommand, Step, Word
 
 Branch = tuple[int, int]
 """The number of an `if` or a `case`, and of one of its branches."""
@@ -181,7 +181,7 @@ class Flow:
             found = found._replace(known=found.known and part.known)
         return found
 
-    def _command(self, node: Command, given: Input | None) -> Input | None:
+    def _command(self, node: SimpleCommand, given: Input | None) -> Input | None:
         """Returns what the command passes on to a pipe, if that is known."""
         text = self.scope.text
         for steps in (bit.steps for word in node.words for bit in word if bit.steps):

@@ -66,7 +66,7 @@ def unexpected(word: Word, known: Sequence[str], why: str) -> NotUnderstoodError
     near = suggest(word.text, tuple(known))
     if near is None:
         return NotUnderstoodError(why, word.at)
-    return MisspeltError(f"pcs does not know '{word.text}' here", word, near)
+    return MisspeltError(f"unknown word '{word.text}' in a pcs command", word, near)
 
 
 def handler(command: Invocation) -> tuple[topics.Handler, Invocation] | None:

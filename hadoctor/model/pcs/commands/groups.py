@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hadoctor.command import sh
 from hadoctor.model.pcs import resources
 from hadoctor.model.pcs.arguments import NotUnderstoodError, name_of, needed, option
 from hadoctor.model.pcs.cib import Cib, OldForm
@@ -67,7 +68,13 @@ def master(cib: Cib, given: Invocation) -> None:
     new = f"promotable {inside.text} {id_}"
     at = last.at._replace(start=name_of(given)[1].at.start)
     cib.notices.old_forms.append(
-        OldForm(at, "'pcs resource master'", "0.10", f"pcs resource {new}", new)
+        OldForm(
+            at,
+            "'pcs resource master'",
+            "0.10",
+            sh("pcs resource promotable {} {}", inside.text, id_),
+            new,
+        )
     )
     _clone(cib, given, inside, name, more)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.command import sh
 from hadoctor.model.pcs import removal, resources
 from hadoctor.model.pcs.arguments import implied, in_order, name_of, needed, pairs, spanning
 from hadoctor.model.pcs.cib import Cib, OldForm
@@ -51,7 +52,7 @@ def _guest(cib: Cib, given: Invocation) -> tuple[Element | None, list[Pair]]:
 
 def _note_old_form(cib: Cib, given: Invocation, verb: str) -> None:
     at, new = spanning(name_of(given)[1], name_of(given)), f"node {verb}"
-    old = OldForm(at, "'pcs cluster remote-node'", "0.10", f"pcs cluster {new}", new)
+    old = OldForm(at, "'pcs cluster remote-node'", "0.10", sh("pcs cluster node {}", verb), new)
     cib.notices.old_forms.append(old)
 
 
