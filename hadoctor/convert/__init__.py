@@ -6,7 +6,6 @@ pcs commands.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
 from hadoctor.convert.result import Configuration, Converted, Messages
@@ -14,9 +13,6 @@ from hadoctor.inputs import embedded
 from hadoctor.inputs.language import CONF, PCS, is_template, may_have_placeholders
 from hadoctor.source import Source
 from hadoctor.target import Targets
-
-_QUOTED = r"""\\.|"(?:\\.|[^"\\])*"?|#.*|('[^']*'?)"""
-"""The group is a text in single quotes, where the shell expands nothing."""
 
 
 def configurations(source: Source, kind: str, targets: Targets) -> Iterator[Configuration]:
@@ -48,8 +44,6 @@ def _placeholders(part: embedded.Part) -> Messages:
 
     found = list(tags.tags(source.text))
     text = tags.masked(source.text, found)
-    if kind == PCS:
-        text = re.sub(_QUOTED, lambda one: re.sub("[$`]", " ", one[1]) if one[1] else one[0], text)
     places = placeholders.placeholders(text, kind, found)
     places += [(tag.start, tag.end) for tag in found]
     why = "this and any other placeholders were converted as plain text"

@@ -31,6 +31,7 @@ _WORDS = re.compile(
     r"""(?P<end>\n)|\\\r?\n|(?P<word>(?:[^\s"'\\]|\\[^\r\n]"""
     r"""|"(?:[^"\\\n]|\\(?s:.))*"|'[^'\n]*'|["'])+)"""
 )
+_QUOTES = re.compile(r"""\\.|"(?:\\.|[^"\\\n])*"?|(?<!\S)#.*|('[^'\n]*'?)""")
 _ATTRIBUTE = r"""(?<![\w:-])([\w:-]+)\s*=\s*("[^"]*"|'[^']*')"""
 _NEXT_RESOURCE = re.compile(r"</?(?:primitive|template)\b|\Z")
 _DEFINES = (
@@ -67,6 +68,7 @@ def placeholders(text: str, kind: str, found: list[Tag]) -> list[tuple[int, int]
     comment = _COMMENTS.get(kind, rf"^[ \t{SILENT}]*#.*")
     styles = _STYLES.get(kind, rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}")
     plain = covered(text, places)
+    plain = _QUOTES.sub(_unexpanded, plain) if kind == PCS else plain
     places, starts = [], dict(places)
     for one in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}", plain):
         start, end = one.span()
@@ -79,6 +81,11 @@ def placeholders(text: str, kind: str, found: list[Tag]) -> list[tuple[int, int]
     return places
 
 
+def _unexpanded(quoted: re.Match[str]) -> str:
+    """The shell expands nothing in single quotes."""
+    return re.sub("[$`]", " ", quoted[0]) if quoted[1] else quoted[0]
+
+
 def covered(text: str, places: list[tuple[int, int]]) -> str:
     parts: list[str] = []
     at = 0
@@ -88,15 +95,13 @@ def covered(text: str, places: list[tuple[int, int]]) -> str:
     return "".join((*parts, text[at:]))
 
 
-def holes(mask: str, text: str, kind: str) -> list[Hole]:
+def holes(mask: str, kind: str) -> list[Hole]:
     """`mask`: the text with its tags and placeholders covered."""
     found = (
         _in_conf(mask) if kind == CONF else _in_xml(mask) if kind == CIB else _in_words(mask, kind)
     )
     trimmed = (_trimmed(one, mask) for one in found if UNKNOWN in mask[one.start : one.end])
-    return sorted(
-        (one for one in trimmed if kind != PCS or not _is_quoted(one, text)), key=lambda h: h.start
-    )
+    return sorted(trimmed, key=lambda hole: hole.start)
 
 
 def _trimmed(hole: Hole, mask: str) -> Hole:
@@ -104,12 +109,6 @@ def _trimmed(hole: Hole, mask: str) -> Hole:
     edges = f"{SILENT} \t\r\"'"
     start = hole.end - len(word.lstrip(edges))
     return hole._replace(start=start, end=start + len(word.strip(edges)))
-
-
-def _is_quoted(hole: Hole, text: str) -> bool:
-    """The shell expands nothing in single quotes."""
-    quoted = text[hole.start - 1 : hole.start] == "'" == text[hole.end : hole.end + 1]
-    return quoted and not re.search(r"\{\{|<|@@|'", text[hole.start : hole.end])
 
 
 def _in_conf(mask: str) -> Iterator[Hole]:

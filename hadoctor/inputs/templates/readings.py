@@ -68,9 +68,7 @@ class _Text:
         self.control = [tag for tag in self.tags if tag.kind != "value"]
         self.places = placeholders(bare, kind, self.tags)
         self.mask = covered(bare, self.places)
-        self.holes = list(
-            filter(self._counts, holes(self.mask, source.text, kind) if self.places else ())
-        )
+        self.holes = list(filter(self._counts, holes(self.mask, kind) if self.places else ()))
         if self.finished and not any(map(self._is_certain, self.holes)):
             self.holes = []
         self._starts = [hole.start for hole in self.holes]
