@@ -24,6 +24,7 @@ _CIB_PART = r"<(?:primitive|rsc_[a-z]+|nvpair|fencing-level) |<node [^<>]*uname=
 _NO_CONTROLS = dict.fromkeys((*range(1, 9), *range(14, 27), *range(28, 32)))
 BINARY = "binary data, not a configuration"
 _DIFF = r"(?m)^--- [^\n]*\n\+\+\+ [^\n]*\n@@ -"
+_OF_CRMSH = (("\n%generate", r"(?m)^%name "), ("\nactions:", r"(?m)^shortdesc:"))
 _JSON = r"\s*(?:\{\s*(?:\"|\}\s*\Z)|\[\s*(?:[\"{\[\]]|-?\d+\s*[,\]]))"
 
 
@@ -100,13 +101,15 @@ def binary(data: bytes) -> str:
 
 
 def structured(text: str) -> str:
-    """JSON or a diff, whatever its content."""
+    """JSON, a diff or a recipe of the crm shell, whatever its content."""
     if text.lstrip()[:1] in ("{", "[") and re.match(_JSON, text):
         if re.search(r'"(?:primitives|colocation_set|nvsets|cluster_uuid)":', text[:_HEAD]):
             return f"JSON output of pcs; {_GIVE_CIB}"
         return "JSON, but not facts saved by 'hadoctor show facts'"
     if "\n@@ -" in text[:_HEAD] and re.search(_DIFF, text[:_HEAD]):
         return "a diff; apply it with patch and check the result"
+    if any(hint in text and re.search(sign, text[:_HEAD]) for hint, sign in _OF_CRMSH):
+        return "a script or template of the crm shell; check what it creates: crm configure show"
     return ""
 
 
