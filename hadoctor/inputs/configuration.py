@@ -7,11 +7,13 @@ import os
 from hadoctor.facts import Facts
 from hadoctor.facts.subject import Input, Subject, never, with_parts
 from hadoctor.facts.template import Template
+from hadoctor.finding import Unchecked
 from hadoctor.inputs import embedded
 from hadoctor.inputs.embedded import Part
 from hadoctor.inputs.language import (
     CONF,
     NOTATIONS,
+    PCS,
     TEMPLATES,
     Recognised,
     may_be_typeset,
@@ -70,6 +72,10 @@ def _subject(source: Source, kind: str, targets: Targets, beside: str | None) ->
     first, *others = [one for one in with_parts(found) if isinstance(one, Subject)] or found
     if isinstance(first, Input):
         return first
+    template = first.facts.get(Template)
+    unread = isinstance(template, Template) and not template.readings and template.answer
+    if isinstance(unread, Unchecked) and not others:
+        return first.input._replace(error=unread.why)
     return first._replace(parts=tuple(one for one in others if isinstance(one, Subject)))
 
 
@@ -125,6 +131,10 @@ def _with_place(found: Subject | Input, folder: str) -> Subject | Input:
 
     if isinstance(found, Input):
         return found
+    if found.input.kind == PCS:
+        from hadoctor.inputs.pcs import among_others
+
+        found = among_others(found, folder)
     known = sbd.beside(folder)
     if found.source is not None and mentioned(found.source.data):
         from hadoctor.facts.kinds import SecretsFile

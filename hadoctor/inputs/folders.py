@@ -136,7 +136,7 @@ def look_at(file: str) -> Chosen | Unread | None:
         return None
     usual = ending in _LOOKED_INTO
     try:
-        head = _head(file, _SIZES.get(ending, _HEAD))
+        head = head_of(file, _SIZES.get(ending, _HEAD))
     except OSError as error:
         return Unread(file, reason(error)) if usual and isinstance(error, PermissionError) else None
     text = head.lower() if usual else head
@@ -165,7 +165,7 @@ def _by_name(file: str, name: str) -> Chosen | Unread | None:
     if not named and not usual and os.path.splitext(name)[1].lower() in _NEVER:
         return None
     try:
-        head = _head(file, _SIZES.get(os.path.splitext(name)[1], _HEAD))
+        head = head_of(file, _SIZES.get(os.path.splitext(name)[1], _HEAD))
     except OSError as error:
         # Reading it will fail the run, as it does for a file that is given by name.
         if named or (likely and isinstance(error, PermissionError)):
@@ -228,7 +228,7 @@ def _has_tags(file: str, kind: str, head: bytes) -> bool:
     return tag is not None and (tag[1] or kind == CONF)
 
 
-def _head(file: str, size: int) -> bytes:
+def head_of(file: str, size: int) -> bytes:
     """The beginning of a file. Pipes and the files in /proc could block."""
     status = os.stat(file)
     if not stat.S_ISREG(status.st_mode):

@@ -114,7 +114,6 @@ def test_corosync_never_reads_a_template():
         "{% for a in b %}\n{{ a.key }}: {{ a.value }}\n{% endfor %}",
         "{% macro unused() %}\nnonsense\n{% endmacro %}",
         "{# tokn: 5000\n} #}",
-        "{% endif %}",
     ],
 )
 def test_sound_tags(more):
