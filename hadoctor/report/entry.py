@@ -22,6 +22,7 @@ MANY = 2
 """So many repetitions of a note are too many to draw."""
 SIMPLE = 4
 """A title with more words says more than a corrected line can show."""
+MOST_FILES = 3
 MOST_LINES = 30
 NEAR = 65536
 """Edits that span more bytes do not give one line that could be shown."""
@@ -48,6 +49,7 @@ def on_a_line(
             ("why", found.why),
             ("fix", title),
             ("also", also(one.covered)),
+            ("also in", places(one.repeats)),
         ):
             if text:
                 said = ("plain", printable(text))
@@ -66,6 +68,11 @@ def also(covered: Iterable[Reported]) -> str:
     for one in covered:
         lines.setdefault(one.code, []).append(one.finding.at.line)
     return ", ".join(f"{code} {line_numbers(numbers)}" for code, numbers in lines.items())
+
+
+def places(spans: Iterable[Span]) -> str:
+    names = [f"{printable(at.source.name)}:{at.line}" for at in spans]
+    return listed(names, MOST_FILES) if names else ""
 
 
 def line_numbers(numbers: Iterable[int]) -> str:

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from hadoctor.defect import Obsolete
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Finding, Fix, Note, Reported, guided
+from hadoctor.source import Span
 from hadoctor.target import release
 from hadoctor.thing import Kind, Thing
 from hadoctor.util.record import NamedTuple
@@ -32,6 +33,12 @@ class Shown(NamedTuple):
     covered: tuple[Reported, ...] = ()
     old: bool = False
     """Whether it shows that the whole file was written for corosync 2."""
+    repeats: tuple[Span, ...] = ()
+    """The same finding in other files."""
+
+    @property
+    def file(self) -> str:
+        return self.reported.finding.at.source.name
 
 
 def fold(findings: Iterable[Reported]) -> tuple[Shown, ...]:
@@ -49,6 +56,23 @@ def fold(findings: Iterable[Reported]) -> tuple[Shown, ...]:
         if number not in parents
     )
     return *_upgrades(given), *_with_obsolete_together(shown)
+
+
+def once_for_all_files(shown: Iterable[Shown]) -> tuple[Shown, ...]:
+    """Translations of a guide and variants of a template repeat each other's findings. The first one
+    stands for those in other files."""
+    result: list[Shown] = []
+    firsts: dict[object, int] = {}
+    repeats: dict[int, list[Span]] = {}
+    for one in shown:
+        code, _, severity, finding, *_ = one.reported
+        key = code, severity, finding.message, frozenset(other.code for other in one.covered)
+        first = firsts.setdefault(key, len(result))
+        if first < len(result) and result[first].file != one.file:
+            repeats.setdefault(first, []).append(finding.at)
+        else:
+            result.append(one)
+    return tuple(one._replace(repeats=tuple(repeats.get(n, ()))) for n, one in enumerate(result))
 
 
 def _upgrades(findings: Iterable[Reported]) -> Iterator[Shown]:

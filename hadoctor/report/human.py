@@ -8,11 +8,13 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, TextIO
 
+from hadoctor.engine.registry import files
+from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
 from hadoctor.inputs.language import CONF, NOTATIONS
 from hadoctor.phrase import listed
 from hadoctor.report.entry import has_lines, line_numbers, on_a_line
-from hadoctor.report.fold import FOR_COROSYNC_2, Shown, fold
+from hadoctor.report.fold import FOR_COROSYNC_2, Shown, fold, once_for_all_files
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.summary import fixable_files, skipped, summary
 from hadoctor.report.terminal import columns_of, write
@@ -87,6 +89,7 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     framed = len(shown) if view.full else _framed(shown, view.columns, fixable)
     yield from _findings(shown, framed, view.columns, fixable)
     aside = _shown(report.uncounted_findings, view)
+    aside = aside if view.full else once_for_all_files(aside)
     visible = sorted((one for one in aside if infos or not _is_info(one)), key=_weight)
     drawn = len(visible) if view.full else 0 if shown else _framed(visible, view.columns, ())
     if visible:
@@ -153,22 +156,24 @@ def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
     """Which files a program rejects or does not start with, and the lines to look at."""
     # Of several configurations in a file, the first is the one that the file is about.
     kinds = {item.path: item.kind for item in reversed(report.inputs)}
-    lines: dict[str, list[int]] = {}
+    lines: dict[tuple[str, str], list[int]] = {}
     old: dict[str, None] = {}
     for one in shown:
         at = one.reported.finding.at
         if one.reported.upgrade:
             old[at.source.name] = None
         elif one.reported.finding.blocks:
-            lines.setdefault(at.source.name, []).append(at.line)
+            of_conf = any(f.code == one.reported.code and f.scope == COROSYNC for f in files())
+            kind = CONF if of_conf else kinds.get(at.source.name, "")
+            said = NOTATIONS.get(kind, NOTATIONS[CONF]).rejects
+            lines.setdefault((at.source.name, said), []).append(at.line)
     if old:
         names = "this file" if len(kinds) == 1 else listed(list(map(printable, old)), REJECTED)
         said = f"{names} {'is' if len(old) == 1 else 'are'} for corosync 2, not 3"
         yield [HANG, ("warning", said), ("plain", "; if that is intended: --target corosync=2.4")]
     more = len(lines) - REJECTED
     named = REJECTED if more > 1 else len(lines)
-    for name, numbers in list(lines.items())[:named]:
-        said = NOTATIONS.get(kinds.get(name, ""), NOTATIONS[CONF]).rejects
+    for (name, said), numbers in list(lines.items())[:named]:
         file = "this file" if len(kinds) == 1 else printable(name)
         yield [HANG, ("error", f"{said} {file}"), ("plain", f": {line_numbers(numbers)}")]
     if more > 1:

@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.finding import Severity
-from hadoctor.report.entry import also, line_numbers
+from hadoctor.report.entry import also, line_numbers, places
 from hadoctor.report.frame import HANG, Piece
-from hadoctor.report.text import printable, shortened
+from hadoctor.report.text import plural, printable, shortened
 from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
@@ -57,6 +57,9 @@ class Row(NamedTuple):
             more += f": {line_numbers(one.reported.finding.at.line for one in self.others)}"
         covered = [c for one in (self.first, *self.others) for c in one.covered]
         parts = [more, f"also {also(covered)}" if covered and not short else ""]
+        if repeats := [at for one in (self.first, *self.others) for at in one.repeats]:
+            files = plural(len({at.source.name for at in repeats}), "other file")
+            parts.append(f"also in {files if short else places(repeats)}")
         return "".join(f" ({part})" for part in parts if part)
 
 
