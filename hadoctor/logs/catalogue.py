@@ -118,4 +118,4 @@ def _clue(pattern: str) -> str:
     plain, groups = re.sub(r"\[\^?\]?[^]]*\]", ".", re.sub(r"\\.", ".", pattern)), 1
     while groups:
         plain, groups = re.subn(r"\([^()]*\)", ".", plain)
-    return max(re.split(r".[?*]|.\{[\d,]*\}|[.+^$]", plain), key=len).lower()
+    return max(re.split(r".[?*]|.\{[\d,]*\}\??|[.+^$]", plain), key=len).lower()

@@ -19,7 +19,9 @@ SOON = 60.0
 """Seconds within which the message in `then` must follow."""
 LEAD, AGENT_LEAD = "unknown-error", "unknown-agent-error"
 """The kinds of errors that the catalogue cannot explain."""
-_RESOURCE = re.compile(
+_NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
+"""Agents use the same words when a missing device is expected, as in a probe."""
+_RESOURCE = (
     r"\b\w{1,40}\(([\w.-]{1,200})(?::\d+)?\)(?:\[\d+\])?:\s"
     r"|(?<![\w.-])([\w.-]{1,200})_(?:start|stop|monitor|promote|demote)_\d+[:\[]"
     r"|\boperation for ([\w.-]{1,200})(?::\d+)? on "
@@ -71,10 +73,10 @@ def _causes(records: Iterable[Record]) -> Iterator[Event]:
 
 def _read(line: str) -> Event | None:
     # Masking is slow, so only lines that match are masked, and then read again.
-    for _ in matching(line):
+    for _ in () if re.search(_NO_ERROR, line) else matching(line):
         safe = quotable(line, len(line)).strip()
         for kind, values in matching(safe):
-            if named := _RESOURCE.search(safe):
+            if named := re.search(_RESOURCE, safe):
                 values.setdefault("resource", named[named.lastindex or 0])
             short = {key: quotable(value) for key, value in values.items()}
             return Event(kind.event, 0, quotable(safe), "", short)
@@ -93,7 +95,7 @@ def _complaint(kind: Kind, some: Sequence[Event]) -> Complaint:
     if kind.then:
         together = [one for one in some if shown.time - one.time <= SOON]
         for key in values:
-            values[key] = " and ".join(sorted({one.values[key] for one in together})[:8])
+            values[key] = " ".join(sorted({one.values[key] for one in together})[:8])
     # Several daemons and logs have the same event.
     moments = {
         (int(one.time) or -number, *map(one.values.get, kind.apart.split()))

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
-from functools import cache, reduce
+from collections.abc import Callable, Iterator, Mapping
+from functools import cache, partial, reduce
 from operator import or_
 
 from hadoctor.command import sh
@@ -80,15 +80,27 @@ def _filled(text: str, values: Mapping[str, str], *, quote: bool) -> str:
         if not value:
             return found[1].upper()
         if found[2]:
-            return _duration(int(value), found[2])
+            return _FORMS[found[2]](value)
         return sh("{}", value) if quote else value
 
     return _FIELD.sub(field, _OPTIONAL.sub(optional, text))
 
 
-def _duration(ms: int, form: str) -> str:
-    if form != "token":
-        return f"{ms * (2 if form == 'twice' else 1) / 1000:g}"
-    more, rest = divmod(ms - TOKEN, PER_NODE)
+def _token(ms: str) -> str:
+    more, rest = divmod(int(ms) - TOKEN, PER_NODE)
     usual = not rest and 0 <= more <= 30
     return f"{ms} ms" + (f", the default for {more + 2} nodes" if usual else "")
+
+
+def _numbered(one: str, several: str, numbers: str) -> str:
+    *others, last = numbers.split()
+    return f"{several} {', '.join(others)} and {last}" if others else f"{one} {last}"
+
+
+_FORMS: dict[str, Callable[[str], str]] = {
+    "s": lambda ms: f"{round(int(ms[:12]) / 1000, 1):g} s",
+    "twice": lambda ms: f"{int(ms) / 500:g} s",
+    "token": _token,
+    "nodes": partial(_numbered, "the node with ID", "the nodes with IDs"),
+    "links": partial(_numbered, "link", "links"),
+}

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.symptoms import AGENT_LEAD, Complaint, Explanation, explanation
+from hadoctor.model.symptoms import AGENT_LEAD, LEAD, Complaint, Explanation, explanation
 from hadoctor.rule import Condition
 from hadoctor.source import Span
 from hadoctor.thing import node, resources
@@ -24,7 +24,7 @@ LAYERS = (
 def understood(log: Log) -> Iterator[tuple[Complaint, Explanation]]:
     for one in log.complaints:
         meant = explanation(one.kind, one.values)
-        if meant and meant.causes | meant.shows:
+        if meant and one.kind not in (LEAD, AGENT_LEAD):
             yield one, meant
 
 
@@ -33,13 +33,10 @@ def finding(one: Complaint, meant: Explanation, log: Log) -> Finding:
     resource, target = one.values.get("resource"), one.values.get("target")
     state = meant.causes | meant.shows
     return Finding(
-        meant.says + _how_often(one),
+        # Several nodes log the same failure, and the scheduler repeats it.
+        meant.says + ("" if resource or target else _how_often(one)),
         at=quoted(one),
-        notes=tuple(
-            Note(quoted(said), "the last error of its agent")
-            for said in log.complaints
-            if said.kind == AGENT_LEAD and resource and said.values.get("resource") == resource
-        ),
+        notes=tuple(_agent_errors(resource, meant, log)),
         severity=Severity.ERROR if meant.causes else Severity.WARNING,
         fix=guided(meant.do),
         about=(*(resources(resource) if resource else ()), *((node(target),) if target else ())),
@@ -52,6 +49,15 @@ def finding(one: Complaint, meant: Explanation, log: Log) -> Finding:
 def quoted(one: Complaint) -> Span:
     when = time.strftime(" at %b %d %H:%M:%S", time.gmtime(one.last)) if one.last else ""
     return evidence(f"the log{when}", one.line)
+
+
+def _agent_errors(resource: str | None, meant: Explanation, log: Log) -> Iterator[Note]:
+    for said in log.complaints:
+        if said.kind == AGENT_LEAD and resource and said.values.get("resource") == resource:
+            yield Note(quoted(said), "the last error of its agent")
+    for one in log.symptoms if meant.shows & Condition.FENCING_BROKEN else ():
+        if one.kind == "fence-agent":
+            yield Note(evidence("the log", one.line), "the message of the fence agent")
 
 
 def _how_often(one: Complaint) -> str:
