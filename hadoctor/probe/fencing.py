@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
@@ -88,9 +90,13 @@ def read_history(root: Element) -> FenceHistory:
         for event in root.walk()
         if event.tag == "fence_event"
     ]
-    # Pending events come first; the format of the times sorts as text.
-    events.sort(key=lambda e: (e.status == "pending", e.completed), reverse=True)
-    return FenceHistory(tuple(events))
+    return newest_first(events)
+
+
+def newest_first(events: Iterable[FenceEvent]) -> FenceHistory:
+    """Pending events come first; the format of the times sorts as text."""
+    ordered = sorted(events, key=lambda e: (e.status == "pending", e.completed), reverse=True)
+    return FenceHistory(tuple(ordered))
 
 
 READS = ("crm_node -l", rf"stonith_admin (--list-registered|-l .+|--history \* --verbose) {XML}")

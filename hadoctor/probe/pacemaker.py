@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from datetime import datetime
+from html import unescape
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import (
+    Attribute,
     Ban,
     ClusterState,
     FailCount,
@@ -15,6 +17,7 @@ from hadoctor.facts.node.cluster import (
     NodeState,
     Operation,
     ResourceState,
+    telling,
 )
 from hadoctor.facts.node.copies import by_resource
 from hadoctor.facts.node.running import number
@@ -145,6 +148,11 @@ def read_cluster(root: Element) -> ClusterState | None:
         pending=tuple(dict.fromkeys(one.resource for one in operations)),
         operations=operations,
         unfit=tuple(dict.fromkeys(_unfit(by_tag.get("node_history")))),
+        attributes=telling(
+            Attribute(node.get("name") or "", one.get("name") or "", one.get("value") or "")
+            for node in _all(by_tag.get("node_attributes"), "node")
+            for one in node.all("attribute")
+        ),
     )
 
 
@@ -154,11 +162,11 @@ def _pending(history: Element | None, now: str | None) -> Iterator[Operation]:
         for resource in node.all("resource_history"):
             for one in resource.all("operation_history"):
                 if one.get("rc") == "193":
-                    task, age = one.get("task") or "", _between(one.get("last-rc-change"), now)
+                    task, age = one.get("task") or "", between(one.get("last-rc-change"), now)
                     yield Operation(resource.id, task, node.get("name") or "", age or 0)
 
 
-def _between(*times: str | None) -> int | None:
+def between(*times: str | None) -> int | None:
     """Seconds between two local times of crm_mon."""
     try:
         start, end = (datetime.strptime(one or "", "%a %b %d %H:%M:%S %Y") for one in times)
@@ -255,7 +263,8 @@ def _failure(element: Element) -> Failure:
         element.get("node") or "",
         number(element.get("exitcode")),
         element.get("exitstatus") or "",
-        element.get("exitreason") or "",
+        # Pacemaker 2.1 escapes it twice.
+        unescape(element.get("exitreason") or ""),
         element.get("status") or "complete",
         number(interval),
         element.get("last-rc-change") or "",
@@ -272,7 +281,7 @@ def _counts(history: Element | None, now: str | None) -> Iterator[FailCount]:
                     node.get("name") or "",
                     count,
                     number(resource.get("migration-threshold")),
-                    _between(resource.get("last-failure"), now),
+                    between(resource.get("last-failure"), now),
                 )
 
 

@@ -26,12 +26,12 @@ from collections.abc import Callable, Sequence
 from types import TracebackType
 from typing import TypeVar
 
-from hadoctor.facts.node.cluster import Ban
+from hadoctor.facts.node.cluster import Ban, ClusterState
 from hadoctor.probe.pacemaker import read_cluster
 from hadoctor.probe.reply import reply
 from hadoctor.probe.world import ENVIRONMENT, FOLDERS
 from hadoctor.scheduler.text_output import ENDED, as_xml
-from hadoctor.scheduler.transition import Transition, read
+from hadoctor.scheduler.transition import Action, Transition, initial, read
 
 NAME = "crm_simulate"
 MONITOR = "crm_mon"
@@ -108,6 +108,14 @@ class Scheduler:
             return read(out, saved, finished=not code)
         except ValueError as error:
             raise SchedulerError(str(error)) from None
+
+    def now(self, cib: bytes) -> tuple[ClusterState, tuple[Action, ...]]:
+        """The nodes and resources in this CIB, and what the cluster does next. It executes nothing, so
+        it also reads a CIB of a later release. Pacemaker 2.0 gives no answer."""
+        _, out, err = self._on(cib, ("--run", "--output-as=xml"))
+        if found := initial(out):
+            return found
+        raise SchedulerError(self._said(out, err))
 
     def plan(self, cib: bytes, *options: str) -> tuple[bytes, bytes]:
         """The CIB with the changes that the options make, and the graph of its next transition."""

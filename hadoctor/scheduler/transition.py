@@ -64,6 +64,16 @@ def read(out: bytes, cib: bytes, *, finished: bool) -> Transition:
     return Transition(state, cib, tuple(actions), blocked, frozenset(fenced), finished)
 
 
+def initial(out: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
+    """The state before the transition, and the actions that can run."""
+    root = reply("crm_simulate", out.decode("utf-8", "replace"))
+    start = root and root.first("cluster_status")
+    if root is None or start is None or (state := read_cluster(start)) is None:
+        return None
+    planned = (one for part in root.all("actions") for one in part.children)
+    return state, tuple(_action(one) for one in planned if one.get("blocked") != "true")
+
+
 def _action(element: Element) -> Action:
     node, dest = element.get("source") or element.get("node") or "", element.get("dest")
     if element.tag == "node_action":

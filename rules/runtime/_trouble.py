@@ -9,12 +9,14 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
-from hadoctor.facts.node.codes import meaning, result
+from hadoctor.facts.node.codes import lacks_agent, meaning, result
 from hadoctor.facts.node.codes import said as told
 from hadoctor.facts.node.copies import FailedOn, Instances, by_resource, plain
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.model.symptoms import Explanation, explained
+from hadoctor.phrase import listed
 from hadoctor.source import Span
 from hadoctor.thing import resources
 
@@ -24,6 +26,13 @@ NO_PERMISSION = 4
 UNABLE = (2, 3, NO_PERMISSION, 5, 6)
 """Results of an agent that could not look at its service, for example as it is not installed."""
 
+PACKAGES = {
+    "ocf:heartbeat": "resource-agents",
+    "ocf:linbit": "drbd-pacemaker or drbd-utils",
+    "ocf:suse": "SAPHanaSR",
+}
+"""By the class and provider of an agent."""
+
 
 class State(Enum):
     """The worst state first: a resource has only one."""
@@ -32,6 +41,7 @@ class State(Enum):
     TWICE = "is active on several nodes"
     FAILED = "has failed"
     STOPPED = "is stopped"
+    UNLISTED = "has failed, and may or may not run now"
     ORPHANED = "is no longer configured"
     BANNED = "may not run on some nodes any more"
     RECOVERED = "failed earlier"
@@ -53,11 +63,13 @@ class Trouble(NamedTuple):
         failures = self.failures
         nodes = dict.fromkeys([f.node for f in failures] + [c.node for c in self.copies.counts])
         cleanup = sh("crm_resource --cleanup --resource={}", self.copies.id)
+        known = self._explained
+        cause = known.says if known else meaning(failures[0]) if failures else ""
         return Finding(
             what + (f": {told(failures[0])}" if failures else ""),
             at=shown(f'id="{self.copies.id}"'),
             notes=tuple(Note(shown("failures"), told(one)) for one in failures[1:]),
-            why=why or (meaning(failures[0]) if failures else ""),
+            why=why or cause,
             severity=severity,
             fix=guided(
                 f"{self._correction}; then: {cleanup}"
@@ -70,8 +82,24 @@ class Trouble(NamedTuple):
         )
 
     @property
+    def _explained(self) -> Explanation | None:
+        reason = self.failures[0].reason if self.failures else ""
+        return explained(reason, self.copies.id) if reason else None
+
+    @property
     def _correction(self) -> str:
         agent = self.copies.first.agent.split(":")
+        if known := self._explained:
+            return known.do
+        if lacking := [one.node for one in self.failures if lacks_agent(one)]:
+            name = self.copies.first.agent
+            what = "the unit" if agent[0] == "systemd" else "the agent"
+            package = PACKAGES.get(name.rpartition(":")[0])
+            return (
+                f"install {f'{what} {name}' if name else 'its agent'}"
+                + (f" (package {package})" if package else "")
+                + f" on {listed([*dict.fromkeys(lacking)])}"
+            )
         if self.copies.is_fencing:
             test = sh("stonith_admin --query={} && echo works", self.copies.id)
             return f"correct the device or its settings, and test it: {test}"
@@ -114,8 +142,10 @@ def shown(line: str) -> Span:
 
 
 def _state(copies: Instances, cluster: ClusterState) -> State | None:
-    # Without quorum the cluster starts nothing.
-    quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
+    if not copies.first.role:
+        return State.UNLISTED
+    # Without quorum the cluster starts nothing. A pasted status does not show the policy.
+    quorate = cluster.quorate or cluster.no_quorum_policy in ("ignore", "")
     starts = quorate and not cluster.stopped and not cluster.maintenance
     # Pacemaker counts a resource as active where its agent cannot tell.
     sure = cluster.sure - {one.node for one in copies.failures if result(one) in UNABLE}

@@ -4,18 +4,22 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
 
 from hadoctor.bundle.collected import NOT_COLLECTED, Collected, command_name, sections
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.logs.events import Event
-from hadoctor.probe.fencing import read_history
+from hadoctor.probe.fencing import newest_first, read_history
 from hadoctor.probe.reply import reply
 from hadoctor.probe.world import Ran
 
-_EVENT = re.compile(r"[ *]*(reboot|turning off|off|unfencing|on) of (\S+) (success|failed|pending)")
-_ACTIONS = {"turning off": "off", "unfencing": "on"}
+EVENT = (
+    r"(reboot|turning off|off|unfencing|turning on|on) of (\S+)(?: by (\S+))?(?: for (\S+))?"
+    r" (?:last )?(success|succeeded|failed|pending)"
+)
+_ACTIONS = {"turning off": "off", "unfencing": "on", "turning on": "on"}
 
 
 def sbd(node: Collected, device: str, action: str) -> Ran | None:
@@ -32,6 +36,32 @@ def sbd(node: Collected, device: str, action: str) -> Ran | None:
     return Ran(0, dumps[device], "") if "msgwait" in dumps.get(device, "") else None
 
 
+def listed(lines: Iterable[str]) -> FenceHistory:
+    """From the text of crm_mon or stonith_admin, without bullets."""
+    events = []
+    for found in filter(None, (re.match(EVENT, line) for line in lines)):
+        action, target, by, client, status = found.groups("")
+        rest = found.string[found.end() :]
+        values = dict(re.findall(r" ([a-z-]+)='?([^,']*)", rest))
+        when = values.get("completed") or values.get("last-failed") or rest.rpartition(" at ")[2]
+        with suppress(ValueError):
+            when = time.strftime("%Y-%m-%d %H:%M:%S", time.strptime(when))
+        reason = re.match(r" \((?!a later attempt)(.*?)\)(?::| at | \(a later|$)", rest)
+        event = FenceEvent(
+            target,
+            _ACTIONS.get(action, action),
+            status.replace("succeeded", "success"),
+            values.get("delegate", by),
+            values.get("client", client.partition("@")[0]),
+            when[:40] if when[:1].isdigit() else "",
+            reason[1] if reason else "",
+        )
+        # That later attempt is only listed on request.
+        if "a later attempt succeeded" not in rest:
+            events.append(event)
+    return newest_first(dict.fromkeys(events))
+
+
 def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
     """From crm_mon's XML, from pcs, or from what was logged since Pacemaker started."""
     _, start, rest = node.outputs.get("crm_mon", "").partition("<pacemaker-result")
@@ -39,12 +69,7 @@ def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
     if root is not None and root.first("nodes") is not None:
         return read_history(root)
     text = node.outputs.get("pcs_stonith_history_show", "")
-    events = []
-    for found in filter(None, map(_EVENT.match, text.splitlines())):
-        values = dict(re.findall(r" ([a-z-]+)='?([^,']*)", found.string))
-        who = (values.get("delegate", ""), values.get("client", ""))
-        when = values.get("completed") or values.get("last-failed", "")
-        events.append(FenceEvent(found[2], _ACTIONS.get(found[1], found[1]), found[3], *who, when))
+    events = list(listed(line.lstrip(" *") for line in text.splitlines()).events)
     if events or text.startswith("0 events found"):
         return FenceHistory(tuple(events))
     for one in sorted(logged, key=lambda event: event.time):

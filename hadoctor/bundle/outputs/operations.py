@@ -11,7 +11,7 @@ from hadoctor.syntax.element import Element
 
 OK, NOT_RUNNING, PROMOTED, FAILED_PROMOTED = 0, 7, 8, 9
 _DEGRADED = {190: OK, 191: PROMOTED}
-_RESULTS = {
+RESULTS = {
     0: "ok",
     1: "error",
     2: "invalid parameter",
@@ -52,7 +52,7 @@ def replay(resource: Element, node: str) -> History:
                 task,
                 node,
                 _DEGRADED.get(code, code),
-                _RESULTS.get(code, ""),
+                RESULTS.get(code, ""),
                 operation.get("exit-reason") or "",
                 _STATUSES.get(status, "Error"),
                 number(operation.get("interval")),

@@ -11,7 +11,15 @@ from collections.abc import Iterator
 
 from hadoctor.bundle.outputs.operations import History, replay
 from hadoctor.facts.node.absent import Absent
-from hadoctor.facts.node.cluster import Ban, ClusterState, FailCount, NodeState, ResourceState
+from hadoctor.facts.node.cluster import (
+    Attribute,
+    Ban,
+    ClusterState,
+    FailCount,
+    NodeState,
+    ResourceState,
+    telling,
+)
 from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.running import number
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -99,6 +107,12 @@ class Status:
             pending=pending,
             unfit=tuple(one for _, history in histories for one in history.unfit),
             at_work=bool(pending) and not all(one.active for one in resources),
+            attributes=telling(
+                Attribute(node.name, *pair)
+                for node in nodes
+                for pair in sorted(self._attributes(node.name).items())
+                if node.online
+            ),
         )
 
     def _property(self, name: str) -> str:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from hadoctor.util.record import NamedTuple
 
 
@@ -38,7 +40,8 @@ class ResourceState(NamedTuple):
     """An instance of a unique clone ends with its number: `ping:1`."""
     agent: str
     role: str
-    """Stopped, Started, Promoted (Master), Unpromoted (Slave), Starting, Stopping …"""
+    """Stopped, Started, Promoted (Master), Unpromoted (Slave), Starting, Stopping …; empty if only
+    its failures are known."""
     nodes: tuple[str, ...] = ()
     """The nodes on which it is active."""
     target_role: str = ""
@@ -122,6 +125,28 @@ class Ban(NamedTuple):
     node: str
 
 
+class Attribute(NamedTuple):
+    node: str
+    name: str
+    value: str
+
+
+def telling(attributes: Iterable[Attribute]) -> tuple[Attribute, ...]:
+    """Those that rules understand. Others are not kept, as they may hold anything."""
+    return tuple(
+        one
+        for one in attributes
+        if one.name.startswith("ping")
+        or (one.name.startswith("hana_") and one.name.endswith("_roles"))
+    )
+
+
+class NoCluster(NamedTuple):
+    """A tool could not get the status, because Pacemaker does not run on this node."""
+
+    line: str
+
+
 class ClusterState(NamedTuple):
     dc: str
     """The name of the designated controller; empty if there is none."""
@@ -151,6 +176,12 @@ class ClusterState(NamedTuple):
     operations: tuple[Operation, ...] = ()
     changed: bool = False
     """Whether nodes or resources changed while the probes ran, so that other facts may not match."""
+    attributes: tuple[Attribute, ...] = ()
+    """See `telling`."""
+    lacks_fence_device: bool = False
+    """Whether pcs warns that fencing is enabled without a device."""
+    unshown: tuple[str, ...] = ()
+    """What a pasted status leaves out: options, dc, nodes or resources. Those fields say nothing."""
 
     @property
     def sure(self) -> frozenset[str]:

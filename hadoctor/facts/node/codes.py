@@ -36,6 +36,13 @@ def result(failure: Failure) -> int:
     return 124 if "timed out" in status else 5 if "not installed" in status else failure.code
 
 
+def lacks_agent(failure: Failure) -> bool:
+    """Pacemaker found nothing to run. An agent that misses a program returns the same code."""
+    return failure.status.lower() == "not installed"
+
+
 def meaning(failure: Failure) -> str:
     """What that means; empty if the code does not tell."""
+    if lacks_agent(failure):
+        return "its agent or unit is not installed on that node"
     return MEANING.get(result(failure), "")

@@ -43,6 +43,7 @@ In the first half minute after the node was started.
 * the daemons, stopped and killed
 """
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Fix, Severity, guided
@@ -53,8 +54,8 @@ from .._trouble import shown
 
 
 @rule("RUN032", severity=Severity.ERROR, when=When.NOW, shows=Condition.NOT_JOINED)
-def not_joined(running: RunningMap, cluster: ClusterState) -> Findings:
-    ring = {str(nodeid) for nodeid in running.joined}
+def not_joined(running: RunningMap | Unknown, cluster: ClusterState) -> Findings:
+    ring = {str(nodeid) for nodeid in (() if isinstance(running, Unknown) else running.joined)}
     for one in cluster.nodes if not cluster.starting else ():
         if one.type != "member" or (one.unclean and cluster.quorate):
             continue

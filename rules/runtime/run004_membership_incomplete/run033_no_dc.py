@@ -54,7 +54,7 @@ def no_dc(cluster: ClusterState) -> Findings:
             " online",
             severity=Severity.WARNING,
         )
-    elif not cluster.dc:
+    elif not cluster.dc and "dc" not in cluster.unshown:
         yield Finding(
             "Pacemaker has no designated controller (DC)",
             at=shown(LINE),

@@ -27,6 +27,15 @@ class Still(NamedTuple):
     """Whether that may be right: it runs only at some hours, or at one of several sites."""
 
 
+def explicable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
+    """Whether enough is known to say why a resource does not run. Pasted text may be an excerpt."""
+    if not cluster.unshown:
+        return True
+    listed = {one.id for one in by_resource(cluster) if one.first.role}
+    complete = pacemaker.whole and listed == {one.id for one in pacemaker.primitives}
+    return complete and "nodes" not in cluster.unshown
+
+
 def standing_still(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Still]:
     """Primitives that are active on no node and have not failed."""
     found = by_resource(cluster)
@@ -38,6 +47,8 @@ def without_excuse(
     cluster: ClusterState, pacemaker: Pacemaker, still: list[Instances]
 ) -> Iterator[Still]:
     """Those of `still` that neither the state of the cluster nor another resource holds back."""
+    if not explicable(cluster, pacemaker):
+        return
     able = any(n.online and not (n.standby or n.maintenance or n.pending) for n in cluster.nodes)
     if cluster.maintenance or cluster.stopped or not cluster.quorate or not able:
         return

@@ -52,10 +52,17 @@ from .._trouble import State, troubles, with_agent_error
     shows=Condition.RESOURCE_FAULTY,
 )
 def resource_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for one in troubles(cluster, State.FAILED, State.STOPPED):
+    for one in troubles(cluster, State.FAILED, State.STOPPED, State.UNLISTED):
         banned = ", ".join(count.node for count in one.copies.banned)
         if one.state is State.FAILED:
             found = one.finding(f"resource '{one.copies.id}' has failed")
+        elif one.state is State.UNLISTED:
+            lasting = banned or any(not failure.interval for failure in one.failures)
+            found = one.finding(
+                f"resource '{one.copies.id}' failed"
+                + (f" and may not start on {banned} any more" if banned else ""),
+                severity=None if lasting else Severity.WARNING,
+            )
         else:
             found = one.finding(
                 f"resource '{one.copies.id}' is stopped"

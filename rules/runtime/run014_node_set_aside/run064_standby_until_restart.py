@@ -36,6 +36,7 @@ While somebody works on the node.
 """
 
 from hadoctor import thing
+from hadoctor.command import sh
 from hadoctor.defect import SetAside
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
@@ -49,6 +50,11 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 from . import remaining
 
+END = {
+    "standby": "pcs node unstandby {}, or crm node online {}",
+    "maintenance": "pcs node unmaintenance {}, or crm node ready {}",
+}
+
 
 @rule(
     "RUN064", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
@@ -59,18 +65,25 @@ def standby_until_restart(
     if cluster.changed:
         return  # The standby may just have been removed from the configuration.
     left, in_words = remaining(cluster, pacemaker)
+    # Only the configuration shows whether it is permanent.
+    known = isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown)
+    until = " until its Pacemaker restarts" if known else ""
     for node in cluster.nodes:
         for state in ("standby", "maintenance"):
             if not _is(node, state, cluster) or _configured(node, state, pacemaker):
                 continue
             yield Finding(
-                f"node '{node.name}' is in {state} until its Pacemaker restarts: {in_words}",
+                f"node '{node.name}' is in {state}{until}: {in_words}",
                 at=evidence("crm_mon -1 -r --output-as=xml", f'name="{node.name}" {state}="true"'),
                 why="the cluster runs no resources there"
                 if state == "standby"
                 else "the cluster does not start, stop or monitor resources there",
                 severity=None if left else Severity.ERROR,
-                fix=guided(shell_of(identity).end_transient(node.name, state)),
+                fix=guided(
+                    shell_of(identity).end_transient(node.name, state)
+                    if known
+                    else sh(END[state], node.name, node.name)
+                ),
                 about=(thing.node(node.name),),
                 data=SetAside(node.name, state),
             )

@@ -1,0 +1,52 @@
+"""# RUN285 status-refused
+
+A tool could not show the status, because Pacemaker does not run on the node.
+
+## Why
+
+The message is the same whether nobody started the cluster, corosync failed or Pacemaker failed. The state of the two
+services and their logs tell these apart.
+
+## When to ignore it
+
+If the cluster was stopped on purpose.
+
+## Bad
+
+```facts two-nodes
+{"NoCluster": {"line": "Error: cluster is not currently running on this node"}}
+```
+
+## Good
+
+```facts two-nodes
+{"NoCluster": {"line": ""}}
+```
+
+## Sources
+
+* crm_mon of Pacemaker 2.1.5 and 3.0.0, and pcs
+"""
+
+from hadoctor.facts.node.cluster import NoCluster
+from hadoctor.facts.node.place import evidence
+from hadoctor.finding import Finding, Severity
+from hadoctor.rule import Condition, Findings, When, rule
+
+
+@rule(
+    "RUN285",
+    since="0.2",
+    severity=Severity.ERROR,
+    layer="pacemaker",
+    when=When.NOW,
+    shows=Condition.PACEMAKER_DOWN,
+    advice="see why: systemctl status corosync pacemaker; journalctl -b -u corosync -u pacemaker -n 50",
+)
+def status_refused(refusal: NoCluster) -> Findings:
+    if refusal.line:
+        yield Finding(
+            "Pacemaker is not running on this node",
+            at=evidence("crm_mon", refusal.line),
+            why="the message does not show whether it failed or was never started",
+        )

@@ -1,0 +1,59 @@
+"""# RUN283 node-offline
+
+Pacemaker shows a node as offline, and corosync's view of it is not known.
+
+## Why
+
+The node runs no resources. It may be switched off, its cluster services may be stopped, or it may be cut off from the
+others. Only the node itself can tell which. Where corosync's members are known, RUN029 and RUN032 say more.
+
+## When to ignore it
+
+If the node was stopped on purpose.
+
+## Bad
+
+```facts
+{"ClusterState": {"dc": "alice", "nodes": [{"name": "bob", "online": false}]}}
+```
+
+## Good
+
+```facts
+{"ClusterState": {"dc": "alice", "nodes": [{"name": "bob", "online": true}]}}
+```
+
+## Sources
+
+* crm_mon of Pacemaker 2.1.5 and 3.0.0
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.membership import Membership
+from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import quoted
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import node
+
+from .._trouble import shown
+
+
+@rule("RUN283", since="0.2", severity=Severity.ERROR, when=When.NOW, shows=Condition.NODE_ABSENT)
+def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Findings:
+    # Before there is a DC, all nodes count as offline.
+    if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.unshown):
+        return
+    gone = [one.name for one in cluster.nodes if one.type == "member" and not one.online]
+    if gone:
+        yield Finding(
+            f"node {quoted(gone)} is offline"
+            if len(gone) == 1
+            else f"nodes {quoted(gone, 8)} are offline",
+            at=shown(f'name="{gone[0]}" online="false"'),
+            why="the status does not show whether it is off, stopped or cut off",
+            fix=guided(
+                f"on {gone[0]}: systemctl status corosync pacemaker; corosync-quorumtool -s"
+            ),
+            about=tuple(map(node, gone)),
+        )

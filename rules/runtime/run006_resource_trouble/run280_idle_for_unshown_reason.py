@@ -1,0 +1,82 @@
+"""# RUN280 idle-for-unshown-reason
+
+A resource is stopped or not promoted, and the status alone does not show why.
+
+## Why
+
+It has not failed, and nobody has disabled it. The reason is usually a constraint, a resource that it depends on, or a
+missing promotion score. With the whole configuration, RUN048 and RUN104 name it.
+
+## When to ignore it
+
+If it runs only at some hours, or only at one of several sites.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Stopped"}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Started", "nodes": ["node1"]}]}}
+```
+
+## Sources
+
+* crm_mon of Pacemaker 2.1.5 and 3.0.0
+"""
+
+from hadoctor.command import sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.codes import meaning, said
+from hadoctor.facts.node.copies import by_resource, plain
+from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import quoted
+from hadoctor.rule import Condition, Findings, When, rule
+
+from .._trouble import shown
+from ._status_only import idle, obstacle
+
+
+@rule(
+    "RUN280",
+    since="0.2",
+    severity=Severity.ERROR,
+    layer="resources",
+    when=When.NOW,
+    # Not RESOURCE_STOPPED: any absent node would then count as the reason.
+    shows=Condition.RESOURCE_FAULTY,
+    advice="on any node: cibadmin --query > cib.xml; then: hadoctor diagnose cib.xml",
+)
+def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
+    down = [
+        one.id
+        for one in by_resource(cluster)
+        if not (one.nodes or one.is_fencing) and (one.stopped or one.failures or one.counts)
+    ]
+    cut_off = [one for one in cluster.attributes if one.value == "0"][:8]
+    unfit = {plain(one.resource): one for one in reversed(cluster.unfit)}
+    for one in () if obstacle(cluster) else idle(cluster, pacemaker):
+        if probe := unfit.get(one.copies.id):
+            cleanup = sh("crm_resource --refresh --resource={}", one.copies.id)
+            fix = guided(f"correct that; then: {cleanup}")
+            message = f"{one.words}: {said(probe)}"
+            yield Finding(message, shown(one.line), why=meaning(probe), fix=fix, about=one.about)
+            continue
+        yield Finding(
+            f"{one.words}; the status does not show why",
+            at=shown(one.line),
+            notes=tuple(
+                Note(shown(f'name="{ping.name}" value="0"'), f"{ping.node} reaches no ping target")
+                for ping in cut_off
+            ),
+            why=f"the configuration would show whether it needs {quoted(down[:4])}"
+            if down
+            else "constraints and scores decide that, and they are not in the status",
+            severity=Severity.WARNING if down else None,
+            about=one.about,
+        )

@@ -1,0 +1,53 @@
+"""# RUN281 held-back-by-cluster
+
+A resource is stopped or not promoted, and the status shows that the cluster cannot start anything.
+
+## Why
+
+Pacemaker needs a designated controller, quorum and a node that is not in standby, and it fences lost nodes first. The
+resource itself may be fine. This rule applies when only the status is known, without the configuration.
+
+## When to ignore it
+
+While the cluster is starting.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {"quorate": false, "resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Stopped"}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Started", "nodes": ["node1"]}]}}
+```
+
+## Sources
+
+* crm_mon of Pacemaker 2.1.5 and 3.0.0
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.finding import Finding, Severity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.rule import Condition, Findings, When, rule
+
+from .._trouble import shown
+from ._status_only import idle, obstacle
+
+
+@rule(
+    "RUN281",
+    since="0.2",
+    severity=Severity.ERROR,
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.RESOURCE_STOPPED,
+    advice="correct that, and see whether it starts: crm_mon -1 -r",
+)
+def held_back_by_cluster(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
+    why = obstacle(cluster)
+    for one in idle(cluster, pacemaker) if why else ():
+        yield Finding(f"{one.words}: {why}", at=shown(one.line), about=one.about)

@@ -1,0 +1,87 @@
+"""# RUN282 switched-off-in-status
+
+The status shows that the cluster is in maintenance, or that a resource is disabled or unmanaged.
+
+## Why
+
+Somebody has set this, and it stays until somebody removes it. With the whole configuration, PCM004 and RES022 show
+the setting itself.
+
+## When to ignore it
+
+While the work that it was set for goes on.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Stopped", "target_role": "Stopped"}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {"resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Started", "nodes": ["node1"]}]}}
+```
+
+## Sources
+
+* crm_mon of Pacemaker 2.1.5 and 3.0.0
+"""
+
+from hadoctor.command import sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.copies import by_resource
+from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.phrase import quoted
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import resources
+
+from .._trouble import shown
+
+
+@rule(
+    "RUN282",
+    since="0.2",
+    severity=Severity.WARNING,
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.MAINTENANCE,
+)
+def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
+    if isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown):
+        return
+    if cluster.maintenance or cluster.stopped:
+        name = "maintenance-mode" if cluster.maintenance else "stop-all-resources"
+        yield Finding(
+            "the cluster is in maintenance mode: nothing is started, stopped or recovered"
+            if cluster.maintenance
+            else "stop-all-resources is set: all resources stay stopped",
+            at=shown(f'{name}="true"'),
+            fix=guided(f"when the work is done: crm_attribute --name={name} --delete"),
+        )
+        return
+    found = [one for one in by_resource(cluster) if not one.first.orphaned]
+    if disabled := [one.id for one in found if one.stopped]:
+        yield _finding(disabled, "disabled", 'target_role="Stopped"', "enable", "start")
+    kept = {one.name for one in cluster.nodes if one.maintenance}
+    unmanaged = [
+        one.id
+        for one in found
+        if not any(c.managed or c.failed or c.blocked or kept & {*c.nodes} for c in one.instances)
+    ]
+    if unmanaged:
+        state = "unmanaged or in maintenance"
+        yield _finding(unmanaged, state, 'managed="false"', "manage", "manage")
+
+
+def _finding(names: list[str], state: str, line: str, pcs: str, crm: str) -> Finding:
+    commands = sh("pcs resource {} {}, or crm resource {} {}", pcs, names[0], crm, names[0])
+    return Finding(
+        f"{quoted(names, 8)} {'is' if len(names) == 1 else 'are'} {state}",
+        at=shown(f'id="{names[0]}" {line}'),
+        why="the cluster does not start or recover such a resource",
+        fix=guided(f"unless that is intended, undo it where it was set, for example: {commands}"),
+        about=resources(*names),
+    )

@@ -1,0 +1,78 @@
+"""# RUN286 hana-without-replication
+
+SAP HANA's system replication is off on a node whose database the cluster manages.
+
+## Why
+
+The second field of the attribute `hana_<sid>_roles` is P on the primary and S on the secondary. N means that the
+database is neither. The agent does not start or promote such a database.
+
+## When to ignore it
+
+While replication is being set up, with the cluster in maintenance mode.
+
+## Bad
+
+```facts two-nodes
+{"ClusterState": {"attributes": [{"node": "node1", "name": "hana_ha1_roles", "value": "1:N:master1::worker:"}]}}
+```
+
+## Good
+
+```facts two-nodes
+{"ClusterState": {"attributes": [{"node": "node1", "name": "hana_ha1_roles", "value": "4:P:master1:master:worker:master"}]}}
+```
+
+## Sources
+
+* SAPHanaSR-showAttr(8), and the agents SAPHana and SAPHanaTopology
+"""
+
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.copies import by_resource
+from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import quoted
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import resources
+
+from .._trouble import shown
+
+
+@rule(
+    "RUN286",
+    since="0.2",
+    severity=Severity.ERROR,
+    layer="resources",
+    when=When.NOW,
+    causes=Condition.RESOURCE_DOWN,
+)
+def hana_without_replication(cluster: ClusterState) -> Findings:
+    roles = [one for one in cluster.attributes if one.name.endswith("_roles")]
+    off = [one for one in roles if one.value.split(":")[1:2] == ["N"]]
+    if not off:
+        return
+    sid = off[0].name.split("_")[1]
+    primary = any(":P:" in one.value for one in roles if one.name == off[0].name)
+    # Most clones are listed without their agent.
+    databases = [
+        one.id
+        for one in by_resource(cluster)
+        if ":SAPHana" in one.first.agent
+        or (not one.first.agent and (sid in one.id.lower() or "hana" in one.id.lower()))
+    ]
+    steps = (
+        "register it as the secondary (hdbnsutil -sr_register)"
+        if primary
+        else "enable replication on the site with the good data (hdbnsutil -sr_enable) and register"
+        " the other one (hdbnsutil -sr_register)"
+    )
+    yield Finding(
+        f"HANA's system replication is off on {quoted([*dict.fromkeys(one.node for one in off)], 8)}",
+        at=shown(f'name="{off[0].name}" value="{off[0].value}"'),
+        why=f"the N in {off[0].name} means neither primary nor secondary, and the agent does not"
+        " start such a database",
+        fix=guided(
+            f"in maintenance mode, {steps}; then clear the fail counts: crm_resource --cleanup"
+        ),
+        about=resources(*databases or [off[0].name]),
+    )
