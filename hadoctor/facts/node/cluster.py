@@ -181,7 +181,7 @@ class ClusterState(NamedTuple):
     lacks_fence_device: bool = False
     """Whether pcs warns that fencing is enabled without a device."""
     unshown: tuple[str, ...] = ()
-    """What a pasted status leaves out: options, dc, nodes or resources. Those fields say nothing."""
+    """What a pasted status leaves out: always the configuration, and maybe dc, nodes or resources."""
 
     @property
     def sure(self) -> frozenset[str]:

@@ -19,7 +19,7 @@ def _read(part: Part) -> Iterator[Answers]:
         if (roles := re.search(_ROLES, line)) and line[: roles.start()].strip()
     )
     if found:
-        unshown = ("options", "dc", "nodes", "resources")
+        unshown = ("configuration", "dc", "nodes", "resources")
         yield Answers(facts={ClusterState: ClusterState("", attributes=found, unshown=unshown)})
 
 

@@ -36,7 +36,7 @@ def _read(part: Part) -> Iterator[Answers]:
     if start := re.search(f"(?m)^{_XML}", part.text):
         root = reply("crm_mon", part.text[start.start() :])
         if root is not None and (state := read_cluster(root)):
-            yield _answers(state, read_history(root))
+            yield _answers(state._replace(unshown=("configuration",)), read_history(root))
     elif refusal := re.search(f"(?m)^{_NOT_RUNNING}.*", part.text):
         yield Answers(facts={NoCluster: NoCluster(refusal[0].strip())})
     else:

@@ -71,7 +71,7 @@ def cluster(entries: list[Entry]) -> ClusterState:
         unfit=tuple(resources.unfit),
         attributes=telling(attributes),
         lacks_fence_device=bool(re.search(NO_FENCING, whole)),
-        unshown=("options", *(name for name, there in shown.items() if not there)),
+        unshown=("configuration", *(name for name, there in shown.items() if not there)),
     )
     return state._replace(resources=(*instances, *_unlisted(state)))
 

@@ -45,6 +45,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
     if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.unshown):
         return
     gone = [one.name for one in cluster.nodes if one.type == "member" and not one.online]
+    harmless = cluster.quorate and not any(one.unclean for one in cluster.nodes)
     if gone:
         yield Finding(
             f"node {quoted(gone)} is offline"
@@ -55,5 +56,6 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
             fix=guided(
                 f"on {gone[0]}: systemctl status corosync pacemaker; corosync-quorumtool -s"
             ),
+            severity=Severity.WARNING if harmless else None,
             about=tuple(map(node, gone)),
         )

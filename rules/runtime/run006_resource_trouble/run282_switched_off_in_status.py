@@ -14,13 +14,13 @@ While the work that it was set for goes on.
 ## Bad
 
 ```facts two-nodes
-{"ClusterState": {"resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Stopped", "target_role": "Stopped"}]}}
+{"ClusterState": {"unshown": ["configuration"], "resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Stopped", "target_role": "Stopped"}]}}
 ```
 
 ## Good
 
 ```facts two-nodes
-{"ClusterState": {"resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Started", "nodes": ["node1"]}]}}
+{"ClusterState": {"unshown": ["configuration"], "resources": [{"id": "web", "agent": "ocf:heartbeat:nginx", "role": "Started", "nodes": ["node1"]}]}}
 ```
 
 ## Sources
@@ -50,7 +50,7 @@ from .._trouble import shown
     shows=Condition.MAINTENANCE,
 )
 def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
-    if isinstance(pacemaker, Pacemaker) and (pacemaker.whole or not cluster.unshown):
+    if not cluster.unshown or (isinstance(pacemaker, Pacemaker) and pacemaker.whole):
         return
     if cluster.maintenance or cluster.stopped:
         name = "maintenance-mode" if cluster.maintenance else "stop-all-resources"

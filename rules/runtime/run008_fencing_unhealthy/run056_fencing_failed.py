@@ -55,7 +55,7 @@ from . import by_target, reason, shown
     layer="fencing",
     when=When.NOW,
     shows=Condition.FENCING_FAILED,
-    explains=("RUN029", "CLU022"),
+    explains=("RUN029", "RUN283", "CLU022"),
 )
 def fencing_failed(
     history: FenceHistory,
