@@ -25,7 +25,7 @@ from hadoctor.inputs.snapshot import NodeSnapshot
 Key = TypeVar("Key")
 NO_BUNDLE = (
     "not a support bundle (crm report, crm_report, pcs cluster report, sos report, supportconfig)"
-    " or saved facts; for configurations, use 'hadoctor check'"
+    " or saved facts; diagnose other files without the bundles"
 )
 
 

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 COMMANDS = {
     "check": "Check corosync.conf, crm and CIB files for errors and likely mistakes.",
-    "diagnose": "Diagnose this node or support bundles, and find the root cause.",
+    "diagnose": "Find the root cause on this node, in pasted text or in bundles.",
     "undo": "Undo a repair.",
     "drill": "Test failover: put a node on standby, measure the outage, bring it back online.",
     "generate": "Generate all configuration files for a cluster.",

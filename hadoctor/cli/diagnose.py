@@ -35,10 +35,11 @@ def diagnose(
     bundles: Annotated[
         list[str] | None,
         typer.Argument(
-            metavar="[BUNDLE]...",
+            metavar="[FILE]...",
             show_default=False,
-            help="Diagnose these instead of this node: archives or folders from crm report,"
-            " crm_report, pcs cluster report, sos report or supportconfig, or saved facts.",
+            help="Diagnose these instead of this node: status output, logs and configurations in"
+            " any mixture (- to paste them), a CIB, saved facts, or bundles from crm report,"
+            " crm_report, pcs cluster report, sos report or supportconfig.",
         ),
     ] = None,
     all_: AllNodes = False,

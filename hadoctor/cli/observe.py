@@ -1,4 +1,4 @@
-"""Takes snapshots of this node, of all nodes or of bundles, diagnoses them, and shows the result."""
+"""Takes snapshots of this node, of all nodes or from files, diagnoses them, and shows the result."""
 
 from __future__ import annotations
 
@@ -37,9 +37,11 @@ class Looker:
     def look(self, *, progress: bool = False) -> Diagnosis:
         """`progress`: show on the terminal how many probes of this node have ended."""
         if self.bundles:
-            snapshots = self._from_bundles()
-        else:
-            snapshots = self._this_node(progress) if self.on is None else self._all_nodes(self.on)
+            return self._from_files()
+        snapshots = self._this_node(progress) if self.on is None else self._all_nodes(self.on)
+        return self._diagnosed(snapshots)
+
+    def _diagnosed(self, snapshots: Snapshots) -> Diagnosis:
         with working("applying the rules"):
             from hadoctor.diagnosis.run import diagnose
 
@@ -81,23 +83,30 @@ class Looker:
         origin = next((one.name for one in found.visits if not one.route.destination), "")
         return Snapshots(members, tuple(found.unreachable), origin, found.seconds, found.visits)
 
-    def _from_bundles(self) -> Snapshots:
+    def _from_files(self) -> Diagnosis:
         from hadoctor.bundle.cluster import UnrelatedError, snapshots
-        from hadoctor.bundle.nodes import Capture
-        from hadoctor.facts.subject import Input
+        from hadoctor.inputs.reading import read_stdin
         from hadoctor.pasted.sources import read
 
-        with working("reading the bundles"):
-            inputs = [one for path in dict.fromkeys(self.bundles) for one in read(path)]
-        captures = [one for one in inputs if isinstance(one, Capture)]
-        unreadable = [one for one in inputs if isinstance(one, Input)]
-        if not captures:
-            fail([f"{one.path}: {one.error}" for one in unreadable], Exit.INPUT)
+        if "-" in self.bundles and sys.stdin.isatty():
+            say("paste, then Ctrl-D")
+        typed = read_stdin() if "-" in self.bundles else b""
+        targets = partial(parse, self.options.target)
+        with working("reading the input"):
+            given = read(list(dict.fromkeys(self.bundles)), typed)
+        if not given.captures and not given.parts:
+            fail([f"{one.path}: {one.error}" for one in given.unreadable], Exit.INPUT)
+        if not given.captures:
+            from hadoctor.pasted.run import diagnose
+
+            with working("applying the rules"):
+                return diagnose(given.parts, given.unreadable, targets, self.rules, self.settings)
         try:
             with working("reading the bundles"):
-                return snapshots(captures, unreadable, partial(parse, self.options.target))
+                found = snapshots(given.captures, given.unreadable, targets)
         except UnrelatedError as error:
             fail(str(error), Exit.USAGE)
+        return self._diagnosed(found)
 
 
 def run_diagnose(
@@ -106,7 +115,7 @@ def run_diagnose(
     also = outputs(options)
     found = Looker(options, on, bundles).look(progress=True)
     for_people = "human" in (options.format, *(one[0] for one in also))
-    plan = possible_repairs(found) if for_people and found.snapshots.alone else None
+    plan = possible_repairs(found) if for_people and not bundles and found.snapshots.alone else None
     write(found, options, sys.stdout, plan)
     if bundles and options.format != "human":
         from hadoctor.report.bundles import caveats

@@ -84,7 +84,7 @@ def write(
         from hadoctor.cli.page import write_page
 
         write_page(report, diagnosis, stream, selected=bool(options.select))
-    elif options.format in ("json", "json-lines") and diagnosis and diagnosis.snapshots.origins:
+    elif options.format in ("json", "json-lines") and diagnosis and not diagnosis.snapshots.live:
         from hadoctor.report import json, json_lines
 
         (json.render if options.format == "json" else json_lines.render)(report, stream, diagnosis)

@@ -60,6 +60,27 @@ class Origin(NamedTuple):
     log: Log | None
 
 
+class Shown(NamedTuple):
+    """A kind of part in pasted text."""
+
+    what: str
+    node: str
+    """Empty if the text does not say."""
+
+
+class Wanted(NamedTuple):
+    """A command whose output would decide what the cause is."""
+
+    command: str
+    node: str
+    """Empty for any node."""
+
+
+class Pasted(NamedTuple):
+    recognised: tuple[Shown, ...]
+    wanted: tuple[Wanted, ...] = ()
+
+
 class Snapshots(NamedTuple):
     """The nodes of one cluster, at least one, and how they were obtained."""
 
@@ -75,6 +96,11 @@ class Snapshots(NamedTuple):
     absent: tuple[str, ...] = ()
     """The nodes of the cluster that are in no bundle."""
     unreadable: tuple[Input, ...] = ()
+    pasted: Pasted | None = None
+
+    @property
+    def live(self) -> bool:
+        return not self.origins and not self.pasted
 
     @property
     def alone(self) -> bool:

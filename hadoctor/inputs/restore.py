@@ -87,8 +87,8 @@ _PREFIXES = (
 )
 
 
-def restore(data: bytes) -> Restored:
-    """Undoes the alterations that look the same in every language."""
+def as_displayed(data: bytes) -> Restored:
+    """The characters that a terminal or an editor shows."""
     found = _decoded(data)
     found = found.then(Alteration.COLOURS, replaced(_ESCAPES, "", found.text))
     found = found.then(Alteration.PAGER, replaced(_PAGER, "", found.text))
@@ -96,7 +96,12 @@ def restore(data: bytes) -> Restored:
         found = found.then(Alteration.CR, replaced(r"\r(?!\n)", "\n", found.text))
     if "\n" not in found.text.rstrip("\n") and _has_separators(found.text):
         found = found.then(Alteration.SEPARATORS, replaced(_SEPARATOR, "\n", found.text))
-    found = _without_hosts(found)
+    return found
+
+
+def restore(data: bytes) -> Restored:
+    """Undoes the alterations that look the same in every language."""
+    found = _without_hosts(as_displayed(data))
     if saved := re.search(r'(?m)^\{\s*"format": ?"hadoctor-facts', found.text[:_HEAD]):
         # ssh and sudo add their warnings, and a login its banner.
         end = found.text.rfind("}") + 1

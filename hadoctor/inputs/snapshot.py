@@ -5,7 +5,7 @@ It comes from the node itself or from a file with its saved facts. Both give the
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import lru_cache
 from typing import Any, NamedTuple
 
@@ -49,10 +49,16 @@ class NodeSnapshot(NamedTuple):
     """The results of the probes, by kind; Unknown says why a fact is missing."""
 
 
-def subjects(node: NodeSnapshot, targets: Targets, saved: str = "") -> Iterator[Subject | Input]:
+Readers = Mapping[str, Callable[[Source, Targets], Subject | Input]]
+"""By the name of a text: how to read it, if it is not in the form that a node stores."""
+
+
+def subjects(
+    node: NodeSnapshot, targets: Targets, saved: str = "", readers: Readers | None = None
+) -> Iterator[Subject | Input]:
     """The node's corosync.conf, its CIB, and the node itself. `saved`: the file with its saved facts, which
     becomes a part of all paths."""
-    for one in _subjects(node, targets, f"{saved}:" if saved else ""):
+    for one in _subjects(node, targets, f"{saved}:" if saved else "", readers or {}):
         if isinstance(one, Subject):
             one = one._replace(saved=saved, targets=one.targets or targets)
             one = one._replace(facts=one.facts.without(*_not_there(node)))
@@ -68,10 +74,12 @@ def _not_there(node: NodeSnapshot) -> Iterator[type]:
         yield DefaultsFile
 
 
-def _subjects(node: NodeSnapshot, targets: Targets, prefix: str) -> Iterator[Subject | Input]:
+def _subjects(
+    node: NodeSnapshot, targets: Targets, prefix: str, readers: Readers
+) -> Iterator[Subject | Input]:
     known: dict[type, Any] = dict(node.facts)
     known.update(_beside(node, targets, prefix))
-    conf = _configuration(node, CONF, targets, prefix)
+    conf = _configuration(node, CONF, targets, prefix, readers)
     if isinstance(conf, Subject):
         yield conf._replace(facts=conf.facts.merged(Facts(known)))
         known.setdefault(Corosync, conf.facts.get(Corosync))
@@ -80,7 +88,7 @@ def _subjects(node: NodeSnapshot, targets: Targets, prefix: str) -> Iterator[Sub
         yield conf
     elif isinstance(why := node.texts.get(CONF), Unknown):
         known.update({Corosync: why, CorosyncFile: why})
-    cib = _configuration(node, CIB, targets, prefix)
+    cib = _configuration(node, CIB, targets, prefix, readers)
     if isinstance(cib, Subject):
         from hadoctor.facts.pacemaker import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
@@ -97,7 +105,7 @@ def _subjects(node: NodeSnapshot, targets: Targets, prefix: str) -> Iterator[Sub
 
 
 def _configuration(
-    node: NodeSnapshot, name: str, targets: Targets, prefix: str
+    node: NodeSnapshot, name: str, targets: Targets, prefix: str, readers: Readers
 ) -> Subject | Input | None:
     text = node.texts.get(name)
     if not isinstance(text, Text):
@@ -107,7 +115,10 @@ def _configuration(
         from hadoctor.inputs import corosync
 
         return corosync.subject(source, targets.corosync)
-    found = _cib(text.origin, text.data, targets)
+    if read := readers.get(name):
+        found = read(Source(*text), targets)
+    else:
+        found = _cib(text.origin, text.data, targets)
     if isinstance(found, Input):
         return found._replace(path=source.name)
     return found._replace(input=found.input._replace(path=source.name), source=source)

@@ -2,40 +2,176 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple, TypeVar
 
-from hadoctor.bundle.collected import Collected, command_name
-from hadoctor.bundle.nodes import Capture
+from hadoctor.bundle.collected import CONF_FILE, NOT_COLLECTED, Collected, command_name
 from hadoctor.bundle.snapshot import snapshot, undecided
 from hadoctor.bundle.tree import File, Tree
+from hadoctor.diagnosis.snapshots import Member
+from hadoctor.engine.corosync_2 import as_corosync_2
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
-from hadoctor.pasted.part import Answers
+from hadoctor.facts.subject import Subject
+from hadoctor.inputs import corosync
+from hadoctor.inputs.installed import installed
+from hadoctor.inputs.language import CRM, PCS, PCS_CONFIG
+from hadoctor.inputs.snapshot import CIB, CONF, HOSTS, SBD, NodeSnapshot, Text, subjects
+from hadoctor.pasted.excerpts import Excerpt, excerpts
+from hadoctor.pasted.part import Answers, Found
 from hadoctor.pasted.readers.log import pasted_log
-from hadoctor.pasted.split import split
+from hadoctor.probe.texts import SBD_PATHS
+from hadoctor.source import Source
+from hadoctor.target import Targets
 
-TOOL = "pasted text"
-
-
-def captures(path: str, text: str, now: float) -> Iterator[Capture]:
-    by_node: dict[str, list[Answers]] = {}
-    for reader, part in split(text):
-        for answers in reader.read(part):
-            by_node.setdefault(answers.node or part.node, []).append(answers)
-    for name, every in by_node.items():
-        node = _collected(name, every, now)
-        log = pasted_log(node.journal, node.taken) if node.journal else None
-        found = snapshot(node, log.events if log else ())
-        facts = {kind: fact for one in every for kind, fact in one.facts.items()}
-        facts.update({Log: log} if log else {})
-        yield Capture(
-            path, TOOL, found._replace(facts={**found.facts, **facts}), 0, undecided(node)
-        )
+Key = TypeVar("Key")
+NOT_PASTED = Unknown("not in the pasted text")
+UNNAMED = "an unnamed node"
+MOST_NODES = 32
+"""As many as a cluster can have. Further hosts in a log are left out."""
+_OF_CLUSTER = (ClusterState, FenceHistory)
+_PATHS = {CONF: CONF_FILE, HOSTS: "etc/hosts", SBD: SBD_PATHS[0].lstrip("/")}
+_CIB = command_name("cibadmin --query"), command_name("cibadmin -Q")
 
 
-def _collected(name: str, every: Sequence[Answers], now: float) -> Collected:
-    files = {
-        path.lstrip("/"): File(text.encode()) for one in every for path, text in one.files.items()
-    }
-    outputs = {command_name(line): text for one in every for line, text in one.outputs.items()}
-    taken = max(one.taken for one in every) or now
-    return Collected(name, TOOL, taken, 0, Tree(files), outputs, "".join(one.log for one in every))
+class Told(NamedTuple):
+    """What one part says about one node."""
+
+    found: Found
+    answers: Answers
+
+    @property
+    def node(self) -> str:
+        """Its short name, if the text has one."""
+        own, prompt = self.answers.node, self.found.part.node
+        name = prompt if prompt and _is_address(own) else own or prompt
+        return name if _is_address(name) else name.partition(".")[0][:64]
+
+    @property
+    def has_cib(self) -> bool:
+        return any(command_name(line) in _CIB for line in self.answers.outputs)
+
+
+def _is_address(name: str) -> bool:
+    return bool(re.fullmatch(r"[\d.]{7,15}|[\da-f]{0,4}:[\da-f:]{2,40}", name))
+
+
+def told(parts: Sequence[Found]) -> list[Told]:
+    return [
+        Told(one, answers)
+        for one in parts
+        for answers in ([Answers()] if one.reader.notation else one.reader.read(one.part))
+    ]
+
+
+def by_node(every: Sequence[Told]) -> dict[str, list[Told]]:
+    """What has no node belongs to the only one, or else to one without a name."""
+    found: dict[str, list[Told]] = {}
+    for one in every:
+        if one.node in found or len(found) < MOST_NODES:
+            found.setdefault(one.node, []).append(one)
+    named = [name for name in found if name]
+    if len(named) == 1:
+        return {named[0]: list(every)}
+    if named and all(map(_is_shared, found.get("", ()))):
+        found.pop("", None)
+    return found
+
+
+def _is_shared(one: Told) -> bool:
+    """Whether it is the same on all nodes."""
+    return bool(one.found.reader.notation) or one.has_cib or ClusterState in one.answers.facts
+
+
+def members(
+    every: Sequence[Told], targets: Callable[[Targets], Targets], now: float
+) -> Iterator[Member]:
+    """`targets`: the releases to judge for, given those that the text shows."""
+    nodes = by_node(every)
+    shared = [one for one in every if _is_shared(one)]
+    latest = max(one.answers.taken for one in every) or now
+    for name, own in nodes.items():
+        mine = set(map(id, own))
+        others = [_for_others(one) for one in shared if id(one) not in mine]
+        configurations = {
+            **excerpts([one.found for one in others]),
+            **excerpts([one.found for one in own]),
+        }
+        taken = max(one.answers.taken for one in own) or latest
+        collected = _collected(name, [*others, *own], configurations, taken)
+        node = _snapshot(collected, [*others, *own], configurations)
+        # The findings of the only node need not say where they are.
+        saved = (name or UNNAMED) if len(nodes) > 1 else ""
+        found = _member(node, saved, configurations, targets(installed(node)))
+        codes = dict.fromkeys((*undecided(collected), "names"), NOT_PASTED.why)
+        yield found._replace(undecided=codes)
+
+
+def _for_others(one: Told) -> Told:
+    facts = {kind: fact for kind, fact in one.answers.facts.items() if kind in _OF_CLUSTER}
+    outputs = one.answers.outputs if one.has_cib else {}
+    return one._replace(answers=Answers(outputs=outputs, facts=facts))
+
+
+def _collected(
+    name: str, every: Sequence[Told], configurations: Mapping[str, Excerpt], taken: float
+) -> Collected:
+    answers = [one.answers for one in every]
+    files = {path.lstrip("/"): File(text.encode()) for a in answers for path, text in a.files.items()}
+    for notation, one in configurations.items():
+        if notation in _PATHS and one.whole:
+            files[_PATHS[notation]] = File(one.data)
+    outputs = {command_name(line): text for one in answers for line, text in one.outputs.items()}
+    log = "".join(one.log for one in answers)
+    return Collected(name, "pasted text", taken, 0, Tree(files), outputs, log)
+
+
+def _snapshot(
+    node: Collected, every: Sequence[Told], configurations: Mapping[str, Excerpt]
+) -> NodeSnapshot:
+    """Configurations are named after the pasted file, whose line numbers they have."""
+    log = pasted_log(node.journal, node.taken) if node.journal else None
+    found = snapshot(node, log.events if log else ())
+    facts = {kind: fact for one in every for kind, fact in one.answers.facts.items()}
+    facts.update({Log: log} if log else {})
+    texts = dict(found.texts)
+    for name, one in configurations.items():
+        if name in _PATHS and one.whole:
+            texts[name] = Text(one.path, one.data)
+    cib = texts[CIB]
+    if isinstance(cib, Text):
+        for path, _, part, _ in (one.found for one in every if one.has_cib):
+            above = 0 if cib.data.startswith(b"<?") else part.line - 1
+            texts[CIB] = Text(path, b"\n" * above + cib.data)
+    elif other := _of_pacemaker(configurations):
+        texts[CIB] = Text(other.path, other.data)
+    return found._replace(texts=_reworded(texts), facts=_reworded({**found.facts, **facts}))
+
+
+def _of_pacemaker(configurations: Mapping[str, Excerpt]) -> Excerpt | None:
+    return next((configurations[n] for n in (CRM, PCS_CONFIG, PCS) if n in configurations), None)
+
+
+def _reworded(known: Mapping[Key, Any]) -> dict[Key, Any]:
+    return {key: NOT_PASTED if one is NOT_COLLECTED else one for key, one in known.items()}
+
+
+def _member(
+    node: NodeSnapshot, saved: str, configurations: Mapping[str, Excerpt], targets: Targets
+) -> Member:
+    conf, pacemaker = configurations.get(CONF), _of_pacemaker(configurations)
+    apart = []
+    if conf:
+        source = Source(f"{saved}:{conf.path}" if saved else conf.path, conf.data)
+        older = as_corosync_2(corosync.subject(source, targets.corosync), targets)
+        targets = (older and older.targets) or targets
+        # The rules about the node would take an excerpt for the whole file.
+        if not conf.whole:
+            one = conf.read(source, targets)
+            apart.append(one._replace(saved=saved) if isinstance(one, Subject) else one)
+    in_use = pacemaker and node.texts[CIB] == Text(pacemaker.path, pacemaker.data)
+    readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
+    return Member(saved or node.name, (*apart, *subjects(node, targets, saved, readers)), targets)

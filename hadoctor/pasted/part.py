@@ -45,3 +45,17 @@ class Reader(NamedTuple):
     read: Callable[[Part], Iterable[Answers]]
     commands: str = ""
     """A pattern for the commands that print it; everything up to the next prompt is then its output."""
+    notation: str = ""
+    """For a configuration: its row in `NOTATIONS`, or the name of a file next to corosync.conf."""
+    typed: bool = False
+    """Whether such a part is a command, and not the output of one."""
+
+
+class Found(NamedTuple):
+    """A part, with where it is and what it is."""
+
+    path: str
+    reader: Reader
+    part: Part
+    file: bool = False
+    """Whether it is a whole file with the name of a configuration."""

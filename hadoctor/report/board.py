@@ -82,6 +82,13 @@ def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
         offered = offer(node.plan, causes[0].findings)
     causes = [_with_next_step(node.plan, cause) for cause in causes]
     yield from _problems(causes, verbose, columns)
+    yield from remainder(report, verbose, columns)
+    shown = Counter(one.severity for cause in causes for one in cause.findings)
+    yield from _end(report, node, shown, offered, verbose)
+
+
+def remainder(report: Report, verbose: bool, columns: int) -> Lines:
+    """Info findings, and what could not be checked."""
     for reported in report.findings if verbose else ():
         if reported.severity is Severity.INFO:
             yield from finding(reported, columns)
@@ -93,8 +100,6 @@ def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
         yield [("error", f"{printable(item.path)}: {printable(item.error)}")]
     if verbose:
         yield from skipped(report)
-    shown = Counter(one.severity for cause in causes for one in cause.findings)
-    yield from _end(report, node, shown, offered, verbose)
 
 
 def _layers(report: Report, node: Node, columns: int) -> Lines:
@@ -170,7 +175,7 @@ def _problems(causes: Sequence[Folded], verbose: bool, columns: int) -> Lines:
                 yield [("plain", title)]
             urgent = not problems and cause.shown.reported.severity is Severity.ERROR
             brief = not verbose and not urgent
-            yield from _short(cause.shown) if brief else on_a_line([cause.shown], columns)
+            yield from short(cause.shown) if brief else on_a_line([cause.shown], columns)
             yield from _consequences(cause.follows)
             if not brief:
                 yield []
@@ -217,7 +222,7 @@ def _with_next_step(plan: Plan | None, cause: Folded) -> Folded:
     return cause._replace(shown=shown._replace(reported=with_next_step(plan, shown.reported)))
 
 
-def _short(shown: Shown) -> Lines:
+def short(shown: Shown) -> Lines:
     found, word = shown.reported.finding, shown.reported.severity.word
     yield [
         HANG,

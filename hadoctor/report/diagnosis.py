@@ -25,7 +25,13 @@ def render(
 ) -> None:
     """`selected`: whether only some rules were asked. `plan`: what --fix could do."""
     report, snapshots, columns = found.report, found.snapshots, columns_of(stream) or board.COLUMNS
-    if snapshots.alone:
+    if snapshots.pasted:
+        from hadoctor.report import pasted
+
+        lines = pasted.document(
+            found, snapshots.pasted, columns, verbose=verbose, selected=selected
+        )
+    elif snapshots.alone:
         name, seconds = snapshots.members[0].name, snapshots.seconds
         head = f"{name}: {judged_for(report)} (checked in {seconds:.1f} s)"
         node = board.Node(head, state(found.facts), unused(found.facts), selected, plan, alone=True)

@@ -80,6 +80,13 @@ def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, An
 def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
     if diagnosis is None:
         return {}
+    if pasted := diagnosis.snapshots.pasted:
+        return {
+            "recognised": [
+                {"what": what, "node": node or None} for what, node in pasted.recognised
+            ],
+            "wanted": [{"command": line, "node": node or None} for line, node in pasted.wanted],
+        }
     from hadoctor.report.bundles import stamp
 
     return {

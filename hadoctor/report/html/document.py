@@ -17,6 +17,7 @@ from hadoctor.report.html.clusters import Cluster
 from hadoctor.report.html.headline import statements
 from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
 from hadoctor.report.html.table import picture
+from hadoctor.report.pasted import NORMAL, recognised, wanted
 from hadoctor.report.summary import judged_for, skipped
 from hadoctor.report.text import plural
 from hadoctor.report.uncounted import lines as uncounted
@@ -42,6 +43,11 @@ def document(
     (tone, headline), *others = statements(
         parts, clusters, incomplete=incomplete, selected=selected
     )
+    pasted = diagnosis.snapshots.pasted if diagnosis else None
+    if pasted:
+        if tone == "good" and not selected:
+            headline = NORMAL.capitalize()
+        others = [("plain", recognised(pasted)), *(("warning", one) for one in wanted(pasted))]
     origins = used(diagnosis) if diagnosis else []
     collected = max((stamp(one.taken, one.zone) for one in origins), default="")
     when = f"collected {collected}" if collected else f"page written {written}"

@@ -1,0 +1,164 @@
+"""The configurations among the parts. One that is not whole is judged only by what it shows."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from hadoctor.facts.subject import Input, Subject, never
+from hadoctor.finding import Finding
+from hadoctor.inputs.cib import as_partial
+from hadoctor.inputs.configuration import configuration
+from hadoctor.inputs.embedded.document import OF_ONE_LINE
+from hadoctor.inputs.language import CONF, CRM, PCS, PCS_CONFIG, Recognised, too_large
+from hadoctor.inputs.snapshot import HOSTS, SBD
+from hadoctor.pasted.lines import GAP
+from hadoctor.pasted.part import Found, Part
+from hadoctor.pasted.readers.configurations import SECTIONS, STATEMENTS
+from hadoctor.source import Source
+from hadoctor.target import Targets
+
+_HEADS = {
+    CONF: rf"(?m)^[ \t]*({SECTIONS}) ?\{{",
+    CRM: rf"(?m)^((?:{STATEMENTS}) +\S+)",
+    PCS_CONFIG: r"(?m)^[ \t]*(Resource: \S+|Cluster Properties|Location Constraints)",
+    PCS: r"(?m)\b(create \S+)",
+    SBD: r"(?m)^(SBD_\w+)=",
+    HOSTS: r"(?m)^(127\.0\.0\.1)\s",
+}
+"""What a configuration has only once. A part that repeats it is another version."""
+_CUTS = re.compile(r"\||\b(?:head|tail|e?grep)\b|\bshow +\S")
+
+
+class Excerpt(NamedTuple):
+    """A configuration, on the lines where the pasted text has it."""
+
+    path: str
+    notation: str
+    data: bytes
+    whole: bool
+
+    def read(self, source: Source, targets: Targets) -> Subject | Input:
+        """`source`: the text under the name that findings use."""
+        kind, data = self.notation, source.data
+        if why := too_large(kind, data.lstrip(b"\n")):
+            return Input(source.name, kind, why)
+        found = configuration(source.name, Recognised(kind, "", data, data), targets, None)
+        if isinstance(found, Input):
+            return found
+        if self.whole:
+            return found._replace(allows=never)
+        if kind == CONF:
+            return found._replace(allows=never, keeps=_of_one_line, example=source.name)
+        return as_partial(found)._replace(allows=never, keeps=_not_of_syntax)
+
+
+def _of_one_line(code: str, _finding: Finding) -> bool:
+    return code in OF_ONE_LINE
+
+
+def _not_of_syntax(_code: str, finding: Finding) -> bool:
+    return finding.blocks is None
+
+
+def excerpts(every: Sequence[Found]) -> dict[str, Excerpt]:
+    """One for each notation: a whole one if there is any, or else the first."""
+    parts: dict[tuple[str, str], list[Part]] = {}
+    found = []
+    for path, reader, part, file in every:
+        if file:
+            data = part.text.encode(errors="surrogateescape")
+            found.append(Excerpt(path, reader.notation, data, whole=True))
+        elif reader.notation:
+            parts.setdefault((path, reader.notation), []).append(part)
+    found += (_joined(*key, some) for key, some in parts.items())
+    return {one.notation: one for one in sorted(reversed(found), key=lambda one: one.whole)}
+
+
+def _joined(path: str, notation: str, parts: Sequence[Part]) -> Excerpt:
+    """The parts of one file in one notation, as one text."""
+    lines: list[str] = []
+    seen: set[str] = set()
+    cut, commands = False, []
+    for part in parts:
+        heads = set(re.findall(_HEADS[notation], part.text))
+        if heads & seen:
+            continue
+        seen |= heads
+        own = part.text.split("\n")[:-1]
+        mended, lacks = _MENDERS.get(notation, _as_they_are)(own)
+        cut = cut or lacks or bool(_CUTS.search(part.command))
+        commands.append(part.command)
+        lines += [""] * (part.line - 1 - len(lines)) + mended
+    if notation == CONF and not (all(commands) and "totem" in seen):
+        cut = cut or not seen >= {"totem", "nodelist", "quorum"}
+    # Of a crm configuration without its command, nobody knows whether it is all.
+    cut = cut or notation == PCS or (notation == CRM and not all(commands))
+    return Excerpt(path, notation, "\n".join((*lines, "")).encode(), not cut)
+
+
+def _sections(lines: list[str]) -> tuple[list[str], bool]:
+    """Without gaps and the text around the sections, and with the braces that a cut has taken."""
+    gaps = any(
+        GAP.match(line) or line.endswith(("...", "… }", "... }")) for line in map(_code, lines)
+    )
+    starts = [number for number, line in enumerate(lines) if re.match(_HEADS[CONF], line)]
+    first = starts[0] if starts else len(lines)
+    kept, depth, last = [""] * first, 0, ""
+    for number, line in enumerate(lines[first:], first):
+        code, begins = _code(line), bool(re.match(_HEADS[CONF], line))
+        if gaps and begins and depth > 0:
+            break  # A brace was left out.
+        outside = depth <= 0 and not begins and (gaps or number > starts[-1]) and code.strip()
+        if GAP.match(line) or (gaps and "..." in code) or (outside and (gaps or _is_prose(code))):
+            kept.append("")
+            continue
+        depth += code.count("{") - code.count("}")
+        kept.append(line)
+        last = code or last
+    # If the last section is closed, a missing brace is damage.
+    open_ended = depth > 0 and (gaps or last != "}")
+    beheaded = any(re.search(r"[{}]|\w: \S+$", _code(line)) for line in lines[:first])
+    cut = gaps or open_ended or beheaded or any(map(GAP.match, lines))
+    return kept + ["}"] * (min(depth, 9) if open_ended else 0), cut
+
+
+def _code(line: str) -> str:
+    return line.partition("#")[0].rstrip()
+
+
+def _is_prose(line: str) -> bool:
+    return not re.search(r"[{}]|\A\s*[a-z_\d]+: \S+\Z", line)
+
+
+def _statements(lines: list[str]) -> tuple[list[str], bool]:
+    """Without the statements that are not whole, and with the backslashes that wrapping has taken."""
+    found: list[list[str]] = [[]]
+    for line in lines:
+        last = found[-1][-1] if found[-1] else ""
+        if not line or not last or re.match(rf"\s*(?:{STATEMENTS}) |#", line):
+            found.append([])
+        elif not last.endswith("\\"):
+            if GAP.match(line) or last.startswith("#"):
+                found.append([])
+            else:
+                found[-1][-1] += " \\"
+        found[-1].append(line)
+    kept: list[str] = []
+    for one in filter(None, found):
+        kept += one if _is_whole(one) else [""] * len(one)
+    return kept, kept != lines
+
+
+def _is_whole(statement: list[str]) -> bool:
+    cut = statement[-1].endswith("\\") or any(re.search(r"\.{3}|…", line) for line in statement)
+    return not cut and bool(re.match(rf"\s*(?:{STATEMENTS}) |#", statement[0]))
+
+
+def _as_they_are(lines: list[str]) -> tuple[list[str], bool]:
+    return lines, any(map(GAP.match, lines))
+
+
+_MENDERS = {CONF: _sections, CRM: _statements}
+"""Each returns lines that its notation can read, and whether some are missing."""

@@ -1,0 +1,45 @@
+"""From the parts of a pasted text to their diagnosis."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+
+from hadoctor.diagnosis import run
+from hadoctor.diagnosis.ranking import current, when
+from hadoctor.diagnosis.snapshots import Pasted, Shown, Snapshots
+from hadoctor.engine.outcome import Cause
+from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.settings import Settings
+from hadoctor.facts.subject import Input
+from hadoctor.finding import Severity
+from hadoctor.pasted.nodes import Told, members
+from hadoctor.pasted.wanted import wanted
+from hadoctor.rule import When
+from hadoctor.target import Targets
+
+
+def diagnose(
+    every: Sequence[Told],
+    unreadable: Sequence[Input],
+    targets: Callable[[Targets], Targets],
+    rules: RuleSet,
+    settings: Settings,
+) -> run.Diagnosis:
+    """Needs at least one part."""
+    snapshots = Snapshots(tuple(members(every, targets, time.time())), unreadable=tuple(unreadable))
+    report = run.diagnose(snapshots, rules, settings).report
+    causes = tuple(sorted(report.causes, key=_order))
+    infos = (one for one in report.findings if one.severity is Severity.INFO)
+    findings = (*(one for cause in causes for one in cause.findings), *infos)
+    # Nobody pastes a whole cluster, so what is unseen is no news.
+    report = report._replace(causes=causes, findings=findings, unseen=())
+    shown = tuple(dict.fromkeys(Shown(one.found.reader.name, one.node) for one in every))
+    pasted = Pasted(shown, wanted(causes, every))
+    return run.Diagnosis(report, snapshots._replace(pasted=pasted))
+
+
+def _order(cause: Cause) -> tuple[bool, bool]:
+    """People paste the log lines that they are asking about, so these come before the configuration."""
+    now = current(cause.findings)
+    return not now, not now and when(cause.finding) is not When.PAST
