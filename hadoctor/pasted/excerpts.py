@@ -73,7 +73,7 @@ def excerpts(every: Sequence[Found]) -> dict[str, Excerpt]:
         elif reader.notation:
             parts.setdefault((path, reader.notation), []).append(part)
     found += (_joined(*key, some) for key, some in parts.items())
-    return {one.notation: one for one in sorted(reversed(found), key=lambda one: one.whole)}
+    return {one.notation: one for one in sorted(found[::-1], key=lambda one: one.whole)}
 
 
 def _joined(path: str, notation: str, parts: Sequence[Part]) -> Excerpt:

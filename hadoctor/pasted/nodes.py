@@ -120,7 +120,9 @@ def _collected(
     name: str, every: Sequence[Told], configurations: Mapping[str, Excerpt], taken: float
 ) -> Collected:
     answers = [one.answers for one in every]
-    files = {path.lstrip("/"): File(text.encode()) for a in answers for path, text in a.files.items()}
+    files = {
+        path.lstrip("/"): File(text.encode()) for a in answers for path, text in a.files.items()
+    }
     for notation, one in configurations.items():
         if notation in _PATHS and one.whole:
             files[_PATHS[notation]] = File(one.data)

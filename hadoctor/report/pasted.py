@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.diagnosis.snapshots import Pasted
 
-NORMAL = "this is normal: nothing in the text shows a problem"
+NORMAL = "this is normal: nothing that was recognised shows a problem"
 
 
 def recognised(pasted: Pasted) -> str:
