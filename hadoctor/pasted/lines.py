@@ -31,7 +31,9 @@ _COMMAND = re.compile(
     r"(?:pcs|crm|pvecm|ha-manager|systemctl|journalctl|drbdadm|ip|sbd) +-{0,2}[a-z]"
     r"|(?:crm_|corosync-|cibadmin|stonith_admin)[\w-]*(?: -|\Z)|(?:cat|less|more|tail|head|grep) .*/"
 )
-_SENTENCE = re.compile(r"(?i) (?:is|are|says|shows|gives|the|on|of|output|returns|reports)\b|\.\Z")
+_SENTENCE = re.compile(
+    r"(?i) (?:is|are|says|shows|gives|the|on|of|output|returns|reports)(?![\w=-])|\.\Z"
+)
 
 
 class Prompt(NamedTuple):

@@ -32,7 +32,7 @@ NOT_PASTED = Unknown("not in the pasted text")
 UNNAMED = "an unnamed node"
 MOST_NODES = 32
 """As many as a cluster can have. Further hosts in a log are left out."""
-_OF_CLUSTER = (ClusterState, FenceHistory)
+_OF_CLUSTER: tuple[type, ...] = (ClusterState, FenceHistory)
 _PATHS = {CONF: CONF_FILE, HOSTS: "etc/hosts", SBD: SBD_PATHS[0].lstrip("/")}
 _CIB = command_name("cibadmin --query"), command_name("cibadmin -Q")
 
@@ -111,7 +111,7 @@ def members(
 
 
 def _for_others(one: Told) -> Told:
-    facts = {kind: fact for kind, fact in one.answers.facts.items() if kind in _OF_CLUSTER}
+    facts = {kind: one.answers.facts[kind] for kind in _OF_CLUSTER if kind in one.answers.facts}
     outputs = one.answers.outputs if one.has_cib else {}
     return one._replace(answers=Answers(outputs=outputs, facts=facts))
 

@@ -72,7 +72,8 @@ def _of_folder(folder: str) -> Sequence[Told | Input]:
     if len(paths) > MOST_FILES or sum(map(os.path.getsize, paths)) > SIZE_MAX:
         return [Input(folder, "unknown", "not a support bundle, and too large; name the files")]
     found = (one for path in paths for one in _of_file(path, read_bytes(path)))
-    return [one for one in found if isinstance(one, Told)] or [Input(folder, "unknown", NOTHING)]
+    known: list[Told | Input] = [one for one in found if isinstance(one, Told)]
+    return known or [Input(folder, "unknown", NOTHING)]
 
 
 def _of_file(path: str, data: bytes | Input) -> Sequence[Told | Input]:
@@ -92,4 +93,5 @@ def _of_file(path: str, data: bytes | Input) -> Sequence[Told | Input]:
     if named in (CONF, CRM):
         reader = next(one for one in readers() if one.notation == named)
         return told([Found(path, reader, Part(data.decode(errors="surrogateescape")), file=True)])
-    return told(parts_of(path, data)) or [Input(path, "unknown", NOTHING)]
+    known: Sequence[Told | Input] = told(parts_of(path, data))
+    return known or [Input(path, "unknown", NOTHING)]
