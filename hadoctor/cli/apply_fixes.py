@@ -130,7 +130,7 @@ class Fixer:
         if subject.allows is never:
             self.lines.append(
                 f"{printable(path)}: not fixed: compressed files and files in another"
-                " encoding are never changed"
+                " encoding are never changed, nor is pasted output"
             )
             return subject
         check = checker(

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, nullcontext
 from typing import TYPE_CHECKING, NoReturn
 
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.ineffective import name_ineffective
 from hadoctor.cli.output import (
     Destination,
@@ -262,6 +262,7 @@ def _subjects(
             continue
         if path != "-":
             found = once_each(subjects([path], targets, unread, search), seen)
+            found = (_unmixed(one, targets) for one in found)
             yield from fixer.files(found) if fixer else found
         elif path not in options.paths[:number]:
             yield from _standard_input(options.stdin_name, targets, fixer)
@@ -280,7 +281,22 @@ def _standard_input(name: str, targets: Targets, fixer: Fixer | None) -> Iterato
         if too_large
         else given(name, data, targets)
     )
+    if not too_large:
+        found = (_unmixed(one, targets, data) for one in found)
     yield from fixer.text(found, data) if fixer else found
+
+
+def _unmixed(one: Subject | Input, targets: Targets, stdin: bytes | None = None) -> Subject | Input:
+    """Of a pasted text, only its configurations."""
+    from hadoctor.inputs.files import maybe_pasted
+
+    if text := maybe_pasted(one, stdin):
+        from hadoctor.pasted.mixed import checked
+
+        one, note = checked(one, text.data, text.name if stdin is None else "-", targets)
+        if note:
+            say(note)
+    return one
 
 
 def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> int:

@@ -7,6 +7,7 @@ facts; crm text or a CIB forms another.
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
@@ -14,14 +15,29 @@ from typing import TYPE_CHECKING
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.inputs.configuration import configuration
 from hadoctor.inputs.counting import Search
-from hadoctor.inputs.foreign import COMPANIONS
-from hadoctor.inputs.language import BACKUP, CONF, FACTS, recognise, too_large
+from hadoctor.inputs.embedded import has_markup, is_script
+from hadoctor.inputs.foreign import COMPANIONS, SOURCES, binary, structured
+from hadoctor.inputs.language import (
+    BACKUP,
+    CIB,
+    CONF,
+    FACTS,
+    NOTATIONS,
+    by_name,
+    is_template,
+    recognise,
+    too_large,
+)
 from hadoctor.inputs.reading import read_bytes
 from hadoctor.source import Source
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
     from hadoctor.inputs.folders import Unread
+
+PASTED_MAX = 2 * 1024 * 1024
+_PASTED = rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
+"""No line of a plain configuration begins like this."""
 
 
 def subjects(
@@ -103,3 +119,24 @@ def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Inpu
         yield Input(path, "uidgid.d", why) if why else uidgid(Source(path, data), targets.corosync)
     else:
         yield from given(path, data, targets, folder)
+
+
+def maybe_pasted(found: Subject | Input, stdin: bytes | None = None) -> Source | None:
+    """The text of an input that may have output, prose or gaps in it. A quick look spares other
+    inputs the search; a file with the name of a configuration is one, however damaged."""
+    path, kind, _ = found if isinstance(found, Input) else found.input
+    if by_name(os.path.basename(path)) or is_template(path) or path.endswith(SOURCES):
+        return None
+    if isinstance(found, Input):
+        again = kind == "unknown" and stdin is None and os.path.isfile(path)
+        data = read_bytes(path) if again else stdin
+    elif found.source is None or found.saved or kind not in NOTATIONS or kind == CIB:
+        return None
+    else:
+        data = stdin or found.read or found.source.file.data
+    if not isinstance(data, bytes) or len(data) > PASTED_MAX or binary(data):
+        return None
+    text = Source(path, data)
+    if is_script(text) or has_markup(text) or structured(text.text):
+        return None
+    return text if isinstance(found, Input) or re.search(_PASTED, data) else None

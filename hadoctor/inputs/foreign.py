@@ -39,23 +39,18 @@ class _Output(NamedTuple):
 
 
 _GIVE_CIB = "give the CIB instead: pcs cluster cib > cib.xml"
-_STATUS = (
-    "status output (pcs status, crm status or crm_mon)",
-    "give the CIB instead: cibadmin -Q > cib.xml",
-)
-_GIVE_FACTS = (
-    "run 'hadoctor diagnose' on the node, or give its facts: hadoctor show facts > node.json"
-)
+_DIAGNOSE = "run: hadoctor diagnose FILE"
+_STATUS = "status output (pcs status, crm status or crm_mon)", _DIAGNOSE
 _OUTPUTS = (
-    _Output("Quorate:", r"(?m)^Quorate: ", "output of corosync-quorumtool", _GIVE_FACTS),
-    _Output("Local node ID", r"(?m)^Local node ID \d", "output of corosync-cfgtool", _GIVE_FACTS),
+    _Output("Quorate:", r"(?m)^Quorate: ", "output of corosync-quorumtool", _DIAGNOSE),
+    _Output("Local node ID", r"(?m)^Local node ID \d", "output of corosync-cfgtool", _DIAGNOSE),
     _Output("Cluster Summary:", r"(?m)^Cluster Summary:", *_STATUS),
     _Output("Current DC: ", r"(?m)^[ \t]*(?:\* )?Current DC: ", *_STATUS),
     _Output(
         ") = ",
         r"(?m)^[\w.]+ \((?:[ui](?:8|16|32|64)|flt|dbl|str|bin)\) = ",
         "output of corosync-cmapctl",
-        "give the file /etc/corosync/corosync.conf instead",
+        _DIAGNOSE,
     ),
 )
 
@@ -68,7 +63,7 @@ _OTHERS = (
     ),
     (
         r"\[(?:TOTEM|KNET|QUORUM|MAIN) *\]|\b(?:pacemaker-\w+d|crmd|pengine) *[\[:]",
-        f"a log; {_GIVE_FACTS}",
+        f"a log; {_DIAGNOSE}",
     ),
     (r"^SBD_\w+=", "SBD settings; put them next to the configuration as 'sbd', and check that"),
     (r"^\[\[?(?:nodes|addresses|fencing)\]", "a cluster description; run: hadoctor generate FILE"),

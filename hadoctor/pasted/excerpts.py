@@ -14,8 +14,8 @@ from hadoctor.inputs.embedded.document import OF_ONE_LINE
 from hadoctor.inputs.language import CONF, CRM, PCS, PCS_CONFIG, Recognised, too_large
 from hadoctor.inputs.snapshot import HOSTS, SBD
 from hadoctor.pasted.lines import GAP
-from hadoctor.pasted.part import Found, Part
-from hadoctor.pasted.readers.configurations import SECTIONS, STATEMENTS
+from hadoctor.pasted.part import Found, Part, Reader
+from hadoctor.pasted.readers.configurations import CONFIGURE, SECTIONS, STATEMENTS
 from hadoctor.source import Source
 from hadoctor.target import Targets
 
@@ -64,29 +64,30 @@ def _not_of_syntax(_code: str, finding: Finding) -> bool:
 
 def excerpts(every: Sequence[Found]) -> dict[str, Excerpt]:
     """One for each notation: a whole one if there is any, or else the first."""
-    parts: dict[tuple[str, str], list[Part]] = {}
+    parts: dict[tuple[str, Reader], list[Part]] = {}
     found = []
     for path, reader, part, file in every:
         if file:
             data = part.text.encode(errors="surrogateescape")
             found.append(Excerpt(path, reader.notation, data, whole=True))
         elif reader.notation:
-            parts.setdefault((path, reader.notation), []).append(part)
+            parts.setdefault((path, reader), []).append(part)
     found += (_joined(*key, some) for key, some in parts.items())
-    return {one.notation: one for one in sorted(found[::-1], key=lambda one: one.whole)}
+    found.sort(key=lambda one: not one.whole)
+    return {one.notation: one for one in reversed(found)}
 
 
-def _joined(path: str, notation: str, parts: Sequence[Part]) -> Excerpt:
+def _joined(path: str, reader: Reader, parts: Sequence[Part]) -> Excerpt:
     """The parts of one file in one notation, as one text."""
     lines: list[str] = []
     seen: set[str] = set()
-    cut, commands = False, []
+    notation, cut, commands = reader.notation, reader.typed, []
     for part in parts:
         heads = set(re.findall(_HEADS[notation], part.text))
         if heads & seen:
             continue
         seen |= heads
-        own = part.text.split("\n")[:-1]
+        own = re.sub(rf"\A{CONFIGURE}", "", part.text).split("\n")[:-1]
         mended, lacks = _MENDERS.get(notation, _as_they_are)(own)
         cut = cut or lacks or bool(_CUTS.search(part.command))
         commands.append(part.command)
@@ -94,7 +95,7 @@ def _joined(path: str, notation: str, parts: Sequence[Part]) -> Excerpt:
     if notation == CONF and not (all(commands) and "totem" in seen):
         cut = cut or not seen >= {"totem", "nodelist", "quorum"}
     # Of a crm configuration without its command, nobody knows whether it is all.
-    cut = cut or notation == PCS or (notation == CRM and not all(commands))
+    cut = cut or (notation == CRM and not all(commands))
     return Excerpt(path, notation, "\n".join((*lines, "")).encode(), not cut)
 
 

@@ -46,8 +46,8 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
     at, node, command = 0, "", ""
     while at < len(lines):
         line = lines[at]
-        if typed := _prompt(line):
-            node, command = typed
+        if found := typed(line):
+            node, command = found
             if kind := next((k for k in _kinds() if k.reader.typed and k.begins(command)), None):
                 # The command itself is the configuration.
                 end = at + 1
@@ -60,7 +60,7 @@ def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
             expected = _printed_by(command)
             kind = expected if expected and expected.has(line) else _begun_by(line) or expected
             if kind:
-                own, end = _part(kind, lines, at, typed=kind is expected)
+                own, end = _part(kind, lines, at, asked=kind is expected)
                 text = dedent("\n".join(own)).rstrip("\n") + "\n"
                 yield kind.reader, Part(text, node, command, at + 1)
                 at, command = end - 1, "" if expected else command
@@ -82,17 +82,18 @@ def _begun_by(line: str) -> _Kind | None:
     return next((one for one in _kinds() if one.begins(line)), None)
 
 
-def _prompt(line: str) -> Prompt | None:
+def typed(line: str) -> Prompt | None:
+    """The command on a line, if it has one."""
     found = prompt(line[:HEAD], _printed_by)
     return found and found._replace(command=found.command + line[HEAD:])
 
 
 def _ends(line: str) -> bool:
-    return line == FENCE or _prompt(line) is not None
+    return line == FENCE or typed(line) is not None
 
 
-def _part(kind: _Kind, lines: Sequence[str], start: int, *, typed: bool) -> tuple[list[str], int]:
-    """The lines of the part that begins at `start`, and where the next one may begin. `typed`: whether
+def _part(kind: _Kind, lines: Sequence[str], start: int, *, asked: bool) -> tuple[list[str], int]:
+    """The lines of the part that begins at `start`, and where the next one may begin. `asked`: whether
     its command is known, so that it may have any line."""
     own, end = [lines[start]], start + 1
     joined = owed = 0
@@ -100,11 +101,11 @@ def _part(kind: _Kind, lines: Sequence[str], start: int, *, typed: bool) -> tupl
         before, wrapped = lines[end - 1], False
         if line and not kind.has(line):
             if _begun_by(line):
-                if not typed or not before or not _goes_on(kind, lines, end):
+                if not asked or not before or not _goes_on(kind, lines, end):
                     break
             else:
                 wrapped = joined < STRAYS and _is_wrapped(before, line)
-                if not (wrapped or typed or (before and _goes_on(kind, lines, end))):
+                if not (wrapped or asked or (before and _goes_on(kind, lines, end))):
                     break
         if wrapped:
             own[-1] += ("" if len(before) in TERMINALS else " ") + line

@@ -101,11 +101,14 @@ def failed_actions(report: Report) -> Iterator[str]:
             f"{one.task} on {one.node}"
         )
     for path, resources in by_file.items():
+        from hadoctor.command import sh
+
         named = [f"{name} ({', '.join(actions[:_NAMED])})" for name, actions in resources.items()]
         more = f" and {len(named) - _NAMED} more" if len(named) > _NAMED else ""
+        command = sh("hadoctor diagnose {}", "-" if path == "<stdin>" else path)
         yield printable(
             f"{path}: its status shows {plural(len(named), 'failed resource')}:"
-            f" {', '.join(named[:_NAMED])}{more}; for the cause, run 'hadoctor diagnose' on a node"
+            f" {', '.join(named[:_NAMED])}{more}; for the cause, run: {command}"
         )
 
 

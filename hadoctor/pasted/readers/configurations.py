@@ -11,6 +11,7 @@ STATEMENTS = (
     "node|primitive|rsc_template|group|clone|ms|master|bundle|location|colocation|order|rsc_ticket"
     "|property|rsc_defaults|op_defaults|fencing_topology|role|acl_target|tag|alert|xml"
 )
+CONFIGURE = r"crm conf\w{0,9} "
 _SHOW = r"(?:cat|less|more|head|tail|vim?|nano|e?grep) .{0,200}"
 _ID = r"[\w.:$=\"-]{1,200}"
 _STATEMENT = (
@@ -65,6 +66,9 @@ READERS = (
         _nothing,
         r"pcs (?:config|(?:resource|stonith) (?:config|show \S)|constraint|property)",
         PCS_CONFIG,
+    ),
+    Reader(
+        "crm commands", rf"{CONFIGURE}(?:{STATEMENTS}) ", r"(?!)", _nothing, "", CRM, typed=True
     ),
     Reader("pcs commands", _PCS, r"(?!)", _nothing, notation=PCS, typed=True),
     Reader(
