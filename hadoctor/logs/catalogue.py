@@ -45,6 +45,7 @@ class Kind(NamedTuple):
     enough: int = 1
     until: str = ""
     then: str = ""
+    unless: str = ""
     owned: bool = False
 
     @property

@@ -16,7 +16,7 @@ from hadoctor.logs.records import Record
 from hadoctor.util.record import NamedTuple
 
 SOON = 60.0
-"""Seconds within which the message in `then` must follow."""
+"""Seconds within which two messages belong together."""
 LEAD, AGENT_LEAD = "unknown-error", "unknown-agent-error"
 """The kinds of errors that the catalogue cannot explain."""
 _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
@@ -56,7 +56,9 @@ def complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple[Comp
     for number, one in enumerate(found):
         kind = every[one.kind]
         over = any(latest.get(name, -1) > number for name in kind.until.split())
-        if kind.says and not over and (not kind.then or _follows(times.get(kind.then, ()), one)):
+        expected = any(_logged(times, name, one.time - SOON, one) for name in kind.unless.split())
+        alone = kind.then and not _logged(times, kind.then, one.time, one)
+        if kind.says and not (over or expected or alone):
             subject = one.values.get("resource") or one.values.get("target", "")
             groups.setdefault((one.kind, subject), []).append(one)
     made = (_complaint(every[name], some) for (name, _), some in groups.items())
@@ -83,9 +85,11 @@ def _read(line: str) -> Event | None:
     return None
 
 
-def _follows(times: Sequence[float], event: Event) -> bool:
-    at = bisect_left(times, event.time)
-    return at < len(times) and times[at] - event.time <= SOON
+def _logged(times: Mapping[str, Sequence[float]], kind: str, since: float, event: Event) -> bool:
+    """Whether that kind was logged between `since` and soon after the event."""
+    own = times.get(kind, ())
+    at = bisect_left(own, since)
+    return at < len(own) and own[at] - event.time <= SOON
 
 
 def _complaint(kind: Kind, some: Sequence[Event]) -> Complaint:

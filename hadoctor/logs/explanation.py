@@ -34,9 +34,11 @@ class Explanation(NamedTuple):
 
 
 def explained(message: str, resource: str = "") -> Explanation | None:
-    """For an exit reason, an agent's error output or a log line. None unless it names a cause."""
+    """For a log line, or what the agent of a resource says. None unless it names a cause."""
     message = message[:LINE_MAX]
-    logged = ((kind, kind.values(message)) for kind in kinds().values() if kind.causes)
+    # An agent that cannot decrypt something says nothing about corosync's key.
+    of_daemons = () if resource else kinds().values()
+    logged = ((kind, kind.values(message)) for kind in of_daemons if kind.causes)
     for kind, values in (*matching(message), *logged):
         if values is not None and kind.causes and not kind.then:
             return explanation(kind.event, {"resource": resource, **values})

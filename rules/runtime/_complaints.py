@@ -54,7 +54,7 @@ def quoted(one: Complaint) -> Span:
 def _agent_errors(resource: str | None, meant: Explanation, log: Log) -> Iterator[Note]:
     for said in log.complaints:
         if said.kind == AGENT_LEAD and resource and said.values.get("resource") == resource:
-            yield Note(quoted(said), "the last error of its agent")
+            yield Note(quoted(said), f"its agent's last error: {said.values.get('text')}")
     for one in log.symptoms if meant.shows & Condition.FENCING_BROKEN else ():
         if one.kind == "fence-agent":
             yield Note(evidence("the log", one.line), "the message of the fence agent")

@@ -49,6 +49,11 @@ def test_only_a_known_cause_is_explained(reason):
     assert explained(reason) is None
 
 
+def test_what_an_agent_says_is_not_about_corosync():
+    assert explained("Unable to decrypt the volume", "vault") is None
+    assert explained("corosync: [KNET  ] rx: Unable to decrypt packet").name == "key-differs"
+
+
 def test_patterns_are_quick():
     starts = [line[: len(line) * 3 // 4] for _, one in WORDINGS for line, _ in one.samples]
     with ends():

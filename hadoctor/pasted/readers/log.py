@@ -11,7 +11,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.logs.catalogue import causes, clues
 from hadoctor.logs.complaints import complaints
 from hadoctor.logs.events import events
-from hadoctor.logs.records import LINE_MAX, in_json, in_text
+from hadoctor.logs.records import in_json, in_text
 from hadoctor.pasted.part import Answers, Part, Reader
 
 ORIGIN = "the pasted log"
@@ -24,19 +24,19 @@ _CLOCK = r"\d\d:\d\d:\d\d"
 _TIME = (
     rf"(?:[A-Z][a-z]{{2}} )?(?P<day>2\d{{3}}[-/]\d\d[-/]\d\d)[T _](?P<clock>{_CLOCK})[.,\d]{{0,10}}"
     r"(?:Z| ?[+-]\d\d:?\d\d| [A-Z]{3,4}(?= ))?"
-    rf"|(?P<month>[A-Za-zä-ü]{{3,5}})\.? {{1,2}}(?P<date>\d\d? {_CLOCK})(?:\.\d{{1,9}})?"
+    rf"|(?P<month>[A-Za-zä-ü]{{3,5}}|\d\d?月)\.? {{1,2}}(?P<date>\d\d? {_CLOCK})(?:\.\d{{1,9}})?"
     r"|(?P<unix>\d{10})\.\d{6}"
     rf"|\[ {{0,8}}\d{{1,9}}\.\d{{6}}\]|\[\w{{3}} \w{{3}} [ \d]\d {_CLOCK} \d{{4}}\]"
 )
 _HOST = r"(?P<host>\w[\w.-]{0,252})"
 _PID = r"\[\d{1,10}\]"
 _LINE = re.compile(
-    rf"(?:[\w./-]{{1,80}}(?:log|messages)[\w.-]{{0,20}}:)?(?:{_TIME})\s+"
+    rf"(?:[\w./-]{{1,80}}(?:log|messages)[\w.-]{{0,20}}:)?(?:{_TIME})\s+(?P<rest>)"
     # Corosync's own log, and Pacemaker's up to 1.1, have the process ID before the host.
     rf"(?:(?:{_PID} )?(?!(?:corosync|kernel)\s){_HOST}\s+(?=(?:{_PROGRAMS})|[^\s:]{{1,250}}: ))?"
 )
 _UNTIMED = re.compile(
-    rf"(?:{_PID} )?{_HOST} +(?=(?:{_PROGRAMS})[\w-]{{0,20}}(?:{_PID}:|:| +\w+ +\[))"
+    rf"(?:{_PID} )?{_HOST} +(?=(?:{_PROGRAMS})[\w-]{{0,20}}(?::| +\w+ +\[)|[^\s:]{{1,250}}{_PID}: )"
 )
 _BARE = (
     r"(?:\w{3,7} +)?\[(?:TOTEM|KNET|MAIN|QUORUM|VOTEQ|SERV|CMAP|CPG|CFG|QB|WD) {0,4}\] "
@@ -52,47 +52,42 @@ _MARK = (
 _FIRST = re.sub(
     r"\?P<\w+>", "?:", rf" {{0,12}}(?:{_LINE.pattern}\S|{_UNTIMED.pattern}|{_BARE}|{_JSON}|{_MARK})"
 )
-_BEGINS = re.compile(f"{_BARE}|{_MARK}|--|\\.\\.\\.")
 _OURS = re.compile(
-    rf"{_PROGRAMS}|chronyd|audit|{_AGENT}: |\S+: (?:{_PROGRAMS}|pve-)[\w-]*\.service: "
+    rf"/?(?:{_PROGRAMS})|chronyd|audit|httpd|apache|nginx|{_AGENT}: |emerg:|crit:|error:|warning:|notice:"
+    rf"|\S+: (?:(?:{_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
 )
+"""Other programs use some of the same words."""
 _MONTHS = {"Mär": "Mar", "Mai": "May", "Okt": "Oct", "Dez": "Dec", "Ene": "Jan", "Abr": "Apr"}
-WRAPPED = 50
-"""A mail program does not break a shorter line."""
+_NO_TIME = "00"
 
 
 def by_host(part: Part) -> Iterator[Answers]:
     """A line without a host belongs to that of the line before it, or to the prompt's."""
     logs: dict[str, list[str]] = {}
-    host, stamp, open_ended = "", "", False
-    for line in map(_from_json, map(str.strip, part.text.split("\n"))):
-        found = _LINE.match(line) or _UNTIMED.match(line)
-        if found:
-            host, stamp = found["host"] or host, _stamp(found) if found.re is _LINE else ""
-            logs.setdefault(host, []).append(_joined(stamp, line[found.end() :]))
-        elif open_ended and line and not _BEGINS.match(line):
-            logs[host][-1] = f"{logs[host][-1]} {line}"[:LINE_MAX]
-            continue
-        elif line:
-            logs.setdefault(host, []).append(_joined(stamp, line))
-        open_ended = bool(found) and len(line) >= WRAPPED
+    host, stamp = "", _NO_TIME
+    for line in filter(None, map(_from_json, map(str.strip, part.text.split("\n")))):
+        if (found := _LINE.match(line)) and (stamp := _stamp(found)) == _NO_TIME:
+            # The lines of dmesg begin with any words.
+            line, found = line[found.start("rest") :], None
+        if found := found or _UNTIMED.match(line):
+            host, line = found["host"] or host, line[found.end() :]
+        logs.setdefault(host, []).append(f"{stamp} - {line}\n")
     for name, lines in logs.items():
-        yield Answers(name, log="\n".join((*lines, "")))
+        yield Answers(name, log="".join(lines))
 
 
 def pasted_log(text: str, now: float) -> Log:
     """The fact for all lines of one host. Times are as the lines have them, whatever their zone."""
     wanted = {one.clue: 0 for kind in causes().values() for one in kind.wordings}
-    every = in_text(text, {**wanted, **clues()}, now, 0)
-    records = [one for one in every if not one.program or _OURS.match(one.line)]
+    records = [
+        one if one.program else one._replace(line=one.line.partition(" - ")[2])
+        for one in in_text(text, {**wanted, **clues()}, now, 0)
+        if not one.program or _OURS.match(one.line)
+    ]
     found = tuple(events(ORIGIN, records, 0))
     end = max((one.time for one in records), default=0) or now
     log = Log(read=(ORIGIN,), now=end, events=found, running=False, pasted=True)
     return log.summarized()._replace(complaints=complaints(records, found))
-
-
-def _joined(stamp: str, message: str) -> str:
-    return f"{stamp} - {message}" if stamp else message
 
 
 def _stamp(found: re.Match[str]) -> str:
@@ -101,7 +96,7 @@ def _stamp(found: re.Match[str]) -> str:
         return f"{_MONTHS.get(month, month)} {found['date']}"
     if found["unix"]:
         return time.strftime("%Y-%m-%dT%H:%M:%S+0000", time.gmtime(int(found["unix"])))
-    return f"{found['day'].replace('/', '-')}T{found['clock']}+0000" if found["day"] else ""
+    return f"{found['day'].replace('/', '-')}T{found['clock']}+0000" if found["day"] else _NO_TIME
 
 
 def _from_json(line: str) -> str:

@@ -1,0 +1,147 @@
+"""Pasted log lines, from the text to the order of the causes."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from hadoctor.pasted.part import Part
+from hadoctor.pasted.readers.log import by_host, pasted_log
+from tests.patience import ends
+
+HEALTHY = Path(__file__).parents[2] / "fixtures/logs/clean-stop-and-start.journal"
+TOKEN = "[TOTEM ] A processor failed, forming new configuration: token timed out (4300ms), waiting"
+FENCED = "crit: We were allegedly just fenced by b for b!"
+
+
+@pytest.fixture
+def diagnosed(cli):
+    def run(*lines):
+        """Each is the minutes and seconds, the host and the message."""
+        Path("log.txt").write_text("".join(f"Feb 11 08:{line}\n" for line in lines))
+        return json.loads(cli("diagnose log.txt --format json").out)["findings"]
+
+    return run
+
+
+def roots(findings):
+    return [one["message"] for one in findings if not one.get("follows_from")]
+
+
+def read(text):
+    logs = {one.node: pasted_log(one.log, 1.8e9) for one in by_host(Part(text))}
+    return {node: [one.kind for one in log.complaints] for node, log in logs.items()}
+
+
+@pytest.mark.parametrize(
+    ("line", "host"),
+    [
+        (f"Feb  1 08:00:01 a crmd[7]: {FENCED}", "a"),
+        (f"Feb 01 08:00:01.123456 a pacemaker-controld[7]: {FENCED}", "a"),
+        (f"Okt 01 08:00:01 a crmd[7]: {FENCED}", "a"),
+        (f"10月 01 08:00:01 a crmd[7]: {FENCED}", "a"),
+        (f"2021-02-01T08:00:01.123456+01:00 a crmd[7]: {FENCED}", "a"),
+        (f"Mon 2021-02-01 08:00:01 CET a pacemaker.service[7]: {FENCED}", "a"),
+        (f"1612166401.123456 a crmd[7]: {FENCED}", "a"),
+        (f"[ 3758.170642] a crmd[7]: {FENCED}", "a"),
+        (f"Feb 01 08:00:01 [7] a.example       crmd: {FENCED}", "a.example"),
+        (f"Feb 01 08:00:01.568 a pacemaker-controld  [7] (notify) \t{FENCED}", "a"),
+        (f"/var/log/messages:Feb  1 08:00:01 a crmd[7]: {FENCED}", "a"),
+        (json.dumps({"__REALTIME_TIMESTAMP": "1612166401000000", "_HOSTNAME": "a", "MESSAGE": FENCED}), "a"),
+        (f"a crmd[7]: {FENCED}", "a"),
+        (f"crmd[7]: {FENCED}", ""),
+        (FENCED, ""),
+    ],
+)  # fmt: skip
+def test_formats(line, host):
+    assert read(line) == {host: ["fenced-but-back"]}
+
+
+def test_dmesg_has_no_host():
+    line = "[ 3758.170642] block drbd0: Split-Brain detected but unresolved, dropping connection!"
+    assert read(line) == {"": ["drbd-split-brain"]}
+
+
+def test_a_clean_stop_and_start_give_nothing():
+    assert read(HEALTHY.read_text()) == {"node1": []}
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "a sshd[1]: error: kex_exchange_identification: Connection closed",
+        "a Filesystem(fs)[1]: WARNING: Couldn't find device [/dev/drbd0]. Expected /dev/??? to exist",
+        "a pmxcfs[1]: [quorum] crit: quorum_initialize failed: 2",
+        "a corosync[1]: [MAIN  ] parse error in config: No interfaces defined\n"
+        "a corosync[2]: [MAIN  ] Completed service synchronization, ready to provide service.",
+        "a corosync[1]: [TOTEM ] A new membership (1.8a) was formed. Members left: 2\n"
+        "a corosync[1]: [KNET  ] link: host: 2 link: 0 is down",
+    ],
+)
+def test_what_is_harmless_or_over_gives_nothing(text):
+    assert read(text) == {"a": []}
+
+
+def test_the_reason_comes_before_the_shutdown(diagnosed):
+    reason, shutdown = diagnosed(
+        "00:01 a crmd[7]: emerg: Shutting down: stonith-watchdog-timeout (10) too short (must be >15000ms)",
+        "00:01 a pacemakerd[5]: warning: Shutting cluster down because crmd[7] had fatal failure",
+    )
+    assert "SBD_WATCHDOG_TIMEOUT (15 s)" in reason["message"]
+    assert "twice that, 30 s" in json.dumps(reason)
+    assert shutdown["follows_from"] == "RUN300"
+
+
+def test_the_period_is_that_of_the_lines(diagnosed):
+    (found,) = diagnosed(f"00:00 a corosync[1]: {TOKEN}", f"50:00 a corosync[1]: {TOKEN}")
+    assert (found["code"], found["severity"]) == ("RUN036", "warning")
+    assert found["message"].endswith("the default for 4 nodes (logged 2 times in 50 min)")
+
+
+def test_lost_links_explain_the_reset_by_the_watchdog(diagnosed):
+    found = diagnosed(
+        "00:01 a corosync[1]: [KNET  ] link: host: 2 link: 0 is down",
+        "00:01 a corosync[1]: [KNET  ] link: host: 3 link: 0 is down",
+        "00:08 a pmxcfs[2]: [status] notice: node lost quorum",
+        "01:02 a watchdog-mux[3]: client watchdog expired - disable watchdog updates",
+    )
+    assert roots(found) == [
+        "this node lost link 0 to the nodes with IDs 2 and 3, and then its quorum"
+    ]
+    assert any("HA watchdog" in one["message"] for one in found)
+
+
+def test_a_pause_explains_what_the_other_node_logs(diagnosed):
+    found = diagnosed(
+        f"00:04 a corosync[1]: {TOKEN}",
+        "00:09 b corosync[1]: [MAIN  ] Corosync main process was not scheduled for 9100.2 ms",
+    )
+    assert roots(found) == ["corosync got no CPU time for 9.1 s"]
+
+
+def test_the_first_unknown_error_is_the_lead(diagnosed):
+    found = diagnosed(
+        "00:01 a crmd[7]: error: Could not frob, password=hunter2",
+        "00:01 a crmd[7]: error: Could not recover from internal error",
+        "00:02 a pacemakerd[5]: warning: Shutting cluster down because crmd[7] had fatal failure",
+    )
+    (lead,) = roots(found)
+    assert lead.startswith("the best lead is this error: Could not frob")
+    assert "hunter2" not in json.dumps(found)
+
+
+def test_a_failed_action_quotes_the_last_error_of_its_agent(diagnosed):
+    (found,) = diagnosed(
+        "00:01 a Shop(app)[9]: ERROR: retrying",
+        "00:02 a Shop(app)[9]: ERROR: the licence has expired",
+        "00:02 a crmd[7]: notice: Result of start operation for app on a: 1 (unknown error)",
+    )
+    assert found["message"] == "the start of 'app' failed on a: unknown error"
+    assert "the licence has expired" in json.dumps(found)
+
+
+@pytest.mark.parametrize("piece", ["a", "a ", "a(", "1", " ", "[1] ", "crmd ", "error: ", "a.log:"])
+def test_hostile_lines_end(piece):
+    with ends():
+        for start in ("", "Feb 11 08:00:01 ", "crmd: error: "):
+            read(f"{start}{piece * 50_000}\n" * 3)
