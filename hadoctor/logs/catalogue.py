@@ -46,6 +46,7 @@ class Kind(NamedTuple):
     until: str = ""
     then: str = ""
     unless: str = ""
+    warns: bool = False
     owned: bool = False
 
     @property

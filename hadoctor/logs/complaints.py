@@ -23,7 +23,7 @@ _NO_ERROR = r"\)(?:\[\d+\])?:\s.{0,30}?\b(?:DEBUG|INFO|NOTICE|WARNING): "
 """Agents use the same words when a missing device is expected, as in a probe."""
 _RESOURCE = (
     r"\b\w{1,40}\(([\w.-]{1,200})(?::\d+)?\)(?:\[\d+\])?:\s"
-    r"|(?<![\w.-])([\w.-]{1,200})_(?:start|stop|monitor|promote|demote)_\d+[:\[]"
+    r"|(?<![\w.-])([\w.-]{1,200})_(?:start|stop|monitor|promote|demote)_\d+(?::\d+:stderr|\[)"
     r"|\boperation for ([\w.-]{1,200})(?::\d+)? on "
     r"|\b(?:start|stop|monitor|probe|promote|demote) of ([\w.-]{1,200})(?::\d+)? on "
 )
@@ -61,6 +61,9 @@ def complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple[Comp
         if kind.says and not (over or expected or alone):
             subject = one.values.get("resource") or one.values.get("target", "")
             groups.setdefault((one.kind, subject), []).append(one)
+    # Of the lines that repeat what an agent said, only some name its resource.
+    named = {name for name, subject in groups if subject}
+    groups = {key: some for key, some in groups.items() if key[1] or key[0] not in named}
     made = (_complaint(every[name], some) for (name, _), some in groups.items())
     return tuple(one for one in made if one.times >= every[one.kind].enough)
 
@@ -75,7 +78,9 @@ def _causes(records: Iterable[Record]) -> Iterator[Event]:
 
 def _read(line: str) -> Event | None:
     # Masking is slow, so only lines that match are masked, and then read again.
-    for _ in () if re.search(_NO_ERROR, line) else matching(line):
+    for first, _ in matching(line):
+        if re.search(_NO_ERROR, line) and not first.warns:
+            break
         safe = quotable(line, len(line)).strip()
         for kind, values in matching(safe):
             if named := re.search(_RESOURCE, safe):

@@ -140,6 +140,16 @@ def test_a_failed_action_quotes_the_last_error_of_its_agent(diagnosed):
     assert "the licence has expired" in json.dumps(found)
 
 
+def test_three_copies_of_an_exit_reason_are_one_finding(diagnosed):
+    said = "Couldn't find device [/dev/sdx]. Expected /dev/??? to exist"
+    (found,) = diagnosed(
+        f"00:01 a Filesystem(fs)[9]: ERROR: {said}",
+        f"00:01 a lrmd[6]: notice: fs_start_0:9:stderr [ ocf-exit-reason:{said} ]",
+        f"00:01 a crmd[7]: notice: a-fs_start_0:25 [ ocf-exit-reason:{said}\\n ]",
+    )
+    assert found["message"] == "the device /dev/sdx does not exist on that node"
+
+
 @pytest.mark.parametrize("piece", ["a", "a ", "a(", "1", " ", "[1] ", "crmd ", "error: ", "a.log:"])
 def test_hostile_lines_end(piece):
     with ends():
