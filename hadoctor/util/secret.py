@@ -32,8 +32,11 @@ _QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
 _WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
 _BLANKS = rb"(?:[ \t]|\\\r?\n)*"
 _REST = rb"(?:[^\\\r\n]|\\\r?\n?)*"
-_NEXT = rb"[\"']?\$?[\w.-]+=[^\s=]|(?:op|meta|params|utilization|operations)\s|[\r\n]|\Z"
-"""What can follow a parameter in crm text."""
+_NEXT = (
+    rb"[\"']?\$?[\w.-]+=[^\s=]|(?:op|meta|params|utilization|operations|clone|promotable)\s"
+    rb"|--(?:force|group|disabled|wait|no-default-ops)\b|&& |\|\| |[\r\n]|\Z"
+)
+"""What can follow a parameter in crm text or a pcs command."""
 _LONG = 30
 _WRAPPED = rb"(?:\r?\n {8,99}[^\s=:]+=*(?=\r?\n|\Z))*"
 """On a terminal, pcs breaks a word that is too long for one line, and indents the rest."""
@@ -84,12 +87,50 @@ def secrets(text: bytes) -> list[tuple[int, int]]:
     """The start and end of all that people must not see, in order. In a damaged line, that is
     everything that may belong to the secret."""
     found: list[tuple[int, int]] = []
-    for start, end in sorted((*keys(text), *values(text, _damaged_value))):
+    places = [*keys(text), *values(text, _damaged_value), *_by_position(text)]
+    for start, end in sorted((*places, *_of_variables(text, places))):
         if found and start <= found[-1][1]:
             found[-1] = found[-1][0], max(end, found[-1][1])
         elif start < end:
             found.append((start, end))
     return found
+
+
+def _by_position(text: bytes) -> Iterator[tuple[int, int]]:
+    """Passwords without a name before them: the option -p of pcs, and the input of passwd."""
+    if b"auth" in text:
+        # In YAML, the options may be on further lines without a backslash.
+        auth = rb"(?:host |cluster |local-) {0,9}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (_REST, _REST)
+        for command in re.finditer(auth, text):
+            option = re.compile(rb"\s-p" + _BLANKS).search(text, *command.span())
+            if option:
+                yield option.end(), _words_end(text, option.end(), listed=False)
+    if b"passwd" in text:
+        piped = rb"\b(?:echo|printf) ([^\n]{1,200}?) ?\| ?(?:(?:sudo|ssh) [^|\n]{0,60}?)?"
+        program = rb"(?:/[a-z/]{1,12}/)?(?:ch)?passwd\b"
+        for pattern in (piped + program, rb"passwd [^<\n]{0,60}<<< ?([^\r\n]+)"):
+            yield from (one.span(1) for one in re.finditer(pattern, text))
+
+
+def _of_variables(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
+    """The values of the variables that these secrets come from, in a script or a playbook."""
+    # `token` is usually corosync's timeout, and a variable for an API's token is named after it.
+    waiting = [one for one in places if b"token" not in text[max(0, one[0] - 8) : one[0]]]
+    if not waiting or (b"$" not in text and b"{{" not in text):
+        return
+    use = re.compile(rb"(?:\$\{?|\{\{ ?(?:item\.)?)([A-Za-z_]\w*)")
+    assigned: dict[bytes, list[tuple[int, int]]] = {}
+    # The value in YAML is only looked at, as it may contain further assignments.
+    for one in re.finditer(rb"\b(\w+)(?:=(%s)|: +(?=([^\r\n]{1,200})))" % _WORD, text):
+        assigned.setdefault(one[1], []).append(one.span(2) if one[2] else one.span(3))
+    while waiting and assigned:
+        start, end = waiting.pop()
+        # A blank ends the secret in `passwd={{ name }}`.
+        end += 100 if text.endswith(b"{{", start, end) else 0
+        for name in use.findall(text, start, end):
+            found = assigned.pop(name, [])
+            waiting += found
+            yield from found
 
 
 def masked(text: bytes) -> bytes:
@@ -224,9 +265,11 @@ def _statement(name: re.Match[bytes]) -> bytes:
 
 
 def _in_parameters(name: re.Match[bytes]) -> bool:
-    """Whether a name is among the parameters of a resource, in crm text or the output of pcs."""
+    """Whether a name is among the parameters of a resource, in crm text, or a command or the output of
+    pcs."""
     before = _statement(name)
-    signs = (rb"params\s", b"stonith:", rb"primitive +\S{1,99} +\S", rb"(?:Attributes|Options): ")
+    created = rb"(?:primitive|(?:stonith|resource) (?:create|update)) +\S{1,99} +\S"
+    signs = (rb"params\s", b"stonith:", created, rb"(?:Attributes|Options): ")
     return any(re.search(one, before) for one in signs)
 
 
@@ -240,6 +283,10 @@ def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
         # As in an INI or YAML file.
         at = _past(rb"[ \t]*[:=][ \t]*", text, name.end())
         if at > name.end() and not before.strip(b" \t#"):
+            return at, _past(rb"[^\r\n]*", text, at)
+        # As in the variables of the role ha_cluster.
+        at = _past(rb"[\"']?,?\s+value: +", text, name.end())
+        if at > name.end() and before.rstrip(b"\"' ").endswith(b"name:"):
             return at, _past(rb"[^\r\n]*", text, at)
     # Among parameters, a name without '=' is a mistake, and the secret follows.
     outside = before.rstrip(b"\"'\\")
