@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from hadoctor.engine import page
 from hadoctor.engine.registry import rule_of
+from hadoctor.inputs.embedded import container, has_markup
 from hadoctor.inputs.language import CIB, CONF, CRM, too_large
-from hadoctor.lsp.cursor import cib, corosync, crm
+from hadoctor.lsp.cursor import cib, corosync, crm, pcs
 from hadoctor.lsp.cursor.slot import Slot
 from hadoctor.lsp.diagnostics import Diagnostic, setup_of
 from hadoctor.lsp.document import Document
@@ -57,7 +58,12 @@ def completions(document: Document, offset: int) -> list[Json]:
 
 
 def _slot(document: Document, offset: int) -> Slot | None:
-    if document.language not in _FINDERS or too_large(document.language, document.data):
+    language, source = document.language, document.source
+    if not language or too_large(language, document.data):
         return None
     setup, _ = setup_of(document)
-    return _FINDERS[document.language](document.source, offset, setup.targets)
+    # A script or document may have pcs commands after another kind of configuration.
+    slot = pcs.slot_at(source, offset, setup.targets) if container(source) else None
+    if slot or language not in _FINDERS or has_markup(source):
+        return slot
+    return _FINDERS[language](source, offset, setup.targets)

@@ -8,7 +8,8 @@ from hadoctor.lsp.assistance import completions, hover
 from hadoctor.lsp.document import Document
 from tests.lsp.client import edited
 
-CONF, CRM, CIB = "corosync.conf", "a.crm", "cib.xml"
+CONF, CRM, CIB, PCS = "corosync.conf", "a.crm", "cib.xml", "a.pcs"
+CREATE = "pcs resource create a IPaddr2"
 RESOURCES = "<cib><configuration>\n<resources>"
 VIP = RESOURCES + '<primitive id="a" class="ocf" provider="heartbeat" type="IPaddr2">\n'
 OFFERS = [
@@ -34,6 +35,16 @@ OFFERS = [
     (CRM, "node 1: n1\nprimitive a Dummy\nlocation l a 100: |", "n1", "a"),
     (CRM, "clone c a meta |", "clone-max", "timeout"),
     (CRM, "property |", "no-quorum-policy", "dc-version"),
+    (PCS, "pcs resource create a ocf:he|", "ocf:heartbeat:IPaddr2", "stonith:fence_sbd"),
+    (PCS, "pcs -f a.xml stonith create f |", "fence_sbd", "ocf:heartbeat:IPaddr2"),
+    (PCS, "pcs stonith create f fence_ipmilan |", "pcmk_host_list", "clone"),
+    (PCS, f"{CREATE} --group op \\\r\n  |", "cidr_netmask", "target-role"),
+    (PCS, f"{CREATE} op |", "monitor", "ip"),
+    (PCS, f"{CREATE} meta 'target-role=|", "Stopped", "true"),
+    (PCS, f"{CREATE} clone |", "clone-max", "ip"),
+    (PCS, f"{CREATE}\npcs resource update a |", "ip", "target-role"),
+    ("a.sh", f"#!/bin/sh\n{CREATE}\nsudo pcs property set |", "no-quorum-policy", "ip"),
+    ("a.md", f"```\n$ {CREATE}\n$ pcs resource op defaults |\n```\n", "timeout", "ip"),
     (CIB, RESOURCES + "<!-- <group> --><|", "clone", "nvpair"),
     (CIB, RESOURCES + '<primitive id="a" |', "class", "id"),
     (CIB, RESOURCES + '<primitive type="|" class="stonith"/>', "fence_sbd", "IPaddr2"),
@@ -84,6 +95,8 @@ def test_completion_follows_the_target(tmp_path, release, known):
         (CRM, "primitive a IPa|ddr2", "ocf:heartbeat:IPaddr2"),
         (CRM, "primitive a IPaddr2 op start time|out=1", "op.timeout"),
         (CRM, "clone c a meta target-role=St|opped", "meta.target-role"),
+        (PCS, CREATE.replace("IPa", "IPa|"), "ocf:heartbeat:IPaddr2"),
+        (PCS, f"{CREATE} n|ic=eth0", "nic"),
         (CIB, VIP.replace("IPa", "IPa|"), "ocf:heartbeat:IPaddr2"),
         (CIB, VIP + '<operations><op time|out="1"/>', "op.timeout"),
         (CIB, VIP + '<instance_attributes><nvpair name="n|ic"/>', "nic"),
@@ -101,6 +114,9 @@ def test_hover(name, text, title):
         (CRM, "# primitive a \\\n IPa|ddr2"),
         (CIB, VIP + '<!-- <op time|out="1"/> -->'),
         ("pom.xml", "<project><|"),
+        (PCS, f"{CREATE} # n|ic"),
+        ("a.sh", f"#!/bin/sh\n{CREATE} && echo n|ic"),
+        ("a.md", "```\nprimitive a Dummy\nprimitive b Dummy\n```\nproperty |"),
     ],
 )
 def test_nothing_in_comments_and_other_files(name, text):

@@ -11,6 +11,7 @@ from tests.lsp.client import COMMAND, CONF, FIXTURES, PATIENCE, Client, edited, 
 pytestmark = pytest.mark.slow
 
 CRM = 'primitive vip IPaddr2 description="😀é" params ip=10.0.0.9 cidr_netmsk=24\n'
+PCS = "pcs resource create vip IPaddr2 ip=192.0.2.9 cidr_netmsk=24\n"
 CIB = """<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration>
 <crm_config><cluster_property_set id="cib-bootstrap-options">
 <!-- 😀 --><nvpair id="p" name="no-quorum-polcy" value="stop"/>
@@ -49,8 +50,11 @@ def fixed(text, action):
         ("corosync.conf", (FIXTURES / "tutorial" / "corosync.conf").read_text()),
         ("a b.crm", CRM),
         ("cib.xml", CIB),
+        ("a.pcs", PCS),
+        ("a.sh", f"#!/bin/sh\necho 😀; sudo {PCS}"),
+        ("a.md", f"# Guide\n\n```console\n$ {PCS}```\n"),
     ],
-    ids=["conf", "tutorial", "crm", "cib"],
+    ids=["conf", "tutorial", "crm", "cib", "pcs", "script", "document"],
 )
 def test_findings_and_fixes_are_those_of_the_report(client, tmp_path, name, text, line_end):
     file, text = tmp_path / name, text.replace("\n", line_end)
@@ -69,6 +73,17 @@ def test_findings_and_fixes_are_those_of_the_report(client, tmp_path, name, text
         for fix in fixes
         if (kind := fix.applicability.value) != "guided"
     )
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("a.sh", "#!/bin/sh\napt install pcs\npcs status\n"),
+        ("a.md", "# Notes\n\nWe use pcs and crm here.\n\n```sh\nmake test\n```\n"),
+    ],
+)
+def test_silence_in_scripts_and_documents_without_a_configuration(client, tmp_path, name, text):
+    assert client.open(tmp_path / name, text) == []
 
 
 def test_findings_follow_the_changes_and_end_with_the_file(client, tmp_path):

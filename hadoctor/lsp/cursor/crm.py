@@ -73,10 +73,7 @@ def slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     part = next((word for word in reversed(before[2:]) if word in parts), before[0])
     vocabulary = _vocabulary(text, before, part, targets.pacemaker)
     if begun:
-        name, equals, value = begun.partition("=")
-        if not equals:
-            return None
-        return slot.offering((), vocabulary.page(name)) if value else vocabulary.value(slot, name)
+        return vocabulary.within(slot, begun)
     if tag in CONTAINERS | CONSTRAINTS and part in (before[0], "primitive"):
         pattern = _NODE if tag == "rsc_location" and len(before) > 2 else _RESOURCE
         ids = (one for one in re.findall(pattern, text, re.ASCII) if one not in before)

@@ -1,4 +1,4 @@
-"""The names and values that crm text and CIB XML have in common."""
+"""The names and values that crm text, pcs commands and CIB XML have in common."""
 
 from __future__ import annotations
 
@@ -56,6 +56,13 @@ class Vocabulary(NamedTuple):
         elif option := self._option(name):
             words = BOOLEANS if option.type is Type.BOOLEAN else option.words
         return slot.offering(choices(words), self.page(name))
+
+    def within(self, slot: Slot, begun: str) -> Slot | None:
+        """`begun`: the part of NAME=VALUE before the slot."""
+        name, equals, value = begun.partition("=")
+        if not equals:
+            return None
+        return slot.offering((), self.page(name)) if value else self.value(slot, name)
 
     def page(self, name: str) -> str:
         if self.agent and (parameter := self.agent.parameters.get(name)):

@@ -56,7 +56,7 @@ def settings(words: Sequence[Word]) -> Settings:
 def agent_named(word: Word) -> Attributes:
     """Class, provider and type. pcs looks for a type alone among the installed agents."""
     if ":" not in word.text:
-        provider, type_ = _ocf_agents().get(word.text.lower(), ("heartbeat", word.text))
+        provider, type_ = ocf_agent(word.text)
         return {"class": "ocf", "provider": provider, "type": word.with_text(type_)}
     found = _AGENT.fullmatch(word.text)
     if found is None:
@@ -70,6 +70,11 @@ def agent_named(word: Word) -> Attributes:
 
     first = 1 if found[1] else 4
     return {"class": part(first), "provider": part(first + 1), "type": part(first + 2)}
+
+
+def ocf_agent(name: str) -> tuple[str, str]:
+    """Provider and type for a type alone."""
+    return _ocf_agents().get(name.lower(), ("heartbeat", name))
 
 
 @cache
