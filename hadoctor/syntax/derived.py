@@ -9,8 +9,10 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_left, bisect_right
+from collections import Counter
 from collections.abc import Iterable
-from itertools import accumulate
+from functools import cached_property
+from itertools import accumulate, compress
 from typing import NamedTuple
 
 from hadoctor.finding import Edit, Finding, guided
@@ -81,6 +83,17 @@ class Derived(Source):
         same = self.base.data[span.start : span.end] == self.data[start:end]
         return Edit(span, edit.text) if same and all(self._copied[first : last + 1]) else None
 
+    @cached_property
+    def _copies(self) -> tuple[list[int], list[int]]:
+        copied = list(compress(self._pieces, self._copied))
+        return sorted(one.start for one in copied), sorted(one.end for one in copied)
+
+    def uses(self, at: Span) -> int:
+        """How often this text has a word of the base. A loop or a function repeats its words."""
+        starts, ends = self._copies
+        byte = at.start if at.end > at.start else at.start - 1
+        return bisect_right(starts, byte) - bisect_right(ends, byte)
+
 
 def origin(span: Span) -> Span:
     """The same place in the user's file."""
@@ -95,19 +108,28 @@ def changes_words(edit: Edit) -> bool:
     return bool(edit.text and re.fullmatch(r"[\w .:=/-]+", edit.span.text + edit.text, re.ASCII))
 
 
-def _edit_of_file(edit: Edit) -> Edit | None:
-    moved: Edit | None = edit
-    while moved and isinstance(source := moved.span.source, Derived):
-        moved = source.edit_of_base(moved) if changes_words(moved) else None
-    return moved
+def _edits_of_file(edits: Iterable[Edit]) -> tuple[Edit, ...]:
+    """Empty if one is impossible. A word that stands for several must change in all of them."""
+    made: Counter[Edit] = Counter()
+    needed: dict[Edit, int] = {}
+    for edit in edits:
+        uses = 1
+        while isinstance(source := edit.span.source, Derived):
+            moved = source.edit_of_base(edit) if changes_words(edit) else None
+            if moved is None:
+                return ()
+            edit, uses = moved, uses * source.uses(moved.span)
+        made[edit] += 1
+        needed[edit] = uses
+    return tuple(made) if all(made[edit] >= uses for edit, uses in needed.items()) else ()
 
 
 def relocated(finding: Finding) -> Finding:
     """The finding at its places in the user's files. A fix that cannot be made there keeps its title."""
     fix = finding.fix
     if fix and fix.edits:
-        edits = tuple(filter(None, map(_edit_of_file, fix.edits)))
-        fix = fix._replace(edits=edits) if len(edits) == len(fix.edits) else guided(fix.title)
+        edits = _edits_of_file(fix.edits)
+        fix = fix._replace(edits=edits) if edits else guided(fix.title)
     return finding._replace(
         at=origin(finding.at),
         notes=tuple(note._replace(at=origin(note.at)) for note in finding.notes),
