@@ -8,7 +8,8 @@ from typing import Any, NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.subject import Input, Subject
+from hadoctor.facts.subject import Input, Subject, with_parts
+from hadoctor.facts.template import Template
 from hadoctor.generate.read import CLUSTER, MOST_VERSION
 from hadoctor.generate.read_addresses import ID
 from hadoctor.generate.start_resources import resources
@@ -41,7 +42,8 @@ def start_from(subjects: Iterable[Subject | Input]) -> Start | str:
     pacemaker: Pacemaker | None = None
     facts = Facts({})
     unused: list[str] = []
-    for subject in subjects:
+    templates: list[str] = []
+    for subject in with_parts(subjects):
         if isinstance(subject, Input):
             unused.append(f"{subject.path}: {subject.error}")
             continue
@@ -54,8 +56,11 @@ def start_from(subjects: Iterable[Subject | Input]) -> Start | str:
         cib = subject.facts.get(Pacemaker)
         if pacemaker is None and isinstance(cib, Pacemaker):
             pacemaker = cib
+        if isinstance(subject.facts.get(Template), Template):
+            templates.append(f"{subject.input.path}: it has placeholders, whose values are unknown")
+    unused += dict.fromkeys(templates)
     if corosync is None:
-        return "no corosync.conf with a nodelist found"
+        return "; ".join(("no corosync.conf with a nodelist found", *dict.fromkeys(templates)))
     lost: list[str] = []
     data: dict[str, Any] = {"cluster": {"name": _name(corosync, lost)}}
     before = corosync.number("totem.config_version") or 0
