@@ -52,9 +52,10 @@ from hadoctor.source import Span
 MOST = 500
 """So many names are compared with those that Pacemaker knows."""
 LISTS = {
-    Place.RESOURCE: "a meta attribute of resources: it belongs in rsc_defaults",
-    Place.OPERATION: "an option of operations: it belongs in op_defaults",
+    Place.RESOURCE: ("a meta attribute of resources", "rsc_defaults", "'pcs resource defaults'"),
+    Place.OPERATION: ("an option of operations", "op_defaults", "'pcs resource op defaults'"),
 }
+"""What an option is, and where it belongs: in the CIB, and for users of pcs."""
 
 
 @rule("PCM002", severity=Severity.WARNING)
@@ -97,7 +98,7 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         own = id(setting.set) not in usual
         if meant and (not own or _plain(name) == meant):
             message, severity = f"unknown cluster property '{name}'{did_you_mean(meant)}", None
-        elif not own and (place := _elsewhere(name)):
+        elif not own and (place := _elsewhere(name, file.notation)):
             message, severity = f"'{name}' is not a cluster property but {place}", None
         elif not own and "_" not in name:
             message, severity = f"unknown cluster property '{name}'", Severity.INFO
@@ -124,8 +125,10 @@ def _plain(name: str) -> str:
     return name.lower().replace("_", "-")
 
 
-def _elsewhere(name: str) -> str | None:
-    return next((LISTS[place] for place in elsewhere(name) if place in LISTS), None)
+def _elsewhere(name: str, notation: str) -> str | None:
+    for what, section, command in (LISTS[place] for place in elsewhere(name) if place in LISTS):
+        return f"{what}: it belongs in {command if notation.startswith('pcs') else section}"
+    return None
 
 
 def _fix(pacemaker: Pacemaker, setting: Setting, meant: str | None) -> Fix | None:

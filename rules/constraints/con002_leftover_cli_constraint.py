@@ -60,9 +60,10 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
         member = next(location.members(), None)
         name = member.name if member is not None else location.pattern or "?"
         ends = any(one.tag == "date_expression" for rule_ in location.rules for one in rule_.walk())
-        from hadoctor.facts.node.shell import shell_of  # most checks never need it
+        from hadoctor.facts.node.shell import Shell, shell_of  # most checks never need it
 
-        command = shell_of(identity).clear(name)
+        pcs = isinstance(identity, Unknown) and pacemaker.notation.startswith("pcs")
+        command = (Shell.PCS if pcs else shell_of(identity)).clear(name)
         yield Finding(
             f"leftover move constraint '{location.id}' {_does(location)}"
             + (" until its end date" if ends else ""),

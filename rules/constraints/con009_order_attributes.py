@@ -62,9 +62,7 @@ def order_attributes(pacemaker: Pacemaker) -> Findings:
             zero, negative = order.mode == "Optional", number.startswith("-")
             if (zero and order.symmetrical) or (negative and not zero):
                 found.setdefault(order.mode, []).append((order, at))
-            elif (
-                pacemaker.notation == "cib"
-            ):  # In crm text, a score is another way to write the kind.
+            elif pacemaker.notation != "crm":  # There, a score is another way to write the kind.
                 found.setdefault("", []).append((order, at))
         if order.mode == "Serialize" and _true(order.element.get("symmetrical")):
             yield Finding(

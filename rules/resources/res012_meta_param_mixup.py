@@ -129,7 +129,7 @@ def _in_operations(resource: Resource) -> Iterator[Misplaced]:
 
 
 def _to_meta(resource: Resource, setting: Setting) -> Edit | None:
-    """Turns a list of parameters in crm text into meta attributes, if it has nothing else and the
+    """Turns a list of parameters in crm text or a pcs command into meta attributes, if it has nothing else and the
     resource has no other meta attributes yet."""
     around = setting.set
     pairs = list(around.all("nvpair"))
@@ -143,4 +143,8 @@ def _to_meta(resource: Resource, setting: Setting) -> Edit | None:
         return None
     if text.startswith("params ", around.start):
         return Edit(Span(around.source, around.start, around.start + len("params")), "meta")
-    return Edit(Span(around.source, pairs[0].start, pairs[0].start), "meta ")
+    # pcs sorts a list, and several commands can fill it.
+    first = min(pair.start for pair in pairs)
+    if around.end <= around.start and any(pair.end > around.head_end for pair in pairs):
+        return None
+    return Edit(Span(around.source, first, first), "meta ")

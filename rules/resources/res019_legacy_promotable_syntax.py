@@ -63,7 +63,8 @@ class Legacy(NamedTuple):
 @rule("RES019", severity=Severity.INFO)
 def legacy_promotable_syntax(pacemaker: EachResource, file: PacemakerFile) -> Findings:
     found = sorted(_legacy(pacemaker), key=lambda word: word.at.start)
-    if pacemaker.target.before("2.1"):  # It knows the roles only by their old names.
+    old_pcs = file.notation == "pcs" and file.targets.pcs.before("0.11")
+    if old_pcs or pacemaker.target.before("2.1"):  # Both store the roles with their old names.
         found = [word for word in found if word.new not in ROLES.values()]
     if not found:
         return
@@ -89,7 +90,7 @@ def _has_roles(file: PacemakerFile) -> bool:
 def _legacy(pacemaker: Pacemaker) -> Iterator[Legacy]:
     for resource in pacemaker.resources.values():
         if resource.kind == "master":
-            yield _master(resource)
+            yield _master(resource, pacemaker.notation)
         for one in resource.own_meta.sets:
             for pair in one.all("nvpair"):
                 yield from _meta(resource, pair)
@@ -100,13 +101,15 @@ def _legacy(pacemaker: Pacemaker) -> Iterator[Legacy]:
             yield from _roles(element)
 
 
-def _master(resource: Resource) -> Legacy:
+def _master(resource: Resource, notation: str) -> Legacy:
     element = resource.element
     source, text = element.source, element.source.text
     name = "ms" if text.startswith("ms", element.start) else "master"
     at = Span(source, element.start, element.start + len(name))
     if text.startswith("<", element.start):
         return Legacy(element.span, "<master>", "<clone>", (None,))
+    if notation != "crm":
+        return Legacy(element.span, "master", "promotable", (None,))
     edits: tuple[Edit | None, ...] = (Edit(at, "clone"),)
     setting = resource.own_meta.get("promotable")
     if setting is None:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 
 from hadoctor.finding import Edit
-from hadoctor.model.pacemaker.edits import is_xml, is_xml_file
+from hadoctor.model.pacemaker.edits import is_pcs, is_xml, is_xml_file
 from hadoctor.model.pacemaker.operations import Operation
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import Allowed
@@ -38,8 +38,14 @@ def add_operations(resource: Element, *new: New) -> Edit | None:
     ):
         return None
     source, last = resource.source, ops[-1] if ops else resource
+    if is_pcs(resource):
+        # Others are from the agent, or from a command that takes only one.
+        given = [op for op in ops if resource.start <= op.start < op.end <= resource.end]
+        if not given:
+            return None
+        last = max(given, key=lambda op: op.end)
     if last.end <= last.start:
-        return None  # pcs took it from the agent.
+        return None
     if is_xml(resource):
         if not is_xml_file(resource.source) or not _PLAIN.fullmatch(resource.id):
             return None

@@ -1,4 +1,4 @@
-"""Edits of Pacemaker configurations, in crm text and in XML.
+"""Edits of Pacemaker configurations, in crm text, pcs commands and XML.
 
 An edit is made from an element and its positions. It is None if that is impossible: the text does not
 contain the element, or it is XML inside crm text. `fix` then creates a fix that only describes the change.
@@ -154,7 +154,10 @@ def add_attribute(element: Element, name: str, value: str) -> Edit | None:
         return None
     source, text = element.source, element.source.text
     if not is_xml(element):
-        return Edit(Span(source, element.head_end, element.head_end), f" {name}={value}")
+        # Without this word, pcs would take it for an option of the last set.
+        bare = is_pcs(element) and element.first("resource_set") is not None
+        before = " setoptions" if bare and "setoptions" not in element.whole.text.split() else ""
+        return Edit(Span(source, element.head_end, element.head_end), f"{before} {name}={value}")
     if not is_xml_file(source):
         return None
     at = re.compile(r"<[^\s/>]+").match(text, element.start)
@@ -179,6 +182,11 @@ def _is_statement(element: Element) -> bool:
     first = text.rfind("\n", 0, element.start) + 1
     continued = text.endswith(("\\\n", "\\\r\n"), 0, first)
     return not text[first : element.start].strip(" \t") and not continued
+
+
+def is_pcs(element: Element) -> bool:
+    """Whether an element is a whole pcs command."""
+    return element.source.data.startswith(b"pcs", max(element.start, 0))
 
 
 def is_xml(element: Element) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import takewhile
 
-from hadoctor.model.pcs.arguments import NotUnderstoodError, pairs
+from hadoctor.model.pcs.arguments import NotUnderstoodError, implied, pairs
 from hadoctor.model.pcs.catalogue import unexpected
 from hadoctor.model.pcs.cib import RESOURCES, Cib, OldForm
 from hadoctor.model.pcs.commands import command
@@ -30,7 +30,7 @@ def order(cib: Cib, given: Invocation) -> None:
     options: dict[str, Word] = {}
     for word in rest:
         if word.text in _SYMMETRY:
-            options["symmetrical"] = word.with_text(_SYMMETRY[word.text])
+            options["symmetrical"] = implied("symmetrical", _SYMMETRY[word.text], word.at).value
         else:
             ((name, value, _),) = pairs([word])
             lower = name.text == "symmetrical"
