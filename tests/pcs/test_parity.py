@@ -90,7 +90,7 @@ def findings(texts, kind, targets):
         given = [from_bytes(NAMES[kind], texts[kind].encode(), targets)]
         given += (from_bytes("corosync.conf", one.source.data, targets) for one in commands.parts)
     report = run(given, RULES, targets)
-    assert not (report.broken or report.unreadable)
+    assert (report.broken, report.unreadable) == ((), ())
     own = (one for one in report.findings if one.code not in OF_COROSYNC)
     return Counter(f"{one.code} {one.severity.name}" for one in own)
 
