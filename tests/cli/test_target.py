@@ -140,7 +140,7 @@ def test_a_saved_node_keeps_the_releases_that_were_not_chosen():
     identity = Identity("n1")._replace(corosync="3.0.4", pacemaker="2.1.2")
     given = DEFAULTS.with_("pacemaker", "3.0").with_found({"crmsh": "5.0.0"}, "installed")
     found = installed(NodeSnapshot("n1", 0.0, {}, {Identity: identity}), given)
-    assert [one.words for one in found] == ["3.0.4", "3.0", "4.4"]
+    assert [one.words for one in found] == ["3.0.4", "3.0", "4.4", "0.11"]
 
 
 @pytest.mark.parametrize("status", [local_releases.DPKG_STATUS, "/nonexistent"])
