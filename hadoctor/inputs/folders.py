@@ -205,7 +205,8 @@ def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | U
     elif not any(sign in head for sign in _SIGNS) and not name.endswith(".txt"):
         return None
     else:
-        kind, why, *_ = language.recognise(name, head[:_HEAD])
+        # Here the content decides: corosync.conf.sh is a script.
+        kind, why, *_ = language.recognise(name.removeprefix(CONF), head[:_HEAD])
         if not kind:
             is_output = name.endswith(".txt") and foreign.printed(head.decode("latin-1"))
             return Unread(file, why) if is_output else None

@@ -107,7 +107,10 @@ def test_every_commit_checks_all_clusters(tmp_path: Path) -> None:
     for name in CLUSTERS:
         # Only the unchanged cluster.crm shows that this is a mistake.
         change(tmp_path / name / "corosync.conf", f"name: {name}3", f"name: {name}4")
-    expected = findings(run("hadoctor", "check", "--full", ".", cwd=tmp_path, code=1))
+    report = run("hadoctor", "check", "--full", ".", cwd=tmp_path, code=1)
+    counted, _, others = report.partition("these findings do not count:")
+    assert {place.partition("/")[0] for place, _ in findings(others)} == {"roles", "salt"}
+    expected = findings(counted)
     assert {place.partition("/")[0] for place, _ in expected} == set(CLUSTERS)
     git("commit", "--all", "--no-verify", "--message", "x", cwd=tmp_path)
     change(tmp_path / ".pre-commit-config.yaml", "--pre-commit", "--pre-commit --full")
