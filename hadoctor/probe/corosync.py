@@ -23,6 +23,7 @@ SECRETS = ("totem.key",)
 _LINE = re.compile(r"(\S+) \(\w+\) = ?(.*)")
 _KNET = re.compile(r"stats\.knet\.node(\d+)\.link(\d+)\.(\w+)")
 _VOTER = re.compile(r" *(\d+) +(\d+)(?: +([AVMNWR,]+)(?= ))?(?: .*)?")
+_MEMBERS = "Membership information"
 _RING = re.compile(r"(?:LINK|RING) ID (\d+)\b")
 PING = 0.8
 """Seconds between two pings of knet with corosync's default timeouts."""
@@ -67,17 +68,7 @@ def quorum(world: World) -> QuorumState | Unknown:
 
 
 def read_quorum(text: str) -> QuorumState | None:
-    values: dict[str, str] = {}
-    voters: list[Voter] = []
-    listed = False
-    for line in text.splitlines():
-        listed = listed or line.startswith("Membership information")
-        match = _VOTER.fullmatch(line) if listed else None
-        if match:
-            voters.append(Voter(number(match[1]), number(match[2]), match[3] or ""))
-        name, colon, value = line.partition(":")
-        if colon and not listed:
-            values[name.strip()] = value.strip()
+    values = _values(text.partition(_MEMBERS)[0])
     if "Quorate" not in values:
         return None
     needed, _, rest = values.get("Quorum", "").partition(" ")
@@ -92,8 +83,18 @@ def read_quorum(text: str) -> QuorumState | None:
         number(needed),
         "blocked" in rest,
         tuple(values.get("Flags", "").split()),
-        tuple(voters),
+        read_voters(text),
     )
+
+
+def read_voters(text: str) -> tuple[Voter, ...]:
+    rows = map(_VOTER.fullmatch, text.partition(_MEMBERS)[2].splitlines())
+    return tuple(Voter(number(row[1]), number(row[2]), row[3] or "") for row in rows if row)
+
+
+def _values(text: str) -> dict[str, str]:
+    pairs = (line.partition(":")[::2] for line in text.splitlines() if ":" in line)
+    return {name.strip(): value.strip() for name, value in pairs}
 
 
 def links(world: World) -> KnetLinks | Unknown:
@@ -233,8 +234,7 @@ def qdevice(world: World) -> QdeviceState | Unknown:
 
 
 def read_qdevice(text: str) -> QdeviceState:
-    pairs = (line.partition(":")[::2] for line in text.splitlines() if ":" in line)
-    values = {name.strip(): value.strip() for name, value in pairs}
+    values = _values(text)
     return QdeviceState(
         values.get("Model", ""),
         values.get("State", ""),

@@ -72,9 +72,11 @@ def _disk(device: dict[str, Any]) -> str:
 
 
 def _peer(one: dict[str, Any]) -> DrbdPeer:
+    states = (_word(d.get("replication-state")) for d in _objects(one.get("peer_devices")))
     return DrbdPeer(
         _word(one.get("name")),
-        _word(one.get("connection-state")),
+        # As in 8.4, which has a single state for both.
+        next((s for s in states if s.startswith("Sync")), _word(one.get("connection-state"))),
         _word(one.get("peer-role")),
         tuple(_word(d.get("peer-disk-state")) for d in _objects(one.get("peer_devices"))),
     )

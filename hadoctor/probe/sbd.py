@@ -19,6 +19,8 @@ MOST = 3
 """The maximum number of disks that sbd accepts."""
 LIMIT = 4.0
 """Timeout of a command in seconds; sbd itself waits 3 s for a block of a disk."""
+UNREADABLE = "it cannot be opened"
+BLANK = "it has no header of sbd for blocks of its size"
 _FIELD = re.compile(r"(UUID|Timeout \((\w+)\)) *: *(\S+)")
 
 
@@ -62,8 +64,8 @@ def _disk(world: World, device: str) -> SbdDisk | Unknown:
     if not ran.ok:
         # sbd writes the reason to the system log only.
         if "unreadable" in ran.err:
-            return SbdDisk(device, "it cannot be opened")
-        return SbdDisk(device, "it has no header of sbd for blocks of its size", blank=True)
+            return SbdDisk(device, UNREADABLE)
+        return SbdDisk(device, BLANK, blank=True)
     disk = read_dump(device, ran.out)
     ran = ask(optional(world), "sbd", "-d", device, "list", limit=LIMIT)
     return disk if isinstance(ran, Unknown) else disk._replace(slots=read_list(ran.out))

@@ -83,9 +83,13 @@ def _last_lines(world: World, service: Service) -> tuple[str, ...]:
     if not isinstance(found, Excerpt) or not found.records:
         return ()
     last = [one.line for one in found.records if one.time >= found.records[-1].time - LAST_MOMENT]
-    # Later complaints tend to be consequences of the first.
-    telling = [line for line in last if _COMPLAINT.search(line)][:LAST_WORDS] or last[-LAST_WORDS:]
-    return tuple(map(quotable, telling))
+    return telling(last)
+
+
+def telling(last: list[str]) -> tuple[str, ...]:
+    """The lines to quote. Later complaints tend to be consequences of the first."""
+    found = [line for line in last if _COMPLAINT.search(line)][:LAST_WORDS] or last[-LAST_WORDS:]
+    return tuple(map(quotable, found))
 
 
 def _failed(world: World, requires: list[str]) -> tuple[str, ...]:

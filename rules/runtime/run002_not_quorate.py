@@ -64,9 +64,10 @@ def not_quorate(
         return
     why = "the cluster starts no resources, and by default stops those that run"
     if isinstance(quorum, Unknown):
-        yield Finding(
-            "this node has no quorum", evidence("cibadmin --query", 'have-quorum="0"'), why=why
-        )
+        yield Finding("this node has no quorum", evidence(quorate.origin, quorate.line), why=why)
+        return
+    if not (quorum.expected and quorum.total and quorum.quorum) and not quorum.voters:
+        yield Finding("this node has no quorum", evidence(COMMAND, "Quorate: No"), why=why)
         return
     known = RunningMap({}) if isinstance(running, Unknown) else running
     first, *others = _reasons(quorum, known, device)
@@ -92,14 +93,14 @@ def _reasons(
         yield f"it has just started and waits until it has seen all nodes (wait_for_all){who}"
     else:
         plain = not {"Qdevice", "AutoTieBreaker", "2Node"} & {*quorum.flags}
-        both = plain and len(running.nodes) == quorum.expected == quorum.quorum == 2
+        both = plain and (len(running.nodes) or 2) == quorum.expected == quorum.quorum == 2
         why = ", as there is neither two_node nor a quorum device" if both else ""
         yield f"it has {quorum.total} of {quorum.expected} votes and needs {quorum.quorum}{why}{who}"
     if "Qdevice" not in quorum.flags:
         listed = sum(node.votes for node in running.nodes)
         if running.nodes and quorum.expected > listed:
             yield f"{quorum.expected} votes are expected, but the nodes in the nodelist have only {listed}"
-    elif not any(voter.nodeid == 0 and voter.votes for voter in quorum.voters):
+    elif quorum.voters and not any(voter.nodeid == 0 and voter.votes for voter in quorum.voters):
         if isinstance(device, Unknown) or not device.state:
             yield "the quorum device gives no vote"
         elif device.out_of_reach:

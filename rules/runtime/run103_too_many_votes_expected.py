@@ -5,7 +5,8 @@ The running cluster expects more votes than its nodes have.
 ## Why
 
 Quorum is a majority of the expected votes, so the cluster survives fewer lost nodes than its nodelist suggests.
-Somebody has raised the number with `corosync-quorumtool -e`, or another node has a longer nodelist.
+Somebody has raised the number with `corosync-quorumtool -e`, another node has a longer nodelist, or a node that was
+removed still counts.
 
 ## When to ignore it
 
@@ -29,19 +30,29 @@ While you add or remove a node.
 """
 
 from hadoctor.command import sh
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.rule import Findings, When, rule
+from hadoctor.rule import Condition, Findings, When, rule
 
 CONFIGURED = ("quorum.expected_votes", "quorum.device.")
 """With these, corosync.conf decides the number; see QUO008."""
 
 
 @rule("RUN103", severity=Severity.WARNING, layer="quorum", when=When.NOW)
-def too_many_votes_expected(quorum: QuorumState, running: RunningMap) -> Findings:
-    if "Qdevice" in quorum.flags or any(key.startswith(CONFIGURED) for key in running.keys):
+def too_many_votes_expected(
+    quorum: QuorumState, running: RunningMap | Unknown, membership: Membership | Unknown
+) -> Findings:
+    if "Qdevice" in quorum.flags:
+        return
+    if isinstance(running, Unknown):
+        if isinstance(membership, Membership):
+            yield from _more_than_nodes(quorum, membership.configured)
+        return
+    if any(key.startswith(CONFIGURED) for key in running.keys):
         return
     listed = sum(node.votes for node in running.nodes)
     # Lowering the number is only safe while no node is missing.
@@ -52,4 +63,20 @@ def too_many_votes_expected(quorum: QuorumState, running: RunningMap) -> Finding
             at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
             why=f"quorum needs {quorum.quorum} votes",
             fix=guided(step),
+        )
+
+
+def _more_than_nodes(quorum: QuorumState, nodes: int) -> Findings:
+    """Without the running nodelist, only the members tell that each node has one vote."""
+    plain = all(one.nodeid and one.votes == 1 for one in quorum.voters)
+    if plain and 0 < len(quorum.voters) == quorum.total <= nodes < quorum.expected:
+        decisive = not quorum.quorate and 2 * quorum.total > nodes
+        yield Finding(
+            f"corosync expects {quorum.expected} votes, but the cluster has only {nodes} nodes",
+            at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
+            why=f"quorum needs {quorum.quorum} votes: a removed node still counts, or a quorum device"
+            " that does not run",
+            fix=guided("take it out of corosync.conf on all nodes; then: corosync-cfgtool -R"),
+            severity=Severity.ERROR if decisive else None,
+            causes=Condition.NO_QUORUM if decisive else Condition.NONE,
         )

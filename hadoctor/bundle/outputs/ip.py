@@ -24,8 +24,12 @@ _STANDARD_RULE = re.compile(r"\d+:\s+from all lookup (?:local|main|default) *")
 
 
 def addresses(node: Collected) -> str | None:
+    return as_json(node.output(r"ip_(-d_)?addr(ess)?(_list|_show)?", having=" mtu ") or "")
+
+
+def as_json(text: str) -> str | None:
+    """From the output of `ip addr`."""
     found: list[dict[str, Any]] = []
-    text = node.output(r"ip_(-d_)?addr(ess)?(_list|_show)?", having=" mtu ") or ""
     for line in text.splitlines():
         words = line.split()
         after = dict(pairwise(words))

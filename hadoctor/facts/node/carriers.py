@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.util.record import NamedTuple
 
 
@@ -42,3 +44,14 @@ class Carriers(NamedTuple):
 
     def get(self, name: str) -> Carrier | None:
         return next((one for one in self.carriers if one.name == name), None)
+
+
+class SomeInterfaces(NamedTuple):
+    """Unlike `Interfaces`, it says nothing about the addresses that it leaves out."""
+
+    interfaces: tuple[Interface, ...]
+
+    @staticmethod
+    def derived(facts: Facts) -> SomeInterfaces | Unknown:
+        every = facts.get(Interfaces)
+        return every if isinstance(every, Unknown) else SomeInterfaces(every.interfaces)

@@ -50,6 +50,15 @@ class KnetLinks(NamedTuple):
 
     links: tuple[LinkState, ...]
 
+    @property
+    def reached(self) -> frozenset[int]:
+        """The IDs of the nodes with a link that is connected."""
+        return frozenset(one.nodeid for one in self.links if one.connected)
+
+    def merged(self, later: KnetLinks) -> KnetLinks:
+        both = {(one.nodeid, one.link): one for one in (*self.links, *later.links)}
+        return KnetLinks(tuple(both.values()))
+
 
 class Ring(NamedTuple):
     """Totem's counters since corosync started (`stats.srp`; 2.x: `runtime.totem.pg.mrp.srp`)."""
@@ -98,10 +107,10 @@ class LinkHealth(NamedTuple):
 
     @staticmethod
     def derived(facts: Facts) -> LinkHealth | Unknown:
-        """A faulty ring speaks for itself: some bundles have nothing but corosync-cfgtool's output."""
+        """Some bundles, and pasted text, have nothing but corosync-cfgtool's output."""
         running, knet, rings = facts.get(RunningMap), facts.get(KnetLinks), facts.get(RingAddresses)
         rings = RingAddresses(()) if isinstance(rings, Unknown) else rings
-        if isinstance(running, Unknown) and not any(one.faulty for one in rings.links):
+        if isinstance(running, Unknown) and isinstance(knet, Unknown) and not rings.links:
             return running
         return LinkHealth(
             RunningMap({}) if isinstance(running, Unknown) else running,

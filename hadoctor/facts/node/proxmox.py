@@ -54,3 +54,32 @@ def config_version(data: bytes) -> int:
     """As pmxcfs reads it: the first match, even in a comment; 0 if there is none."""
     found = re.search(rb"config_version\s*:\s*(\d{1,20})", data)
     return int(found[1]) if found else 0
+
+
+class HaManager(NamedTuple):
+    """`kind`: master, or lrm for the local resource manager of a node."""
+
+    kind: str
+    node: str
+    state: str
+    """active, idle, maintenance mode, wait_for_agent_lock, `old timestamp - dead?` …"""
+
+    @property
+    def dead(self) -> bool:
+        return self.state.startswith("old timestamp")
+
+
+class HaService(NamedTuple):
+    """`id`: vm:100 or ct:101."""
+
+    id: str
+    node: str
+    state: str
+    """started, stopped, error, fence, recovery, freeze …"""
+
+
+class HaStatus(NamedTuple):
+    """`ha-manager status`; empty on other hosts."""
+
+    managers: tuple[HaManager, ...] = ()
+    services: tuple[HaService, ...] = ()

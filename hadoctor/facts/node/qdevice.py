@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.node.quorum import Voter, Voters
 from hadoctor.util.record import NamedTuple
 
 
@@ -18,3 +20,17 @@ class QdeviceState(NamedTuple):
     def out_of_reach(self) -> bool:
         """Whether its server cannot be reached. A connected server may have good reasons not to vote."""
         return bool(self.state) and self.state.lower() != "connected"
+
+
+class QdeviceHealth(NamedTuple):
+    """What tells whether the quorum device votes: its daemon, or the list of members."""
+
+    device: QdeviceState | None
+    voters: tuple[Voter, ...]
+
+    @staticmethod
+    def derived(facts: Facts) -> QdeviceHealth | Unknown:
+        device, voters = facts.get(QdeviceState), facts.get(Voters)
+        if isinstance(voters, Unknown):
+            return voters if isinstance(device, Unknown) else QdeviceHealth(device, ())
+        return QdeviceHealth(None if isinstance(device, Unknown) else device, voters.voters)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.facts import Facts, Unknown
 from hadoctor.util.record import NamedTuple
 
 
@@ -40,3 +41,25 @@ class QuorumState(NamedTuple):
     flags: tuple[str, ...] = ()
     """2Node, Quorate, WaitForAll, LastManStanding, AutoTieBreaker, AllowDownscale, Qdevice."""
     voters: tuple[Voter, ...] = ()
+
+    @property
+    def lacking(self) -> int:
+        """The missing votes, unless they may all be those of a quorum device that is known to exist."""
+        missing = max(0, self.expected - self.total)
+        device = "Qdevice" in self.flags or any(one.nodeid == 0 for one in self.voters)
+        if not device or any(one.nodeid == 0 and one.votes for one in self.voters):
+            return missing
+        # The device has one vote, or one less than the nodes; without members, it may be voting.
+        nodes = sum(one.votes for one in self.voters)
+        return missing - 1 if nodes and missing > max(1, nodes - 1) else 0
+
+
+class Voters(NamedTuple):
+    """The members, which `pvecm nodes` shows without the state of quorum."""
+
+    voters: tuple[Voter, ...]
+
+    @staticmethod
+    def derived(facts: Facts) -> Voters | Unknown:
+        state = facts.get(QuorumState)
+        return state if isinstance(state, Unknown) else Voters(state.voters)

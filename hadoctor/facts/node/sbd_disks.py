@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.facts import Facts, Unknown
 from hadoctor.util.record import NamedTuple
 
 NAME_MAX = 63
@@ -55,6 +56,9 @@ class SbdDisks(NamedTuple):
 
     disks: tuple[SbdDisk, ...] = ()
 
+    def merged(self, later: SbdDisks) -> SbdDisks:
+        return SbdDisks(tuple({one.path: one for one in (*self.disks, *later.disks)}.values()))
+
     @property
     def usable(self) -> tuple[SbdDisk, ...]:
         return tuple(one for one in self.disks if not one.trouble)
@@ -68,6 +72,17 @@ class SbdDisks(NamedTuple):
     def enough(self) -> bool:
         """Whether a node can be fenced with the usable disks: this needs more than half of them."""
         return 2 * len(self.usable) > len(self.disks)
+
+
+class SbdSlots(NamedTuple):
+    """Disks of which only the paths and slots need to be known."""
+
+    disks: tuple[SbdDisk, ...]
+
+    @staticmethod
+    def derived(facts: Facts) -> SbdSlots | Unknown:
+        found = facts.get(SbdDisks)
+        return found if isinstance(found, Unknown) else SbdSlots(found.usable)
 
 
 TO_FENCE = frozenset(("reset", "off", "crashdump"))

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.stack import Stack
@@ -54,6 +55,15 @@ def not_running(
         fix=guided(remedy or _remedy(name, unit, start or name)),
         about=(daemon(name),),
     )
+
+
+def reported_down(name: str, daemons: Daemons, why: str, remedy: str = "") -> Finding:
+    """Where only systemd or a tool tells, as the processes are unknown."""
+    found = not_running(name, daemons.services, why, remedy=remedy)
+    tool = daemons.complaint(name)
+    if tool is None or daemons.services.get(name):
+        return found
+    return found._replace(at=evidence(tool.command, tool.line))
 
 
 def stopped_by_pacemaker(services: Services | Unknown) -> bool:

@@ -41,17 +41,18 @@ On a node that was taken out of the cluster on purpose.
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import CONF, Stack
+from hadoctor.facts.node.stack import CONF
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Note, Severity
 from hadoctor.model.symptoms import known
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
 
-from . import not_running
+from . import not_running, reported_down
 
 
 @rule(
@@ -61,16 +62,22 @@ from . import not_running
     when=When.NOW,
     shows=Condition.COROSYNC_DOWN,
 )
-def corosync_down(stack: Stack, services: Services | Unknown, log: Log | Unknown) -> Findings:
-    if stack.corosync is None and stack.configured:
+def corosync_down(daemons: Daemons, services: Services | Unknown, log: Log | Unknown) -> Findings:
+    stack, why = daemons.stack, "this node is in no cluster: nothing fails over to it"
+    about = (daemon("corosync"), file(CONF), file("/var/lib/corosync"))
+    if stack is None:
+        if daemons.stopped("corosync"):
+            found = reported_down("corosync", daemons, why)
+            yield found._replace(about=about, notes=tuple(_refused(log)) or found.notes)
+    elif stack.corosync is None and stack.configured:
         yield not_running(
             "corosync",
             services,
-            "this node is in no cluster: nothing fails over to it",
+            why,
             more=", but pacemakerd still runs" if stack.pacemaker else "",
             notes=tuple(_refused(log)),
             start="pacemaker" if stack.pacemaker_installed and stack.pacemaker_used else "corosync",
-        )._replace(about=(daemon("corosync"), file(CONF), file("/var/lib/corosync")))
+        )._replace(about=about)
 
 
 def _refused(log: Log | Unknown) -> Iterator[Note]:

@@ -29,13 +29,14 @@ On a node that only provides a vote. Where Pacemaker has never run, nothing is r
 """
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import DAEMONS, Stack
+from hadoctor.facts.node.stack import DAEMONS
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
-from . import not_running, stopped_by_pacemaker
+from . import not_running, reported_down, stopped_by_pacemaker
 
 
 @rule(
@@ -45,7 +46,12 @@ from . import not_running, stopped_by_pacemaker
     shows=Condition.PACEMAKER_DOWN,
     explains=("RUN017",),
 )
-def pacemaker_down(stack: Stack, services: Services | Unknown) -> Findings:
+def pacemaker_down(daemons: Daemons, services: Services | Unknown) -> Findings:
+    stack = daemons.stack
+    if stack is None:
+        if daemons.stopped("pacemaker") and not daemons.stopped("corosync"):
+            yield reported_down("pacemaker", daemons, "the node runs and monitors no resources")
+        return
     units = Services() if isinstance(services, Unknown) else services
     own, sbd = units.get("pacemaker"), units.get("sbd")
     # Its program may be gone, while its unit still says that it should run. That it is enabled says

@@ -40,9 +40,8 @@ Never, while SBD is enabled.
 """
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.sbd_disks import SbdDisks
-from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -50,11 +49,16 @@ from . import not_running
 
 
 @rule("RUN020", severity=Severity.ERROR, layer="fencing", when=When.NOW, shows=Condition.SBD_DOWN)
-def sbd_down(stack: Stack, services: Services, disks: SbdDisks | Unknown) -> Findings:
+def sbd_down(daemons: Daemons, disks: SbdDisks | Unknown) -> Findings:
+    stack, services = daemons.stack, daemons.services
+    if stack is None:
+        down = daemons.stopped("sbd") and not daemons.stopped("corosync")
+    else:
+        down = stack.configured and stack.corosync is not None and stack.sbd is None
     unit = services.get("sbd")
-    if not stack.configured or stack.corosync is None or stack.sbd is not None or unit is None:
+    if not down or unit is None:
         return
-    if unit.enabled or (not isinstance(disks, Unknown) and disks.disks):
+    if unit.enabled or daemons.failed("sbd") or (not isinstance(disks, Unknown) and disks.disks):
         yield not_running(
             "sbd",
             services,

@@ -67,13 +67,13 @@ quorum {
 """
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule
 
-from . import lacks_certificates, not_running
+from . import lacks_certificates, not_running, reported_down
 
 
 @rule(
@@ -83,9 +83,13 @@ from . import lacks_certificates, not_running
     when=When.NOW,
     causes=Condition.QDEVICE_LOST | Condition.NO_QUORUM,
 )
-def qdevice_down(stack: Stack, corosync: Corosync, services: Services | Unknown) -> Findings:
+def qdevice_down(daemons: Daemons, corosync: Corosync | Unknown, services: Services | Unknown) -> Findings:
+    stack, why = daemons.stack, "the quorum device gives this node no vote"
+    if stack is None or isinstance(corosync, Unknown):
+        if daemons.failed("corosync-qdevice") and not daemons.stopped("corosync"):
+            yield reported_down("corosync-qdevice", daemons, why)
+        return
     if not stack.configured or stack.corosync is None or corosync.votes.device != "net":
         return
     if not stack.process("corosync-qdevic") and not lacks_certificates(stack, corosync):
-        why = "the quorum device gives this node no vote"
         yield not_running("corosync-qdevice", services, why)

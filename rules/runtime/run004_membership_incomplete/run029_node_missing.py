@@ -49,7 +49,7 @@ from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 
@@ -90,4 +90,14 @@ def node_missing(
             why=first.why,
             fix=first.fix,
             about=(*(node(one.name) for one in gone), *links(*running.links)),
+        )
+    elif membership.lacking:
+        votes = membership.configured
+        yield Finding(
+            f"a node is missing from the cluster: {membership.lacking} of {votes} votes"
+            f" {'is' if membership.lacking == 1 else 'are'} not accounted for",
+            at=evidence(membership.origin, f"Expected votes: {votes}"),
+            why="it is off or cut off, or corosync is down there; a node that was removed, or a quorum"
+            " device that does not run, may also still count",
+            fix=guided("compare the members with the nodelist; on the missing node: hadoctor diagnose"),
         )

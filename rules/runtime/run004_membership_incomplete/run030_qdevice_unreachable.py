@@ -38,8 +38,8 @@ While the server of the quorum device is being restarted.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.qdevice import QdeviceState
-from hadoctor.facts.node.quorum import QuorumState
+from hadoctor.facts.node.qdevice import QdeviceHealth
+from hadoctor.facts.node.quorum import QuorumState, Voter
 from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Condition, Findings, When, rule
@@ -56,12 +56,14 @@ from hadoctor.thing import daemon, node, port
     advice="on the server, check its firewall and: systemctl status corosync-qnetd",
 )
 def qdevice_unreachable(
-    running: RunningMap,
-    device: QdeviceState | Unknown,
+    health: QdeviceHealth,
+    cmap: RunningMap | Unknown,
     quorum: QuorumState | Unknown,
     log: Log | Unknown,
 ) -> Findings:
-    if not isinstance(device, Unknown) and device.out_of_reach:
+    device, voters = health
+    running = RunningMap({}) if isinstance(cmap, Unknown) else cmap
+    if device is not None and device.out_of_reach:
         server = number(device.host.rpartition(":")[2])
         yield Finding(
             f"the quorum device {device.host} gives no vote: {device.state.lower()}",
@@ -74,9 +76,21 @@ def qdevice_unreachable(
             why="the cluster survives fewer failures than planned",
             about=(daemon("corosync-qnetd"), port("tcp", server, out=True)),
         )
-    for voter in () if isinstance(quorum, Unknown) else quorum.voters:
+    silent = Voter(0, 0) in voters and all(v.device.startswith("A,NV") for v in voters if v.nodeid)
+    if device is None and silent:
+        yield Finding(
+            "the quorum device gives no vote, although corosync-qdevice runs",
+            at=evidence("corosync-quorumtool -s", "A,NV"),
+            why="its server is down or out of reach, or votes for another part of the cluster",
+            about=(daemon("corosync-qnetd"),),
+        )
+    # The state of this node's own daemon is known better than the list of members tells it.
+    own = running.own_id or (quorum.nodeid if device and isinstance(quorum, QuorumState) else 0)
+    unused = not any(voter.nodeid == 0 or "," in voter.device for voter in voters)
+    # pcs marks all nodes as not registered in a cluster that has no device.
+    for voter in () if unused else voters:
         # Whether it votes for a member is its decision; that it cannot reach one is a fault.
-        if voter.nodeid != running.own_id and voter.cut_off:
+        if voter.nodeid != own and voter.cut_off:
             name = running.name(voter.nodeid)
             yield Finding(
                 f"{name} has no quorum device: {voter.device}",

@@ -55,7 +55,7 @@ from . import STATS, own
 def link_down(health: LinkHealth) -> Findings:
     running, knet, rings = health
     # All links to a node that is not a member are down: that is RUN029.
-    members = [one for one in knet.links if one.nodeid in running.joined]
+    members = [one for one in knet.links if one.nodeid in (running.joined or knet.reached)]
     up = [one.nodeid for one in members if one.connected and one.enabled]
     for link in sorted({one.link for one in members}):
         down = [one for one in members if one.link == link and not (one.connected and one.enabled)]

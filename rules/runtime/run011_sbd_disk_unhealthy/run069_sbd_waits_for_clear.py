@@ -58,9 +58,10 @@ SBD_STARTMODE=always
 """
 
 from hadoctor.command import sh
+from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.sbd_disks import LEFT, SbdDisks
+from hadoctor.facts.node.sbd_disks import LEFT, TO_FENCE, SbdSlots
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
@@ -76,12 +77,21 @@ from . import listed, own_name
     causes=Condition.SBD_DOWN | Condition.PACEMAKER_DOWN,
 )
 def sbd_waits_for_clear(
-    disks: SbdDisks, stack: Stack, identity: Identity, settings: SbdFile
+    slots: SbdSlots,
+    stack: Stack | Unknown,
+    identity: Identity | Unknown,
+    settings: SbdFile | Unknown,
 ) -> Findings:
+    if isinstance(stack, Unknown):
+        if isinstance(settings, Unknown) or settings.sbd.clean_start:
+            yield from _any_node(slots)
+        return
+    if isinstance(identity, Unknown) or isinstance(settings, Unknown):
+        return
     if stack.sbd is not None or not settings.sbd.clean_start:
         return
     own = own_name(settings, identity)
-    for disk in disks.usable:
+    for disk in slots.disks:
         slot = disk.slot(own)
         if slot is not None and slot.message not in LEFT:
             clear = sh("sbd -d {} -- message {} clear", disk.path, own)
@@ -91,4 +101,18 @@ def sbd_waits_for_clear(
                 at=listed(disk, slot),
                 why="SBD_STARTMODE is 'clean': an administrator has to clear it",
                 fix=guided(f"find out why the node was fenced, then: {clear}"),
+            )
+
+
+def _any_node(slots: SbdSlots) -> Findings:
+    """Where it is unknown whether sbd runs."""
+    for disk, slot in ((disk, slot) for disk in slots.disks for slot in disk.slots or ()):
+        if slot.message in TO_FENCE:
+            clear = sh("sbd -d {} -- message {} clear", disk.path, slot.node)
+            yield Finding(
+                f"{slot.node} was fenced, and its slot still has the request '{slot.message}'",
+                at=listed(disk, slot),
+                why="with SBD_STARTMODE=clean, sbd and Pacemaker do not start there until it is cleared",
+                fix=guided(f"find out why the node was fenced, then: {clear}"),
+                severity=Severity.WARNING,
             )

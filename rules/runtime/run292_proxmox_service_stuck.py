@@ -1,0 +1,72 @@
+"""# RUN292 proxmox-service-stuck
+
+The HA manager of Proxmox VE has given up on a guest, or waits to recover it.
+
+## Why
+
+After too many failed starts, or a failed stop, a service is in the state `error`, and the HA manager no longer touches
+it. In `fence`, it waits until the node of the guest has lost its lock. In `recovery`, it looks for a node that may run
+the guest.
+
+## When to ignore it
+
+`fence` and `recovery` are normal for about two minutes after a node has failed.
+
+## Bad
+
+```facts
+{"HaStatus": {"services": [{"id": "vm:100", "node": "pve1", "state": "error"}]}}
+```
+
+## Good
+
+```facts
+{"HaStatus": {"services": [{"id": "vm:100", "node": "pve1", "state": "started"}]}}
+```
+
+## Sources
+
+* ha-manager(1): Service States, Error Recovery
+"""
+
+from hadoctor.command import sh
+from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.proxmox import HaStatus
+from hadoctor.finding import Finding, Severity, guided
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import node, resources
+
+WAITS = {
+    "fence": "it is only started elsewhere once a master with quorum has the lock of that node",
+    "recovery": "no node may run it: see its HA group or rules, and which nodes are online",
+}
+
+
+@rule("RUN292", severity=Severity.ERROR, layer="resources", when=When.NOW, since="0.2")
+def proxmox_service_stuck(status: HaStatus) -> Findings:
+    for one in status.services:
+        message = f"HA service {one.id} on {one.node} is in the state '{one.state}'"
+        at = evidence("ha-manager status", f"service {one.id} ({one.node}, {one.state})")
+        about = (*resources(one.id), node(one.node))
+        if one.state == "error":
+            disable = sh("ha-manager set {} --state disabled", one.id)
+            yield Finding(
+                message,
+                at=at,
+                why="it could not be started or stopped, and the HA manager no longer touches it",
+                fix=guided(
+                    f"read its failed task on {one.node}; then {disable}, correct the cause, and set"
+                    " it to started"
+                ),
+                about=about,
+                shows=Condition.RESOURCE_FAULTY,
+            )
+        elif one.state in WAITS:
+            yield Finding(
+                message,
+                at=at,
+                why=WAITS[one.state],
+                fix=guided("if it stays so, read on the master: journalctl -u pve-ha-crm -n 50"),
+                about=about,
+                shows=Condition.RESOURCE_STOPPED,
+            )

@@ -1,0 +1,62 @@
+"""# RUN293 proxmox-manager-dead
+
+A part of the HA manager of Proxmox VE has stopped writing its status.
+
+## Why
+
+The master and the local resource manager of each node write the time to /etc/pve every few seconds. An old time means
+that the node is off or has no quorum, that the service does not run there, or that the clocks differ.
+
+## When to ignore it
+
+While a node is down on purpose, or if no guest uses HA.
+
+## Bad
+
+```facts
+{"HaStatus": {"managers": [{"kind": "lrm", "node": "pve2", "state": "old timestamp - dead?"}]}}
+```
+
+## Good
+
+```facts
+{"HaStatus": {"managers": [{"kind": "lrm", "node": "pve2", "state": "idle"}]}}
+```
+
+## Sources
+
+* ha-manager(1): How It Works
+"""
+
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.membership import Quorate
+from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.proxmox import HaStatus
+from hadoctor.finding import Finding, Severity, guided
+from hadoctor.rule import Condition, Findings, When, rule
+from hadoctor.thing import node
+
+
+@rule(
+    "RUN293",
+    severity=Severity.WARNING,
+    layer="resources",
+    when=When.NOW,
+    shows=Condition.NOT_JOINED,
+    since="0.2",
+)
+def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findings:
+    # Without quorum, /etc/pve is read-only, and all times get old.
+    if isinstance(quorate, Quorate) and not quorate.value:
+        return
+    for name, one in {one.node: one for one in status.managers if one.dead}.items():
+        waiting = any(s.node == name and s.state in ("fence", "recovery") for s in status.services)
+        service = "pve-ha-lrm" if one.kind == "lrm" else "pve-ha-crm"
+        yield Finding(
+            f"the HA manager on {name} has stopped writing its status",
+            at=evidence("ha-manager status", f"{one.kind} {name} ({one.state})"),
+            why=f"the node is off or cut off, {service} does not run there, or its clock is wrong",
+            fix=guided(f"on {name}: pvecm status; systemctl status {service}"),
+            severity=Severity.ERROR if waiting else None,
+            about=(node(name),),
+        )
