@@ -65,7 +65,9 @@ from hadoctor.thing import interface, resources
 def address_on_dead_link(known: SomeInterfaces, pacemaker: Pacemaker | Unknown) -> Findings:
     vips = () if isinstance(pacemaker, Unknown) else addresses(pacemaker)
     owners = {vip.literal: vip.resource.id for vip in vips}
-    for local in (a for one in known.interfaces if "NO-CARRIER" in one.flags for a in one.addresses):
+    for local in (
+        a for one in known.interfaces if "NO-CARRIER" in one.flags for a in one.addresses
+    ):
         at, lost = evidence("ip addr", f"{local.interface}: NO-CARRIER"), interface(local.interface)
         if owner := owners.get(local.literal):
             yield Finding(

@@ -78,7 +78,9 @@ def _without_map(facts: Facts) -> Membership | None:
     if lacking and listed and here < names.keys():
         left = tuple(gone(one, "is not a member") for one in sorted(names.keys() - here))
         return Membership(len(names), left, origin)
-    return Membership(quorum.expected, (), origin, 0 if listed and here == names.keys() else lacking)
+    return Membership(
+        quorum.expected, (), origin, 0 if listed and here == names.keys() else lacking
+    )
 
 
 def _names(conf: Corosync | Unknown) -> dict[int, str]:

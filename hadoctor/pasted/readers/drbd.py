@@ -10,7 +10,8 @@ from hadoctor.pasted.part import Answers, Part, Reader
 from hadoctor.probe.drbd import read_minors
 
 _NAME = r"\s{0,40}[\w.-]{1,128} (?:node-id:\d{1,3} )?"
-_OVERVIEW = r"\s{0,40}\d{1,5}:([\w.-]{1,128})(?:/\d{1,5})?\s{1,40}(\w{1,20})\s{1,40}(\w{1,20})/(\w{1,20})\s{1,40}(\w{1,20})/(\w{1,20})"
+_BOTH = r"\s{1,40}(\w{1,20})/(\w{1,20})"
+_OVERVIEW = r"\s{0,40}\d{1,5}:([\w.-]{1,128})(?:/\d{1,5})?\s{1,40}(\w{1,20})" + 2 * _BOTH
 
 
 def _drbd(part: Part) -> Iterator[Answers]:
@@ -33,19 +34,21 @@ def _status(text: str) -> Iterator[DrbdResource]:
             blocks.append((line.split()[0], []))
         if blocks:
             blocks[-1][1].extend(line.split())
-    found: list[tuple[DrbdResource, list[DrbdPeer]]] = []
+    found: list[tuple[DrbdResource, list[DrbdPeer], list[str]]] = []
     for name, words in blocks:
         role = "".join(_values(words, "role")[:1])
         if disks := _values(words, "disk"):
-            # Without a terminal, a node that has no disk on purpose is marked.
-            disks = tuple(CLIENT for _ in disks) if "client:yes" in words else disks
-            found.append((DrbdResource(name, role, disks), []))
+            found.append((DrbdResource(name, role, disks), [], words))
         elif found:
             syncing = [one for one in _values(words, "replication") if one.startswith("Sync")]
             state = (*syncing, *_values(words, "connection"), "Connected")[0]
             peer = "" if name == "peer" else name
             found[-1][1].append(DrbdPeer(peer, state, role, _values(words, "peer-disk")))
-    return (resource._replace(peers=tuple(peers)) for resource, peers in found)
+    for resource, peers, words in found:
+        # On a terminal, only the colour tells that a node has no disk on purpose. It has two peers then.
+        client = "client:yes" in words or (len(peers) > 1 and "client:no" not in words)
+        disks = tuple(CLIENT if client and one == "Diskless" else one for one in resource.disks)
+        yield resource._replace(disks=disks, peers=tuple(peers))
 
 
 def _values(words: list[str], key: str) -> tuple[str, ...]:

@@ -9,7 +9,8 @@ from hadoctor.facts.node.sbd_disks import SbdDisk, SbdDisks, SbdSlots
 from hadoctor.pasted.part import Answers, Part, Reader
 from hadoctor.probe.sbd import BLANK, UNREADABLE, read_dump, read_list
 
-_SLOT = r"\d{1,3}\s{1,40}[\w.-]{1,63}\s{1,40}(?:clear|reset|off|exit|test|crashdump)(?:\s{1,40}[\w.-]{1,63})?\s*$"
+_NODE = r"\s{1,40}[\w.-]{1,63}"
+_SLOT = rf"\d{{1,3}}{_NODE}\s{{1,40}}(?:clear|reset|off|exit|test|crashdump)(?:{_NODE})?\s*$"
 _COMMAND = r"(?:\S{0,40}/)?sbd .{0,600}\b"
 
 

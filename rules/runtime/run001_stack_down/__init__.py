@@ -57,9 +57,9 @@ def not_running(
     )
 
 
-def reported_down(name: str, daemons: Daemons, why: str, remedy: str = "") -> Finding:
+def reported_down(name: str, daemons: Daemons, why: str, more: str = "") -> Finding:
     """Where only systemd or a tool tells, as the processes are unknown."""
-    found = not_running(name, daemons.services, why, remedy=remedy)
+    found = not_running(name, daemons.services, why, more=more)
     tool = daemons.complaint(name)
     if tool is None or daemons.services.get(name):
         return found

@@ -54,6 +54,14 @@ from hadoctor.thing import daemon, file
 
 from . import not_running, reported_down
 
+EXITS = {
+    7: "; exit code 7 means that it rejects its logging section",
+    8: "; exit code 8 means that it rejects corosync.conf, or cannot read that or its key",
+    16: "; exit code 16 means that it cannot use /var/lib/corosync",
+    18: "; exit code 18 means that another corosync runs, which systemd has not started",
+}
+"""corosync's exec/util.h."""
+
 
 @rule(
     "RUN017",
@@ -67,7 +75,10 @@ def corosync_down(daemons: Daemons, services: Services | Unknown, log: Log | Unk
     about = (daemon("corosync"), file(CONF), file("/var/lib/corosync"))
     if stack is None:
         if daemons.stopped("corosync"):
-            found = reported_down("corosync", daemons, why)
+            unit = daemons.services.get("corosync")
+            found = reported_down(
+                "corosync", daemons, why, EXITS.get(unit.status if unit else 0, "")
+            )
             yield found._replace(about=about, notes=tuple(_refused(log)) or found.notes)
     elif stack.corosync is None and stack.configured:
         yield not_running(

@@ -83,7 +83,9 @@ from . import lacks_certificates, not_running, reported_down
     when=When.NOW,
     causes=Condition.QDEVICE_LOST | Condition.NO_QUORUM,
 )
-def qdevice_down(daemons: Daemons, corosync: Corosync | Unknown, services: Services | Unknown) -> Findings:
+def qdevice_down(
+    daemons: Daemons, corosync: Corosync | Unknown, services: Services | Unknown
+) -> Findings:
     stack, why = daemons.stack, "the quorum device gives this node no vote"
     if stack is None or isinstance(corosync, Unknown):
         if daemons.failed("corosync-qdevice") and not daemons.stopped("corosync"):

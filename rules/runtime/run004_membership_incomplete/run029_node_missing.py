@@ -99,5 +99,7 @@ def node_missing(
             at=evidence(membership.origin, f"Expected votes: {votes}"),
             why="it is off or cut off, or corosync is down there; a node that was removed, or a quorum"
             " device that does not run, may also still count",
-            fix=guided("compare the members with the nodelist; on the missing node: hadoctor diagnose"),
+            fix=guided(
+                "compare the members with the nodelist; on the missing node: hadoctor diagnose"
+            ),
         )

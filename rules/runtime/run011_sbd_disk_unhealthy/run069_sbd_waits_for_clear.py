@@ -106,8 +106,8 @@ def sbd_waits_for_clear(
 
 def _any_node(slots: SbdSlots) -> Findings:
     """Where it is unknown whether sbd runs."""
-    for disk, slot in ((disk, slot) for disk in slots.disks for slot in disk.slots or ()):
-        if slot.message in TO_FENCE:
+    for disk in slots.disks:
+        for slot in (slot for slot in disk.slots or () if slot.message in TO_FENCE):
             clear = sh("sbd -d {} -- message {} clear", disk.path, slot.node)
             yield Finding(
                 f"{slot.node} was fenced, and its slot still has the request '{slot.message}'",
