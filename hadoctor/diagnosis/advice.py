@@ -23,7 +23,8 @@ ADVICE = {
 
 def advised(cause: Cause, snapshots: Snapshots) -> Cause:
     first, shown = cause.finding, _observed(cause.finding)
-    if shown in ADVICE:
+    # If only a vote is known to be missing, there is no node to send the user to.
+    if shown in ADVICE and (first.finding.about or shown is not Condition.NODE_ABSENT):
         first = _with_fix(first, ADVICE[shown].format(listed(first.on)))
     if shown is Condition.NODE_ABSENT:
         first = _with_ssh(first, snapshots)

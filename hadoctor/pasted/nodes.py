@@ -137,7 +137,11 @@ def _snapshot(
     """Configurations are named after the pasted file, whose line numbers they have."""
     log = pasted_log(node.journal, node.taken) if node.journal else None
     found = snapshot(node, log.events if log else ())
-    facts = {kind: fact for one in every for kind, fact in one.answers.facts.items()}
+    facts: dict[type, Any] = {}
+    for kind, fact in (pair for one in every for pair in one.answers.facts.items()):
+        # Some tools are asked once for each unit or disk.
+        adds = kind in facts and hasattr(kind, "merged")
+        facts[kind] = facts[kind].merged(fact) if adds else fact
     facts.update({Log: log} if log else {})
     texts = dict(found.texts)
     for name, one in configurations.items():

@@ -8,6 +8,12 @@ import pytest
 
 from hadoctor.cli.observe import run_diagnose
 from hadoctor.cli.parsed import Options
+from hadoctor.facts.node.links import RingAddresses
+from hadoctor.facts.node.qdevice import QdeviceState
+from hadoctor.facts.node.quorum import QuorumState
+from hadoctor.pasted.part import Part
+from hadoctor.pasted.readers import cmap, links, quorum
+from hadoctor.probe import corosync
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 _, *PIECES = re.split(r"(?m)^=== (.*)\n", (FIXTURES / "pasted/tools.txt").read_text())
@@ -33,3 +39,22 @@ def test_output_gives_its_findings(title, form, tmp_path):
     messages = "\n".join(one["message"] for one in problems)
     assert {one["code"] for one in problems} == set(codes.split()), messages
     assert phrase in messages
+
+
+def test_real_output_gives_the_facts_of_the_probes():
+    compared = set()
+    for path in sorted(FIXTURES.glob("nodes/cluster-*.json")):
+        ran = json.loads(path.read_text())["run"]
+        for command, reader, kind, parser in (
+            ("corosync-quorumtool -s -i", quorum.READERS[0], QuorumState, corosync.read_quorum),
+            ("corosync-qdevice-tool -s", quorum.READERS[2], QdeviceState, corosync.read_qdevice),
+            ("corosync-cfgtool -s", links.READERS[0], RingAddresses, corosync.read_addresses),
+            ("corosync-cmapctl", cmap.READERS[0], None, corosync.read_map),
+        ):
+            answer = ran.get(command.replace(" ", "\0"))
+            if isinstance(answer, list) and answer[1].count("\n") > 1:
+                first = next(iter(reader.read(Part(answer[1]))))
+                found = first.facts[kind] if kind else parser(first.outputs[command])
+                assert found == parser(answer[1]), (path.name, command)
+                compared.add(command)
+    assert len(compared) == 4
