@@ -31,7 +31,7 @@ While you add or remove a node.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.membership import Membership
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
@@ -44,13 +44,14 @@ CONFIGURED = ("quorum.expected_votes", "quorum.device.")
 
 @rule("RUN103", severity=Severity.WARNING, layer="quorum", when=When.NOW)
 def too_many_votes_expected(
-    quorum: QuorumState, running: RunningMap | Unknown, membership: Membership | Unknown
+    quorum: QuorumState, running: RunningMap | Unknown, cluster: ClusterState | Unknown
 ) -> Findings:
     if "Qdevice" in quorum.flags:
         return
     if isinstance(running, Unknown):
-        if isinstance(membership, Membership):
-            yield from _more_than_nodes(quorum, membership.configured)
+        # A pasted status has all its nodes if it goes on with the resources.
+        if isinstance(cluster, ClusterState) and not {"nodes", "resources"} & {*cluster.unshown}:
+            yield from _more_than_nodes(quorum, cluster)
         return
     if any(key.startswith(CONFIGURED) for key in running.keys):
         return
@@ -66,8 +67,11 @@ def too_many_votes_expected(
         )
 
 
-def _more_than_nodes(quorum: QuorumState, nodes: int) -> Findings:
+def _more_than_nodes(quorum: QuorumState, cluster: ClusterState) -> Findings:
     """Without the running nodelist, only the members tell that each node has one vote."""
+    nodes = sum(one.type == "member" for one in cluster.nodes)
+    offline = [one.name for one in cluster.nodes if one.type == "member" and not one.online]
+    back = f"; or bring {', '.join(offline)} back" if offline else ""
     plain = all(one.nodeid and one.votes == 1 for one in quorum.voters)
     if plain and 0 < len(quorum.voters) == quorum.total <= nodes < quorum.expected:
         decisive = not quorum.quorate and 2 * quorum.total > nodes
@@ -76,7 +80,9 @@ def _more_than_nodes(quorum: QuorumState, nodes: int) -> Findings:
             at=evidence("corosync-quorumtool -s", f"Expected votes: {quorum.expected}"),
             why=f"quorum needs {quorum.quorum} votes: a removed node still counts, or a quorum device"
             " that does not run",
-            fix=guided("take it out of corosync.conf on all nodes; then: corosync-cfgtool -R"),
+            fix=guided(
+                f"take it out of corosync.conf on all nodes, and run corosync-cfgtool -R{back}"
+            ),
             severity=Severity.ERROR if decisive else None,
-            causes=Condition.NO_QUORUM if decisive else Condition.NONE,
+            causes=Condition.NO_QUORUM | Condition.NODE_ABSENT if decisive else Condition.NONE,
         )

@@ -59,7 +59,7 @@ def ring_on_loopback(
         if isinstance(literal := parse(ring.address), Literal) and literal.loopback:
             yield Finding(
                 f"corosync runs on the loopback address {literal}",
-                at=evidence("corosync-cfgtool -s", ring.address),
+                at=evidence("corosync", f"link {ring.link}: {ring.address}"),
                 why="no other node reaches it: its name resolves to that address, no interface fits"
                 " bindnetaddr, or it runs with the packaged example file",
                 about=links(ring.link),

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.absent import Absent, absent
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.routes import Routes
@@ -78,6 +79,17 @@ def _without_map(facts: Facts) -> Membership | None:
     if lacking and listed and here < names.keys():
         left = tuple(gone(one, "is not a member") for one in sorted(names.keys() - here))
         return Membership(len(names), left, origin)
+    cluster = facts.get(ClusterState)
+    nodes = (
+        [n for n in cluster.nodes if n.type == "member"]
+        if isinstance(cluster, ClusterState)
+        else []
+    )
+    offline = [one.name for one in nodes if not one.online]
+    # A node is also offline if only its Pacemaker is down.
+    if lacking == len(offline) > 0 and len(nodes) - len(offline) == quorum.total:
+        left = tuple(Absent(name, f"{name} is offline", "", (), one_way=False) for name in offline)
+        return Membership(len(nodes), left, origin)
     return Membership(
         quorum.expected, (), origin, 0 if listed and here == names.keys() else lacking
     )

@@ -5,15 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from hadoctor.facts.node.links import KnetLinks
+from hadoctor.facts.node.links import KnetLinks, RingAddress, RingAddresses
 from hadoctor.facts.node.membership import Members
 from hadoctor.pasted.part import Answers, Part, Reader
-from hadoctor.pasted.readers.unreachable import complaints
+from hadoctor.pasted.readers.daemon_down import complaints
 from hadoctor.probe.corosync import read_links, read_map
 
 _TYPED = r"\s{0,40}[a-z_]{1,30}\.\S{1,255} \((?:str|[ui]\d\d?|flt|dbl|bin)\) ="
 _UNTYPED = r"\s{0,40}(runtime\.\S{1,255}?) ?="
-_ENDS = ("config.", "internal_configuration."), ("totem.version",)
+_ENDS = ("config.", "internal_configuration.", "logging."), ("totem.version",)
 """The keys are sorted. A text with these has its beginning and its end."""
 
 
@@ -29,6 +29,10 @@ def _cmap(part: Part) -> Iterator[Answers]:
     elif members := tuple(one for one in running.members if one.status):
         # The rules take a key that the map lacks for one that is not set.
         yield Answers(facts={Members: Members(members)})
+        # No other node can have a loopback address.
+        own = (RingAddress(*pair) for one in members for pair in one.addresses.items())
+        if looped := tuple(one for one in own if one.address.startswith("127.")):
+            yield Answers(facts={RingAddresses: RingAddresses(looped)})
     links = read_links(text) or KnetLinks(())
     keys = {line.partition(" ")[0] for line in lines}
     shown = tuple(

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from hadoctor.facts.node.links import KnetLinks, LinkState, RingAddress, RingAddresses
 from hadoctor.pasted.part import Answers, Part, Reader
-from hadoctor.pasted.readers.unreachable import complaints
+from hadoctor.pasted.readers.daemon_down import complaints
 from hadoctor.probe.corosync import read_addresses
 
 _OWN = re.compile(r"Local node ID (\d{1,10})")

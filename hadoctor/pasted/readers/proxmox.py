@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from hadoctor.facts.node.membership import Quorate
 from hadoctor.facts.node.proxmox import HaStatus
 from hadoctor.pasted.part import Answers, Part, Reader
-from hadoctor.pasted.readers.unreachable import complaints
+from hadoctor.pasted.readers.daemon_down import complaints
 from hadoctor.probe.pmxcfs import read_ha_status
 
 

@@ -9,7 +9,7 @@ from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.facts.node.quorum import QuorumState, Voters
 from hadoctor.model.address import Name, parse
 from hadoctor.pasted.part import Answers, Part, Reader
-from hadoctor.pasted.readers.unreachable import complaints
+from hadoctor.pasted.readers.daemon_down import complaints
 from hadoctor.probe.corosync import read_qdevice, read_quorum, read_voters
 
 _ROW = r"(?:0x[0-9a-f]{8}|\d{1,10})\s{1,40}\d{1,5}\s{1,40}(?:[AVMNWR,]{2,9}\s{1,40})?"

@@ -64,7 +64,9 @@ def link_down(health: LinkHealth) -> Findings:
             others = min(up.count(one.nodeid) for one in down)
             yield Finding(
                 f"link {link}{own(rings, link)} to {', '.join(names)} is down",
-                at=evidence(STATS, f"stats.knet.node{down[0].nodeid}.link{link}.connected = 0"),
+                at=evidence(STATS, f"stats.knet.node{down[0].nodeid}.link{link}.connected = 0")
+                if running.keys or not rings.links
+                else evidence("corosync-cfgtool", f"link {link}, nodeid {down[0].nodeid}"),
                 notes=tuple(
                     Note(evidence(STATS), f"{running.name(one.nodeid)}: {one.one_way_loss}")
                     for one in down
