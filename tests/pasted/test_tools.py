@@ -55,6 +55,7 @@ def test_real_output_gives_the_facts_of_the_probes():
             if isinstance(answer, list) and answer[1].count("\n") > 1:
                 first = next(iter(reader.read(Part(answer[1]))))
                 found = first.facts[kind] if kind else parser(first.outputs[command])
-                assert found == parser(answer[1]), (path.name, command)
+                # Corosync ends the addresses of a member with a blank.
+                assert found == parser(answer[1].replace(" \n", "\n")), (path.name, command)
                 compared.add(command)
     assert len(compared) == 4
