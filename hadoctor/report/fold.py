@@ -59,8 +59,8 @@ def fold(findings: Iterable[Reported]) -> tuple[Shown, ...]:
 
 
 def once_for_all_files(shown: Iterable[Shown]) -> tuple[Shown, ...]:
-    """Translations of a guide and variants of a template repeat each other's findings. The first one
-    stands for those in other files."""
+    """The files of several nodes, and the translations of a guide, repeat each other's findings. The
+    first one stands for those in other files."""
     result: list[Shown] = []
     firsts: dict[object, int] = {}
     repeats: dict[int, list[Span]] = {}

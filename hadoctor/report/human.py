@@ -86,15 +86,17 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
         yield from in_full(causes, view.columns)
         yield from [[("plain", "other findings:")]] if shown else ()
     fixable = fixable_files(report)
-    framed = len(shown) if view.full else _framed(shown, view.columns, fixable)
-    yield from _findings(shown, framed, view.columns, fixable)
+    once = once_for_all_files if report.searched and not view.full else tuple
+    counting = once(shown)
+    framed = len(shown) if view.full else _framed(counting, view.columns, fixable)
+    yield from _findings(counting, framed, view.columns, fixable)
     aside = _shown(report.uncounted_findings, view)
-    aside = aside if view.full else once_for_all_files(aside)
     visible = sorted((one for one in aside if infos or not _is_info(one)), key=_weight)
-    drawn = len(visible) if view.full else 0 if shown else _framed(visible, view.columns, ())
+    others = once(visible)
+    drawn = len(visible) if view.full else 0 if shown else _framed(others, view.columns, ())
     if visible:
         yield [("warning", "these findings do not count:")]
-        yield from _findings(visible, drawn, view.columns, ())
+        yield from _findings(others, drawn, view.columns, ())
     for broken in report.broken:
         yield [
             HANG,
@@ -115,7 +117,7 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     if any(one.old and one not in shown for one in folded):
         yield [HANG, ("plain", FOR_COROSYNC_2)]
     hidden = len(folded) - len(shown)
-    in_list = framed < len(shown) or drawn < len(visible)
+    in_list = framed < len(counting) or drawn < len(others)
     yield from summary(report, first + shown, hidden, visible, listed=in_list, verbose=view.verbose)
     if report.verdicts is not None:
         from hadoctor.report import verdict
