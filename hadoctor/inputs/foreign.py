@@ -11,6 +11,7 @@ UNKNOWN = (
     " (for standard input: --stdin-name corosync.conf) has it checked as one"
 )
 NO_CODE = "no code block or task with a cluster configuration, or not valid YAML"
+ONLY_QUOTES = "a script that only mentions commands, or runs none that configure a cluster"
 EMPTY = "the file is empty"
 
 _HEAD = 65536

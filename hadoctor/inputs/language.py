@@ -50,7 +50,9 @@ _CRM_ONLY = (
 )
 _PCS = r"(?m)^[ \t]*pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
 _STATEMENT = rf"(?i)[ \t]*{_KEYWORD}[ \t]+(?!\{{)[^\s=]"
-_SECTION = r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[\s:]*\{"
+_SECTION = (
+    r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[\s:]*\{(?!\{ ?\w)"
+)
 _ANY_SECTION = r"(?m)^[ \t]*([A-Za-z_]\w*)[\s:]*(?:\{[ \t]*)?\{[^\n{}:]*$"
 _SHARED_SECTION = (
     # Other programs have these sections, too, so their first line must be a corosync option.
@@ -171,7 +173,8 @@ def may_be_typeset(found: Recognised) -> bool:
 def is_template(path: str) -> bool:
     """Whether the name of a file says that its placeholders are filled in later."""
     *folders, name = path.split("/")
-    return "templates" in folders or name.endswith((*TEMPLATES, ".in", ".template"))
+    named = name.endswith((*TEMPLATES, ".in")) or re.search(r"[._-](?:template|tmpl)", name)
+    return bool(named or {"template", "templates"}.intersection(folders))
 
 
 def may_have_placeholders(data: bytes, kind: str) -> bool:
@@ -234,6 +237,8 @@ def _identify(name: str, text: str) -> Recognised:
         kind = _language(text) or named
     if not kind:
         return Recognised("", foreign.other_file(base, text))
+    if not named and NOTATIONS[kind].commands and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text):
+        return Recognised("", foreign.ONLY_QUOTES)
     other = "" if named else foreign.around(base, text, commands=NOTATIONS[kind].commands)
     return Recognised("" if other else kind, other)
 
@@ -345,6 +350,8 @@ def _is_damaged_conf(text: str) -> bool:
         r'(?m)^[ \t]*"[^"\n]+"\s*:', text
     ):  # JSON with comments
         return False
+    if len(re.findall(r"(?m);[ \t\r]*$", foreign.without_comments(text))) > text.count(": ") + 1:
+        return False  # DRBD, nginx and others
     from hadoctor.model.options import OPTIONS
 
     keys, text = {option.key for option in OPTIONS}, text[:_HEAD]

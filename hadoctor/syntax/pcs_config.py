@@ -18,6 +18,8 @@ _NARROWEST = 40
 _MAIL_WIDTH = 64
 _TERMINAL = 80
 _BEGINS = r"[A-Z][A-Za-z ()]{0,40}:(?!\S)|Level \d|[#$]|\[?[\w.-]{1,80}(?:@|:[~/])|(?:sudo )?pcs "
+_ANNOTATED = r"""(?m)([=)]\S{0,200}) {1,80}# [^"'\r\n]{0,200}(?=\r?$)"""
+"""The end of a line, with a comment that the author of a guide has added."""
 _IN_ASIDE = r"""([^\s=:]{1,200})(?:=|: ?(?!\S{1,200}=))("[^"]*"|\S*)|\S+"""
 
 
@@ -48,7 +50,8 @@ class Typed(NamedTuple):
 
 
 def lines(source: Source) -> Iterator[Line | Typed]:
-    text = _unwrapped(source.text.replace("\xc2\xa0", f" {_GAP}"))
+    text = source.text.replace("\xc2\xa0", f" {_GAP}")
+    text = _unwrapped(re.sub(_ANNOTATED, lambda one: one[1].ljust(len(one[0])), text))
     found: list[Any] = parser("pcs_config").parse(f"{text}\n").children
     for line in found:
         tokens = line.children

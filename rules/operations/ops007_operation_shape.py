@@ -121,6 +121,9 @@ def _name(resource: Resource, operation: Operation) -> Iterator[Mistake]:
     name, agent = operation.name, known(resource)
     if agent is not None and agent.advice(name) is not None:
         return
+    is_script = resource.agent is not None and resource.agent.class_ in ("lsb", "service")
+    if is_script and name in ("restart", "force-reload"):
+        return  # Init scripts have these, and pcs adds them.
     plain = name.lower().replace("_", "-")
     meant = next((a for a in ACTIONS if a.replace("_", "-") == plain), None)
     meant = meant or suggest(name, ACTIONS)

@@ -1,5 +1,6 @@
 """What repositories of cluster setups have in them, besides plain configurations."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -74,3 +75,58 @@ def test_translations_share_their_findings(cli):
     assert out.count("fencing is off") == 1
     assert "also in: ./en.md:2" in out
     assert cli("check . --full").out.count("fencing is off") == 2
+
+
+def test_the_files_of_several_nodes_share_their_findings(cli):
+    for name in ("a.crm", "b.crm"):
+        Path(name).write_text("property stonith-enabled=false\n")
+    out = cli("check .").out
+    assert out.count("fencing is off") == 1
+    assert "also in: ./b.crm:1" in out
+    assert "2 warnings in 2 files" in out
+
+
+AGENT = """#!/bin/sh
+usage() {
+cat <<END
+crm configure primitive www ocf:site:www
+END
+}
+case $1 in
+monitor) exit 0;;
+esac
+"""
+DRBD = "global {\n usage-count {{ count }};\n}\ncommon {\n net {\n  protocol C;\n }\n quorum {{ quorum }};\n}\n"
+SHOWN = guide(
+    "[root@n1 ~]# pcs resource show www-clone",
+    " Clone: www-clone",
+    "  Meta Attrs: interleave=true # see below",
+    "  Resource: www (class=systemd type=nginx)",
+    "   Operations: monitor interval=20s (www-monitor-interval-20s) # this too",
+)
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("agent", AGENT),
+        ("global_common.j2", DRBD),
+        ("corosync.conf_template", "totem {\n version: 2\n cluster_name: <NAME>\n}\n<NODES>\n"),
+        ("a.md", SHOWN),
+        ("a.md", guide("pcs resource create a lsb:a op restart interval=0s timeout=60s")),
+        ("a.md", guide("pcs resource create vip IPaddr2 ip=10.0.x.x")),
+        ("a.md", guide("pcs resource create vip IPaddr2 ip=VIRTUAL_IP")),
+        ("a.md", guide('crm configure primitive vip IPaddr2 params ip="a.b.c.d"')),
+    ],
+)
+def test_no_false_error(cli, name, text):
+    Path(name).write_text(text)
+    report = json.loads(cli(f"check {name} --format json").out)
+    found = report["findings"]
+    assert not report["broken"]
+    assert {one["code"] for one in found if one["severity"] == "error"} == set()
+
+
+def test_a_wrong_address_in_a_guide_is_an_error(cli):
+    Path("a.md").write_text(guide("pcs resource create vip IPaddr2 ip=10.0.0.300"))
+    assert "RES005" in cli("check a.md").out

@@ -51,6 +51,11 @@ _OF_CIB = re.compile(
     r"|rsc_(?:order|location|colocation|defaults)"
     r"|(?:configuration|resources|constraints)>\s*<(?:crm_config|primitive|group|clone|master|rsc_))"
 )
+_TO_REPLACE = re.compile(
+    r"(?i)(?=.*[a-z])(?:(?:\d{1,3}|([a-z])\1{0,2})\.){3}(?:\d{1,3}|([a-z])\2{0,2})(?:/\w+)?"
+    r"|your[\w.-]+|(?-i:(?:[A-Z\d]+_)*(?:V?IP|ADDRESS)(?:_[A-Z\d]+)*)"
+)
+"""A value for which readers put in their own: `10.0.x.x`, `your_ip`, `VIRTUAL_IP`."""
 _OTHER_LANGUAGES = "diff patch json yaml yml python py ruby puppet go c perl mermaid".split()
 
 
@@ -80,7 +85,8 @@ def _of_blocks(source: Source, blocks: Sequence[Block]) -> list[Part]:
     fits = compatible(source, places)
 
     def keeps(code: str, finding: Finding) -> bool:
-        return code not in OF_A_MOMENT and fits(code, finding)
+        made_up = _TO_REPLACE.fullmatch(finding.at.text[:200].rpartition("=")[2].strip("\"'"))
+        return code not in OF_A_MOMENT and not made_up and fits(code, finding)
 
     found = [one._replace(keeps=keeps, example=source.name) for one in as_script(code, commands)]
     for number, one in enumerate(examples[:MOST_EXAMPLES]):
