@@ -237,7 +237,8 @@ def _identify(name: str, text: str) -> Recognised:
         kind = _language(text) or named
     if not kind:
         return Recognised("", foreign.other_file(base, text))
-    if not named and NOTATIONS[kind].commands and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text):
+    is_script = base != CONF and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text)
+    if is_script and (not _language(text) if named else NOTATIONS[kind].commands):
         return Recognised("", foreign.ONLY_QUOTES)
     other = "" if named else foreign.around(base, text, commands=NOTATIONS[kind].commands)
     return Recognised("" if other else kind, other)

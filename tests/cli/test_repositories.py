@@ -110,6 +110,7 @@ SHOWN = guide(
     ("name", "text"),
     [
         ("agent", AGENT),
+        ("corosync.conf.sh", "#!/bin/sh\ngrep -q totem /etc/corosync/corosync.conf\n"),
         ("global_common.j2", DRBD),
         ("corosync.conf_template", "totem {\n version: 2\n cluster_name: <NAME>\n}\n<NODES>\n"),
         ("a.md", SHOWN),
