@@ -96,7 +96,14 @@ case $1 in
 monitor) exit 0;;
 esac
 """
-DRBD = "global {\n usage-count {{ count }};\n}\ncommon {\n net {\n  protocol C;\n }\n quorum {{ quorum }};\n}\n"
+DRBD = """global {
+  usage-count {{ count }};
+}
+options {
+  on-no-quorum io-error;
+  quorum {{ quorum }};
+}
+"""
 SHOWN = guide(
     "[root@n1 ~]# pcs resource show www-clone",
     " Clone: www-clone",
