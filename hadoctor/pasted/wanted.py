@@ -36,6 +36,8 @@ DECISIVE = (
 )
 """For each symptom, the most telling command first."""
 MOST = 2
+BESIDE_PACEMAKER = ("RUN051", "RUN052", "RUN053", "RUN292")
+"""The findings about DRBD and Proxmox HA name their own next command."""
 
 
 def wanted(causes: Sequence[Cause], every: Sequence[Told]) -> tuple[Wanted, ...]:
@@ -43,6 +45,8 @@ def wanted(causes: Sequence[Cause], every: Sequence[Told]) -> tuple[Wanted, ...]
     if not causes or (first := role(causes[0].finding)).causes:
         return ()
     finding, nodes = causes[0].finding, by_node(every)
+    if finding.code in BESIDE_PACEMAKER:
+        return ()
     about = (one.name.partition(".")[0] for one in finding.finding.about if one.kind is Kind.NODE)
     node = next(about, "") or next(iter(finding.on or nodes))
     node = "" if node == UNNAMED else node

@@ -42,7 +42,7 @@ from hadoctor.thing import node
     severity=Severity.WARNING,
     layer="resources",
     when=When.NOW,
-    shows=Condition.NOT_JOINED,
+    may_cause=Condition.RESOURCE_STOPPED,
     since="0.2",
 )
 def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findings:
