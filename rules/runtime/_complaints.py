@@ -29,15 +29,19 @@ def understood(log: Log) -> Iterator[tuple[Complaint, Explanation]]:
 
 
 def finding(one: Complaint, meant: Explanation, log: Log) -> Finding:
-    """An error if the message gives a reason, a warning if it only reports a symptom."""
+    """An error if the message gives a reason, a warning if it only reports a symptom or the resource
+    has started since."""
     resource, target = one.values.get("resource"), one.values.get("target")
     state = meant.causes | meant.shows
+    started = (e for e in log.events if e.kind == "started" and e.time > one.last)
+    recovered = any(e.values.get("resource") == resource for e in started)
     return Finding(
         # Several nodes log the same failure, and the scheduler repeats it.
         meant.says + ("" if resource or target else _how_often(one)),
         at=quoted(one),
-        notes=tuple(_agent_errors(resource, meant, log)),
-        severity=Severity.ERROR if meant.causes else Severity.WARNING,
+        notes=tuple(_own_words(resource, meant, log)),
+        why=f"'{resource}' has started again since" if recovered else "",
+        severity=Severity.ERROR if meant.causes and not recovered else Severity.WARNING,
         fix=guided(meant.do),
         about=(*(resources(resource) if resource else ()), *((node(target),) if target else ())),
         layer=next((layer for conditions, layer in LAYERS if conditions & state), "corosync"),
@@ -51,7 +55,10 @@ def quoted(one: Complaint) -> Span:
     return evidence(f"the log{when}", one.line)
 
 
-def _agent_errors(resource: str | None, meant: Explanation, log: Log) -> Iterator[Note]:
+def _own_words(resource: str | None, meant: Explanation, log: Log) -> Iterator[Note]:
+    """What the program that failed said last."""
+    if meant.name == "exited" and log.failed_exit:
+        yield from (Note(evidence("the log", one), "before that") for one in log.failed_exit.lines)
     for said in log.complaints:
         if said.kind == AGENT_LEAD and resource and said.values.get("resource") == resource:
             yield Note(quoted(said), f"its agent's last error: {said.values.get('text')}")

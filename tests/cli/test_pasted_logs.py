@@ -150,6 +150,16 @@ def test_three_copies_of_an_exit_reason_are_one_finding(diagnosed):
     assert found["message"] == "the device /dev/sdx does not exist on that node"
 
 
+def test_a_later_start_makes_a_failure_less_urgent(diagnosed):
+    found = diagnosed(
+        "00:01 a IPaddr2(vip)[9]: ERROR: Unable to find nic or netmask.",
+        "05:00 a crmd[7]: notice: Result of start operation for vip on a: 0 (ok)",
+        "09:00 a Filesystem(fs)[9]: ERROR: Couldn't mount device [/dev/sdx] as /srv",
+    )
+    assert [one["severity"] for one in found] == ["error", "warning"]
+    assert found[0]["message"] == "/dev/sdx could not be mounted"
+
+
 @pytest.mark.parametrize("piece", ["a", "a ", "a(", "1", " ", "[1] ", "crmd ", "error: ", "a.log:"])
 def test_hostile_lines_end(piece):
     with ends():

@@ -16,6 +16,7 @@ from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Finding, Note, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.device import off
+from hadoctor.model.symptoms import explained
 from hadoctor.thing import daemon
 
 STATUS = {
@@ -76,7 +77,15 @@ def stopped_by_pacemaker(services: Services | Unknown) -> bool:
 
 def _last_lines(unit: Service) -> Iterator[Note]:
     for line in unit.last_lines:
-        yield Note(evidence(sh("journalctl -u {}", unit.name), line), "before it exited")
+        yield last_words(sh("journalctl -u {}", unit.name), line)
+
+
+def last_words(origin: str, line: str) -> Note:
+    """A line of a daemon that is down, with its meaning if that is known."""
+    meant = explained(line)
+    return Note(
+        evidence(origin, line), f"{meant.says}; {meant.do}" if meant else "before it exited"
+    )
 
 
 def _drop_ins(unit: Service) -> Iterator[Note]:

@@ -52,7 +52,7 @@ from hadoctor.model.symptoms import known
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
 
-from . import not_running, reported_down
+from . import last_words, not_running, reported_down
 
 EXITS = {
     7: "; exit code 7 means that it rejects its logging section",
@@ -106,4 +106,4 @@ def _refused(log: Log | Unknown) -> Iterator[Note]:
             yield Note(evidence(symptom.origin, symptom.line), f"{kind.meaning}{when}")
     if log.failed_exit and not told:
         for line in log.failed_exit.lines:
-            yield Note(evidence(log.failed_exit.origin, line), "before it exited")
+            yield last_words(log.failed_exit.origin, line)

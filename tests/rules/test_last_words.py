@@ -1,0 +1,21 @@
+"""On a node, a message that names a cause only counts while the daemon is down."""
+
+from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.stack import Process, Stack
+
+from .test_runtime import WHOLE, found
+
+LINES = ("emerg: Shutting down: stonith-watchdog-timeout (5) too short (must be >5000ms)", "bye")
+
+
+def test_the_last_lines_of_a_daemon_are_explained():
+    unit = Service("pacemaker", enabled=True, active="failed", last_lines=LINES)
+    (down,) = found(Stack((Process("corosync", 7),)), Services((unit,)))
+    reason, other = (one.text for one in down.finding.notes)
+    assert "raise the property to about twice that, 10 s" in reason
+    assert other == "before it exited"
+
+
+def test_they_do_not_count_once_it_runs():
+    unit = Service("pacemaker", enabled=True, active="active", last_lines=LINES)
+    assert not found(Stack(tuple(Process(name, 7) for name in WHOLE)), Services((unit,)))
