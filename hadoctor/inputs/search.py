@@ -9,6 +9,7 @@ from hadoctor.facts.subject import Input, Subject, counted, not_counting
 from hadoctor.inputs import counting
 from hadoctor.inputs.counting import Search
 from hadoctor.inputs.folders import Chosen, Unread, look_at, tracked, walk
+from hadoctor.inputs.language import CRM
 
 Read = Callable[[str], Iterable[Subject | Input]]
 
@@ -77,11 +78,24 @@ def _partly(subject: Subject | Input, chosen: Chosen, search: Search) -> Iterabl
     return marked if search.uncounted else counted(marked, [])
 
 
+def _is_notes(subject: Subject) -> bool:
+    """Whether a file has several lines that are nothing like crm statements."""
+    from hadoctor.facts.pacemaker import PacemakerFile
+    from hadoctor.model.refusal import Stage
+
+    file = subject.facts.get(PacemakerFile)
+    if not isinstance(file, PacemakerFile) or file.notation != CRM:
+        return False
+    return sum(one.stage is Stage.SYNTAX and not one.near for one in file.refusals) > 2
+
+
 def _further(
     chosen: Chosen, read: Read, unread: list[Unread], *, counts: bool
 ) -> Iterator[Subject | Input]:
     for one in read(chosen.path):
-        if isinstance(one, Subject):
+        if isinstance(one, Subject) and chosen.kind == counting.CONFIGURATIONS and _is_notes(one):
+            unread.append(Unread(chosen.path, "notes with crm text; give it by name to check it"))
+        elif isinstance(one, Subject):
             yield one if counts else not_counting(one, counting.notations(one))
         elif counts and one.kind != "unknown":
             yield one

@@ -5,6 +5,8 @@ from pathlib import Path
 
 import pytest
 
+import hadoctor
+
 SETUP = """#!/bin/sh
 pcs cluster setup web n1 n2 n3
 pcs property set stonith-enabled=true
@@ -138,3 +140,12 @@ def test_no_false_error(cli, name, text):
 def test_a_wrong_address_in_a_guide_is_an_error(cli):
     Path("a.md").write_text(guide("pcs resource create vip IPaddr2 ip=10.0.0.300"))
     assert "RES005" in cli("check a.md").out
+
+
+def test_notes_that_begin_with_crm_text_are_only_listed(tmp_path):
+    dump = "primitive vip IPaddr2 params ip=192.0.2.9\nproperty stonith-enabled=false\n"
+    (tmp_path / "scratch").write_text(dump + "SELECT name\nFROM visits\nWHERE day > 3;\n")
+    (tmp_path / "cluster").write_text(dump + "primitve web systemd:nginx\n")
+    report = hadoctor.check(str(tmp_path))
+    assert [one.path for one in report.unread] == [str(tmp_path / "scratch")]
+    assert "PCM001" in {one.code for one in report.findings}
