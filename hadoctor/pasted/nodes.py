@@ -51,6 +51,13 @@ class Told(NamedTuple):
         return name if _is_address(name) else name.partition(".")[0][:64]
 
     @property
+    def offline(self) -> set[str]:
+        """If it is a status: the nodes that it cannot be from, and says nothing about."""
+        state = self.answers.facts.get(ClusterState)
+        nodes = state.nodes if state else ()
+        return {one.name.partition(".")[0] for one in nodes if not one.online}
+
+    @property
     def has_cib(self) -> bool:
         return any(command_name(line) in _CIB for line in self.answers.outputs)
 
@@ -74,6 +81,8 @@ def by_node(every: Sequence[Told]) -> dict[str, list[Told]]:
         if one.node in found or len(found) < MOST_NODES:
             found.setdefault(one.node, []).append(one)
     named = [name for name in found if name]
+    if named and any(one.offline.issuperset(named) for one in found.get("", ())):
+        return found
     if len(named) == 1:
         return {named[0]: list(every)}
     if named and all(map(_is_shared, found.get("", ()))):
@@ -95,7 +104,9 @@ def members(
     latest = max(one.answers.taken for one in every) or now
     for name, own in nodes.items():
         mine = set(map(id, own))
-        others = [_for_others(one) for one in shared if id(one) not in mine]
+        others = [
+            _for_others(one) for one in shared if id(one) not in mine and name not in one.offline
+        ]
         configurations = {
             **excerpts([one.found for one in others]),
             **excerpts([one.found for one in own]),
