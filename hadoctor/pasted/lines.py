@@ -17,6 +17,9 @@ GAP = re.compile(
 )
 """A line that stands for others that were left out."""
 
+PROSE = re.compile(r"[A-Z][\w']{0,20},?(?: [^\s=#{}]{1,40}){3,80}\Z")
+"""No line of a configuration looks like this."""
+
 _QUOTE = re.compile(r" {0,3}>(?: ?>){0,9}(?: |(?!>))")
 _FENCE = re.compile(
     r"(?i)\s{0,40}(?:(?:```|~~~)[\w -]{0,20}|\{(?:code|noformat)[^{}]{0,40}\}|\[/?code[^\]]{0,40}\]"

@@ -12,13 +12,11 @@ from hadoctor.facts.subject import Input, Subject, never, with_parts
 from hadoctor.inputs.foreign import UNKNOWN
 from hadoctor.inputs.language import NOTATIONS
 from hadoctor.pasted.excerpts import excerpts
-from hadoctor.pasted.lines import GAP, plain
+from hadoctor.pasted.lines import GAP, PROSE, plain
 from hadoctor.pasted.part import Found
 from hadoctor.pasted.split import split, typed
 from hadoctor.source import Source
 from hadoctor.target import Targets
-
-_SENTENCE = re.compile(r"[A-Z][\w']{0,20},?(?: [^\s=#{}]{1,40}){3,80}\Z")
 
 
 class Mixed(NamedTuple):
@@ -72,5 +70,7 @@ def _is_post(given: Subject, lines: Sequence[str], parts: Sequence[Found]) -> bo
     commands = [line for line in outside if typed(line)]
     if len(commands) > 1 and any(not typed(one) and one[0] != "#" for one in outside):
         return True
-    sentences = [line for line in outside if _SENTENCE.match(line)]
+    sentences = [line for line in outside if PROSE.match(line)]
+    if sentences and commands:
+        return True
     return given.read is None and (len(sentences) > 1 or any(s[-1] in ":?" for s in sentences))

@@ -8,7 +8,7 @@ from functools import cache
 from textwrap import dedent
 from typing import NamedTuple
 
-from hadoctor.pasted.lines import FENCE, GAP, Prompt, prompt
+from hadoctor.pasted.lines import FENCE, GAP, PROSE, Prompt, prompt
 from hadoctor.pasted.part import Part, Reader
 from hadoctor.pasted.readers import readers
 
@@ -103,6 +103,8 @@ def _part(kind: _Kind, lines: Sequence[str], start: int, *, asked: bool) -> tupl
             if _begun_by(line):
                 if not asked or not before or not _goes_on(kind, lines, end):
                     break
+            elif kind.reader.notation and before in ("", "}") and PROSE.match(line):
+                break
             else:
                 wrapped = joined < STRAYS and _is_wrapped(before, line)
                 if not (wrapped or asked or (before and _goes_on(kind, lines, end))):
