@@ -163,7 +163,11 @@ def _state(copies: Instances, cluster: ClusterState) -> State | None:
         return State.ORPHANED
     if copies.banned:
         return State.BANNED
-    return State.RECOVERED if copies.failures else None
+    # It has not recovered while no instance is promoted: RUN280 quotes that failure.
+    waits = (
+        cluster.unshown and copies.unpromoted and any(f.task == "promote" for f in copies.failures)
+    )
+    return State.RECOVERED if copies.failures and not waits else None
 
 
 def _twice(one: ResourceState, sure: frozenset[str]) -> bool:

@@ -180,6 +180,8 @@ class ClusterState(NamedTuple):
     """See `telling`."""
     lacks_fence_device: bool = False
     """Whether pcs warns that fencing is enabled without a device."""
+    inactive: int = 0
+    """How many instances should run, if a pasted status only says that none is active."""
     unshown: tuple[str, ...] = ()
     """What a pasted status leaves out: always the configuration, and maybe dc, nodes or resources."""
 

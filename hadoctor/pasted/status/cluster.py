@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from typing import Any
 
 from hadoctor.facts.node.cluster import (
     Attribute,
@@ -22,11 +23,12 @@ from hadoctor.pasted.status.nodes import nodes
 from hadoctor.pasted.status.resources import Resources
 from hadoctor.probe.pacemaker import between
 
+_LISTS = ("nodes", "failures", "fail_counts", "bans", "pending", "unfit", "attributes")
 _TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"
 
 
 def cluster(entries: list[Entry]) -> ClusterState:
-    known: dict[str, NodeState] = {}
+    known: list[NodeState] = []
     resources, failures, counts, attributes, bans = Resources(), [], [], [], []
     whole = "\n".join(one.text for one in entries)
     updated = re.search(f"Last updated: {_TIME}", whole)
@@ -36,7 +38,7 @@ def cluster(entries: list[Entry]) -> ClusterState:
             section, node = text.lower(), ""
         elif listed := nodes(text, remote="remote" in section):
             node = listed[0].name if text.startswith("Node") else ""
-            known.update({one.name: one for one in listed if "corosync" not in section})
+            known += () if "corosync" in section else listed
         elif resources.take(text, indent, node):
             continue
         elif failed := failure(text):
@@ -62,7 +64,7 @@ def cluster(entries: list[Entry]) -> ClusterState:
         maintenance=_in_maintenance(whole),
         stopped="will keep all resources stopped" in whole,
         no_quorum_policy="",
-        nodes=tuple(known.values()),
+        nodes=tuple(dict.fromkeys(known)),
         resources=instances,
         failures=tuple(dict.fromkeys(failures)),
         fail_counts=tuple(one for one in counts if one.failures),
@@ -71,9 +73,58 @@ def cluster(entries: list[Entry]) -> ClusterState:
         unfit=tuple(resources.unfit),
         attributes=telling(attributes),
         lacks_fence_device=bool(re.search(NO_FENCING, whole)),
+        inactive=_inactive(whole),
         unshown=("configuration", *(name for name, there in shown.items() if not there)),
     )
-    return state._replace(resources=(*instances, *_unlisted(state)))
+    return _completed(state)
+
+
+def joined(earlier: ClusterState, later: ClusterState) -> ClusterState:
+    """Two pieces of one status together. Where they show the same things, the later one is newer."""
+    if not (earlier.unshown and later.unshown):
+        return earlier if later.unshown else later
+    if _subjects(earlier) & _subjects(later):
+        return later
+    summary = earlier if "dc" in later.unshown else later
+    both: dict[str, Any] = {
+        name: tuple(dict.fromkeys(getattr(earlier, name) + getattr(later, name))) for name in _LISTS
+    }
+    state = summary._replace(
+        **both,
+        resources=tuple(one for one in earlier.resources + later.resources if one.role),
+        maintenance=earlier.maintenance or later.maintenance,
+        stopped=earlier.stopped or later.stopped,
+        lacks_fence_device=earlier.lacks_fence_device or later.lacks_fence_device,
+        unshown=tuple(one for one in earlier.unshown if one in later.unshown),
+    )
+    return _completed(state)
+
+
+def _subjects(state: ClusterState) -> set[tuple[str, str]]:
+    return {
+        *(() if "dc" in state.unshown else [("dc", "")]),
+        *(("node", one.name) for one in state.nodes),
+        *(("resource", one.id) for one in state.resources if one.role),
+    }
+
+
+def _completed(state: ClusterState) -> ClusterState:
+    """Old releases show a blocked resource as failed and unmanaged."""
+    stuck = {plain(one.resource) for one in state.failures if one.task == "stop"}
+    resources = (
+        one._replace(blocked=True)
+        if one.failed and not one.managed and plain(one.id) in stuck
+        else one
+        for one in state.resources
+    )
+    return state._replace(resources=(*resources, *_unlisted(state)))
+
+
+def _inactive(text: str) -> int:
+    found = re.search(
+        r"\b(\d{1,6}) resources?(?: instances?)? configured(?: \((\d{1,6}) DISABLED)?", text
+    )
+    return int(found[1]) - int(found[2] or 0) if found and "No active resources" in text else 0
 
 
 def _in_maintenance(text: str) -> bool:

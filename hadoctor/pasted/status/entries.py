@@ -37,6 +37,7 @@ _OTHER = (
     resources.COPIES,
     r"Node:? [\w.@-]+(?: \([\w-]+\))?:|Replica\[\d|Resources:$|WARNINGS?:|Tickets:|Operations:$",
     r"Last change:|Version: \d|\d+ (?i:resources?)(?: instances?)? configured|={6}|No (?:\w+ )?resources",
+    r"error: (?:Resource start-up dis|Either configure|NOTE: Clusters|CIB did not)|Configuration invalid",
     r"The cluster will (?:not attempt|keep all)|Status of pacemakerd:|\S{1,200}\sprevents ",
     r"[\w.-]{1,200}: (?:(?:in)?active|failed|unknown|activating)/|[\w.-]{1,200}: O(?:n|ff)line$",
     r"[\w#.:-]{1,200}\s{1,80}: |\(\d+\) \w+:",

@@ -28,6 +28,7 @@ If the node was stopped on purpose.
 * crm_mon of Pacemaker 2.1.5 and 3.0.0
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.membership import Membership
@@ -44,7 +45,18 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
     # Before there is a DC, all nodes count as offline.
     if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.unshown):
         return
-    gone = [one.name for one in cluster.nodes if one.type == "member" and not one.online]
+    offline = [one for one in cluster.nodes if one.type == "member" and not one.online]
+    online = {one.name for one in cluster.nodes if one.online}
+    for one in offline:
+        if one.name in online:
+            yield Finding(
+                f"Pacemaker has two entries for '{one.name}', and one of them is offline",
+                at=shown(f'name="{one.name}" online="false"'),
+                why="that entry is left from another node ID",
+                fix=guided(sh("remove it by its ID: crm_node --force --remove {}", one.id or "ID")),
+                about=(node(one.name),),
+            )
+    gone = [one.name for one in offline if one.name not in online]
     harmless = cluster.quorate and not any(one.unclean for one in cluster.nodes)
     if gone:
         yield Finding(

@@ -54,7 +54,12 @@ def idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[Idle
     for entry in first.values():
         one = entry.copies
         demoted = any(each.target_role in ("Slave", "Unpromoted") for each in one.instances)
-        if one.wanted and not demoted and (one.unpromoted or not (one.failures or one.counts)):
+        failed = any(each.failed for each in one.instances)
+        if (
+            one.wanted
+            and not (demoted or failed)
+            and (one.unpromoted or not (one.failures or one.counts))
+        ):
             yield entry
 
 

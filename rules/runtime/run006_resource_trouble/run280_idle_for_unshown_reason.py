@@ -32,7 +32,8 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.codes import meaning, said
-from hadoctor.facts.node.copies import by_resource, plain
+from hadoctor.facts.node.copies import Instances, by_resource, plain
+from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
@@ -53,19 +54,25 @@ from ._status_only import idle, obstacle
     advice="on any node: cibadmin --query > cib.xml; then: hadoctor diagnose cib.xml",
 )
 def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Findings:
-    down = [
-        one.id
-        for one in by_resource(cluster)
-        if not (one.nodes or one.is_fencing) and (one.stopped or one.failures or one.counts)
-    ]
+    if obstacle(cluster):
+        return
+    if cluster.inactive > 0 and not (cluster.failures or cluster.maintenance or cluster.stopped):
+        yield Finding(
+            "no resource is active; the status does not show why",
+            at=evidence("crm_mon", "No active resources"),
+            why="without -r, crm_mon does not list stopped resources",
+        )
+    troubled = [one.id for one in by_resource(cluster) if not one.is_fencing and _holds_up(one)]
     cut_off = [one for one in cluster.attributes if one.value == "0"][:8]
     unfit = {plain(one.resource): one for one in reversed(cluster.unfit)}
-    for one in () if obstacle(cluster) else idle(cluster, pacemaker):
-        if probe := unfit.get(one.copies.id):
+    for one in idle(cluster, pacemaker):
+        refused = (f for f in one.copies.failures if f.task == "promote")
+        down = [name for name in troubled[:5] if name != one.copies.id]
+        if failure := next(refused, unfit.get(one.copies.id)):
             cleanup = sh("crm_resource --refresh --resource={}", one.copies.id)
             fix = guided(f"correct that; then: {cleanup}")
-            message = f"{one.words}: {said(probe)}"
-            yield Finding(message, shown(one.line), why=meaning(probe), fix=fix, about=one.about)
+            message = f"{one.words}: {said(failure)}"
+            yield Finding(message, shown(one.line), why=meaning(failure), fix=fix, about=one.about)
             continue
         yield Finding(
             f"{one.words}; the status does not show why",
@@ -80,3 +87,10 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             severity=Severity.WARNING if down else None,
             about=one.about,
         )
+
+
+def _holds_up(one: Instances) -> bool:
+    """Whether it is not available to the resources that need it."""
+    if one.nodes:
+        return one.unpromoted or any(each.failed for each in one.instances)
+    return bool(one.first.role and (one.stopped or one.failures or one.counts))
