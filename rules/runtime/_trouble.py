@@ -17,6 +17,7 @@ from hadoctor.facts.node.place import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.symptoms import Explanation, explained
 from hadoctor.phrase import listed
+from hadoctor.rule import Condition
 from hadoctor.source import Span
 from hadoctor.thing import resources
 
@@ -50,6 +51,8 @@ class State(Enum):
 class Trouble(NamedTuple):
     copies: Instances
     state: State
+    agent: str = ""
+    """From the configuration: a status does not show the agent of a clone."""
 
     @property
     def failures(self) -> tuple[Failure, ...]:
@@ -65,6 +68,7 @@ class Trouble(NamedTuple):
         cleanup = sh("crm_resource --cleanup --resource={}", self.copies.id)
         known = self._explained
         cause = known.says if known else meaning(failures[0]) if failures else ""
+        named = not self.copies.nodes and (known or any(map(lacks_agent, failures)))
         return Finding(
             what + (f": {told(failures[0])}" if failures else ""),
             at=shown(f'id="{self.copies.id}"'),
@@ -79,6 +83,7 @@ class Trouble(NamedTuple):
             else None,
             about=resources(self.copies.id),
             data=FailedOn(tuple(nodes)),
+            causes=Condition.RESOURCE_STOPPED if named else Condition.NONE,
         )
 
     @property
@@ -88,11 +93,11 @@ class Trouble(NamedTuple):
 
     @property
     def _correction(self) -> str:
-        agent = self.copies.first.agent.split(":")
+        name = self.copies.first.agent or self.agent
+        agent = name.split(":")
         if known := self._explained:
             return known.do
         if lacking := [one.node for one in self.failures if lacks_agent(one)]:
-            name = self.copies.first.agent
             what = "the unit" if agent[0] == "systemd" else "the agent"
             package = PACKAGES.get(name.rpartition(":")[0])
             return (

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Any
 
 from hadoctor.util.record import NamedTuple
 
@@ -193,3 +194,48 @@ class ClusterState(NamedTuple):
     def name_of(self, nodeid: int) -> str | None:
         """Pacemaker's name for the node with a corosync ID, as the nodelist may have no names."""
         return next((n.name for n in self.nodes if nodeid and n.id == str(nodeid)), None)
+
+    def merged(self, later: ClusterState) -> ClusterState:
+        """With another piece of a pasted status. If both show the same things, only the later counts."""
+        if self._subjects() & later._subjects():
+            return later
+        lists = ("nodes", "failures", "fail_counts", "bans", "pending", "unfit", "attributes")
+        both: dict[str, Any] = {
+            name: tuple(dict.fromkeys(getattr(self, name) + getattr(later, name))) for name in lists
+        }
+        summary = self if "dc" in later.unshown else later
+        return summary._replace(
+            **both,
+            resources=tuple(one for one in self.resources + later.resources if one.role),
+            maintenance=self.maintenance or later.maintenance,
+            stopped=self.stopped or later.stopped,
+            lacks_fence_device=self.lacks_fence_device or later.lacks_fence_device,
+            unshown=tuple(one for one in self.unshown if one in later.unshown),
+        ).completed()
+
+    def _subjects(self) -> set[tuple[str, str]]:
+        return {
+            *(() if "dc" in self.unshown else [("dc", "")]),
+            *(("node", one.name) for one in self.nodes),
+            *(("resource", one.id) for one in self.resources if one.role),
+        }
+
+    def completed(self) -> ClusterState:
+        """With what the failures add to a pasted list of resources. Some are hidden in a clone or cut
+        off, and old releases show a blocked one as failed and unmanaged."""
+        stuck = {plain(one.resource) for one in self.failures if one.task == "stop"}
+        listed = [
+            one._replace(blocked=True)
+            if one.failed and not one.managed and plain(one.id) in stuck
+            else one
+            for one in self.resources
+        ]
+        failed = {plain(one.resource) for some in (self.failures, self.fail_counts) for one in some}
+        unlisted = sorted(failed - {plain(one.id) for one in listed})
+        return self._replace(resources=(*listed, *(ResourceState(one, "", "") for one in unlisted)))
+
+
+def plain(name: str) -> str:
+    """A resource's ID without the number of an instance."""
+    head, colon, number = name.rpartition(":")
+    return head if colon and number.isdecimal() else name

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import lru_cache
 
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, ResourceState
+from hadoctor.facts.node.cluster import plain as plain
 from hadoctor.util.record import NamedTuple
 
 INFINITY = 1_000_000
@@ -79,12 +80,6 @@ def by_resource(cluster: ClusterState) -> tuple[Instances, ...]:
         Instances(name, tuple(found), tuple(failures.get(name, ())), tuple(counts.get(name, ())))
         for name, found in instances.items()
     )
-
-
-def plain(name: str) -> str:
-    """A resource's ID without the number of an instance."""
-    head, colon, number = name.rpartition(":")
-    return head if colon and number.isdecimal() else name
 
 
 Copies = Instances

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from typing import Any
 
 from hadoctor.facts.node.cluster import (
     Attribute,
@@ -12,7 +10,6 @@ from hadoctor.facts.node.cluster import (
     ClusterState,
     FailCount,
     NodeState,
-    ResourceState,
     telling,
 )
 from hadoctor.facts.node.copies import plain
@@ -23,7 +20,6 @@ from hadoctor.pasted.status.nodes import nodes
 from hadoctor.pasted.status.resources import Resources
 from hadoctor.probe.pacemaker import between
 
-_LISTS = ("nodes", "failures", "fail_counts", "bans", "pending", "unfit", "attributes")
 _TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"
 
 
@@ -76,48 +72,7 @@ def cluster(entries: list[Entry]) -> ClusterState:
         inactive=_inactive(whole),
         unshown=("configuration", *(name for name, there in shown.items() if not there)),
     )
-    return _completed(state)
-
-
-def joined(earlier: ClusterState, later: ClusterState) -> ClusterState:
-    """Two pieces of one status together. Where they show the same things, the later one is newer."""
-    if not (earlier.unshown and later.unshown):
-        return earlier if later.unshown else later
-    if _subjects(earlier) & _subjects(later):
-        return later
-    summary = earlier if "dc" in later.unshown else later
-    both: dict[str, Any] = {
-        name: tuple(dict.fromkeys(getattr(earlier, name) + getattr(later, name))) for name in _LISTS
-    }
-    state = summary._replace(
-        **both,
-        resources=tuple(one for one in earlier.resources + later.resources if one.role),
-        maintenance=earlier.maintenance or later.maintenance,
-        stopped=earlier.stopped or later.stopped,
-        lacks_fence_device=earlier.lacks_fence_device or later.lacks_fence_device,
-        unshown=tuple(one for one in earlier.unshown if one in later.unshown),
-    )
-    return _completed(state)
-
-
-def _subjects(state: ClusterState) -> set[tuple[str, str]]:
-    return {
-        *(() if "dc" in state.unshown else [("dc", "")]),
-        *(("node", one.name) for one in state.nodes),
-        *(("resource", one.id) for one in state.resources if one.role),
-    }
-
-
-def _completed(state: ClusterState) -> ClusterState:
-    """Old releases show a blocked resource as failed and unmanaged."""
-    stuck = {plain(one.resource) for one in state.failures if one.task == "stop"}
-    resources = (
-        one._replace(blocked=True)
-        if one.failed and not one.managed and plain(one.id) in stuck
-        else one
-        for one in state.resources
-    )
-    return state._replace(resources=(*resources, *_unlisted(state)))
+    return state.completed()
 
 
 def _inactive(text: str) -> int:
@@ -130,10 +85,3 @@ def _inactive(text: str) -> int:
 def _in_maintenance(text: str) -> bool:
     """The line after it tells maintenance-mode from stop-all-resources."""
     return "Resource management is DISABLED" in text and "will keep all" not in text
-
-
-def _unlisted(state: ClusterState) -> Iterator[ResourceState]:
-    """Those that have failed, but are hidden in a clone, inactive, or cut off."""
-    listed = {plain(one.id) for one in state.resources}
-    failed = (plain(one.resource) for some in (state.failures, state.fail_counts) for one in some)
-    return (ResourceState(name, "", "") for name in dict.fromkeys(failed) if name not in listed)

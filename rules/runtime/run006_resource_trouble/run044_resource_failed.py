@@ -39,6 +39,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 
 from .._trouble import State, troubles, with_agent_error
@@ -51,8 +52,13 @@ from .._trouble import State, troubles, with_agent_error
     when=When.NOW,
     shows=Condition.RESOURCE_FAULTY,
 )
-def resource_failed(cluster: ClusterState, log: Log | Unknown) -> Findings:
-    for one in troubles(cluster, State.FAILED, State.STOPPED, State.UNLISTED):
+def resource_failed(
+    cluster: ClusterState, pacemaker: Pacemaker | Unknown, log: Log | Unknown
+) -> Findings:
+    primitives = () if isinstance(pacemaker, Unknown) else pacemaker.primitives
+    agents = {one.id: one.agent.name for one in primitives if one.agent}
+    for trouble in troubles(cluster, State.FAILED, State.STOPPED, State.UNLISTED):
+        one = trouble._replace(agent=agents.get(trouble.copies.id, ""))
         banned = ", ".join(count.node for count in one.copies.banned)
         if one.state is State.FAILED:
             found = one.finding(f"resource '{one.copies.id}' has failed")
