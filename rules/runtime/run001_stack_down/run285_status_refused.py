@@ -40,7 +40,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     severity=Severity.ERROR,
     layer="pacemaker",
     when=When.NOW,
-    shows=Condition.PACEMAKER_DOWN,
+    shows=Condition.PACEMAKER_DOWN | Condition.COROSYNC_DOWN,
     advice="see why: systemctl status corosync pacemaker; journalctl -b -u corosync -u pacemaker -n 50",
 )
 def status_refused(refusal: NoCluster) -> Findings:

@@ -55,6 +55,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
                 why="that entry is left from another node ID",
                 fix=guided(sh("remove it by its ID: crm_node --force --remove {}", one.id or "ID")),
                 about=(node(one.name),),
+                causes=Condition.NODE_UNCLEAN,
             )
     gone = [one.name for one in offline if one.name not in online]
     harmless = cluster.quorate and not any(one.unclean for one in cluster.nodes)
