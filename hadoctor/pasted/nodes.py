@@ -23,6 +23,7 @@ from hadoctor.inputs.snapshot import CIB, CONF, HOSTS, SBD, NodeSnapshot, Text, 
 from hadoctor.pasted.excerpts import Excerpt, excerpts
 from hadoctor.pasted.part import Answers, Found
 from hadoctor.pasted.readers.log import pasted_log
+from hadoctor.pasted.simulated import simulated
 from hadoctor.probe.texts import SBD_PATHS
 from hadoctor.source import Source
 from hadoctor.target import Targets
@@ -160,6 +161,8 @@ def _snapshot(
             texts[name] = Text(one.path, one.data)
     cib = texts[CIB]
     if isinstance(cib, Text):
+        if isinstance(state := found.facts.get(ClusterState), ClusterState):
+            facts.setdefault(ClusterState, simulated(cib.data, state))
         for path, _, part, _ in (one.found for one in every if one.has_cib):
             above = 0 if cib.data.startswith(b"<?") else part.line - 1
             texts[CIB] = Text(path, b"\n" * above + cib.data)
