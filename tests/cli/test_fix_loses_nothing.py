@@ -28,7 +28,8 @@ pytestmark = pytest.mark.slow
 BROKEN = (CORPUS / "bad-quoted-number.conf").read_bytes()
 FIXED = BROKEN.replace(b'version: "2"', b"version: 2")
 CLEAN = (CORPUS / "good-knet-3n-01.conf").read_bytes()
-PROGRAM = (sys.executable, "-m", "hadoctor", "check", "--no-config", "--fix")
+# With a full disk, Python would leave half of a compiled module behind for all later tests.
+PROGRAM = (sys.executable, "-B", "-m", "hadoctor", "check", "--no-config", "--fix")
 
 
 @pytest.fixture
