@@ -28,8 +28,11 @@ If the cluster was stopped on purpose.
 * crm_mon of Pacemaker 2.1.5 and 3.0.0, and pcs
 """
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import NoCluster
+from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 
@@ -43,10 +46,19 @@ from hadoctor.rule import Condition, Findings, When, rule
     shows=Condition.PACEMAKER_DOWN | Condition.COROSYNC_DOWN,
     advice="see why: systemctl status corosync pacemaker; journalctl -b -u corosync -u pacemaker -n 50",
 )
-def status_refused(refusal: NoCluster) -> Findings:
-    if refusal.line:
-        yield Finding(
-            "Pacemaker is not running on this node",
-            at=evidence("crm_mon", refusal.line),
-            why="the message does not show whether it failed or was never started",
-        )
+def status_refused(
+    refusal: NoCluster, quorum: QuorumState | Unknown, daemons: Daemons | Unknown
+) -> Findings:
+    if not refusal.line:
+        return
+    found = Finding(
+        "Pacemaker is not running on this node",
+        at=evidence("crm_mon", refusal.line),
+        why="the message does not show whether it failed or was never started",
+    )
+    if isinstance(daemons, Daemons) and daemons.stopped("corosync"):
+        found = found._replace(shows=Condition.COROSYNC_DOWN)
+    elif isinstance(quorum, QuorumState):
+        # Corosync answers, so this does not explain a lost link or member.
+        found = found._replace(shows=Condition.PACEMAKER_DOWN)
+    yield found
