@@ -13,6 +13,7 @@ from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Severity
+from hadoctor.pasted.cited import cited
 from hadoctor.pasted.nodes import Told, members
 from hadoctor.pasted.wanted import wanted
 from hadoctor.rule import When
@@ -29,7 +30,7 @@ def diagnose(
     """Needs at least one part."""
     snapshots = Snapshots(tuple(members(every, targets, time.time())), unreadable=tuple(unreadable))
     report = run.diagnose(snapshots, rules, settings).report
-    causes = tuple(sorted(report.causes, key=_order))
+    causes = tuple(cited(one, every) for one in sorted(report.causes, key=_order))
     infos = (one for one in report.findings if one.severity is Severity.INFO)
     findings = (*(one for cause in causes for one in cause.findings), *infos)
     # Nobody pastes a whole cluster, so what is unseen is no news.
