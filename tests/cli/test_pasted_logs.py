@@ -116,7 +116,7 @@ def test_a_pause_explains_what_the_other_node_logs(diagnosed):
         f"00:04 a corosync[1]: {TOKEN}",
         "00:09 b corosync[1]: [MAIN  ] Corosync main process was not scheduled for 9100.2 ms",
     )
-    assert roots(found) == ["corosync got no CPU time for 9.1 s"]
+    assert roots(found) == ["corosync was stalled for 9.1 s"]
 
 
 def test_the_first_unknown_error_is_the_lead(diagnosed):

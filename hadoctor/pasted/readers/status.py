@@ -11,6 +11,7 @@ from hadoctor.facts.node.cluster import ClusterState, NoCluster
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.membership import Quorate
 from hadoctor.pasted.part import Answers, Part, Reader
+from hadoctor.pasted.readers.log import by_host
 from hadoctor.pasted.status.cluster import cluster
 from hadoctor.pasted.status.entries import FIRST, FURTHER, entries
 from hadoctor.probe.fencing import read_history
@@ -29,6 +30,7 @@ _NOT_RUNNING = (
     r": (?:Transport endpoint is not connected|Connection refused)"
     r"|error running crm_mon, is pacemaker running)"
 )
+_BAD_CONF = r"\s{0,8}Error: (?=Unable to parse corosync config: )"
 _XML = r'\s{0,40}<(?:crm_mon version=|pacemaker-result [^>]{0,80}request="\S{0,40}crm_mon)'
 
 
@@ -39,6 +41,8 @@ def _read(part: Part) -> Iterator[Answers]:
             yield _answers(state._replace(unshown=("configuration",)), read_history(root))
     elif refusal := re.search(f"(?m)^{_NOT_RUNNING}.*", part.text):
         yield Answers(facts={NoCluster: NoCluster(refusal[0].strip())})
+    elif complaint := re.search(f"(?m)^{_BAD_CONF}(.*)", part.text):
+        yield from by_host(part._replace(text=complaint[1]))
     else:
         found = list(entries(part.text))
         yield _answers(cluster(found), listed(one.text for one in found))
@@ -54,6 +58,6 @@ def _answers(state: ClusterState, history: FenceHistory) -> Answers:
 
 
 READERS = (
-    Reader("Pacemaker's status", f"{FIRST}|{_NOT_RUNNING}", FURTHER, _read, _COMMANDS),
+    Reader("Pacemaker's status", f"{FIRST}|{_NOT_RUNNING}|{_BAD_CONF}", FURTHER, _read, _COMMANDS),
     Reader("Pacemaker's status as XML", _XML, r"\s{0,80}<", _read),
 )
