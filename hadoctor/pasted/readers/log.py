@@ -44,6 +44,8 @@ _BARE = (
     rf"|(?:{_PROGRAMS})[\w-]{{0,20}} {{1,20}}(?:{_PID} \(|\[[A-Z])|{_AGENT}:\s"
     r"|(?:\(\w{1,60}(?:@[\w.:]{1,60})?\)\s{1,20})?(?:emerg|crit|error|warning|notice): "
     r"|ocf-exit-reason:|(?:corosync|pacemaker|sbd)\.service: "
+    # What pcs and crm_resource say about an agent.
+    r"|(?:Error|Warning): Agent '|Operation \S{1,40} for \S{1,200} \(\S{1,200}\) returned [1-9]"
 )
 _JSON = r'\{ ?"(?:_|MESSAGE|SYSLOG_|PRIORITY|CODE_)'
 _MARK = (
@@ -53,7 +55,8 @@ _FIRST = re.sub(
     r"\?P<\w+>", "?:", rf" {{0,12}}(?:{_LINE.pattern}\S|{_UNTIMED.pattern}|{_BARE}|{_JSON}|{_MARK})"
 )
 _OURS = re.compile(
-    rf"/?(?:{_PROGRAMS})|chronyd|audit|httpd|apache|nginx|{_AGENT}: |emerg:|crit:|error:|warning:|notice:"
+    rf"/?(?:{_PROGRAMS})|chronyd|audit|httpd|apache|nginx|rpc\.idmapd|{_AGENT}: "
+    "|emerg:|crit:|error:|warning:|notice:|(?:Error|Warning): Agent '"
     rf"|\S+: (?:(?:{_PROGRAMS})[\w-]*\.service: |Failed to start|Dependency failed)"
 )
 """Other programs use some of the same words."""
@@ -71,7 +74,9 @@ def by_host(part: Part) -> Iterator[Answers]:
             line, found = line[found.start("rest") :], None
         if found := found or _UNTIMED.match(line):
             host, line = found["host"] or host, line[found.end() :]
-        logs.setdefault(host, []).append(f"{stamp} - {line}\n")
+        # Syslog keeps this name if it started before the host got its own.
+        named = "" if host.partition(".")[0] == "localhost" else host
+        logs.setdefault(named, []).append(f"{stamp} - {line}\n")
     for name, lines in logs.items():
         yield Answers(name, log="".join(lines))
 
