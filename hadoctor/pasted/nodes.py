@@ -12,7 +12,8 @@ from hadoctor.bundle.tree import File, Tree
 from hadoctor.diagnosis.snapshots import Member
 from hadoctor.engine.corosync_2 import as_corosync_2
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import ClusterState, NoCluster
+from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.subject import Subject
@@ -155,6 +156,11 @@ def _snapshot(
         adds = kind in facts and hasattr(kind, "merged")
         facts[kind] = facts[kind].merged(fact) if adds else fact
     facts.update({Log: log} if log else {})
+    if log and any(one.kind == "shared-memory-full" for one in log.complaints):
+        # Then the tools cannot connect to a daemon that runs, either.
+        facts.pop(NoCluster, None)
+        if Daemons in facts:
+            facts[Daemons] = facts[Daemons]._replace(unreachable=())
     texts = dict(found.texts)
     for name, one in configurations.items():
         if name in _PATHS and one.whole:

@@ -94,11 +94,11 @@ def node_missing(
     elif membership.lacking:
         votes = membership.configured
         yield Finding(
-            f"a node is missing from the cluster: {membership.lacking} of {votes} votes"
-            f" {'is' if membership.lacking == 1 else 'are'} not accounted for",
+            f"a node is missing, or too many votes are expected: {membership.lacking} of {votes}"
+            f" votes {'is' if membership.lacking == 1 else 'are'} not accounted for",
             at=evidence(membership.origin, f"Expected votes: {votes}"),
-            why="it is off or cut off, or corosync is down there; a node that was removed, or a quorum"
-            " device that does not run, may also still count",
+            why="a node is off or cut off, or corosync is down there; a node that was removed, or a"
+            " quorum device that does not run, may also still count",
             fix=guided(
                 "compare the members with the nodelist; on the missing node: hadoctor diagnose"
             ),
