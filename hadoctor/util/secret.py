@@ -15,6 +15,7 @@ _NAME = _CERTAIN + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
 _HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
 """Such a parameter says where the secret is, or how it is used."""
 _MISSPELT = b"password passwd passphrase secret token community apikey apitoken accesskey testpass"
+_TYPOS = [(word, 1 if len(word) < 8 else 2) for word in _MISSPELT.split()]
 _NOT_MISSPELT = (b"passed", b"taken", b"tokens")
 _GLUED = rb"(?i)[\w-]{0,30}?(?:passw(?:or)?d|token|community|[_i]key|_pass)|secret"
 """The beginning of a word in which the `=` after the name was lost."""
@@ -47,17 +48,17 @@ _ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
 def is_secret_name(name: bytes) -> bool:
     """Whether a parameter with this name holds a secret, even if the name is misspelt."""
     name = name[-100:].lower()
-    if re.search(_HARMLESS, name):
-        return False
-    if re.search(_NAME, name):
-        return True
-    parts = re.split(rb"[_.-]", name)
-    return any(
-        _resembles(end, word, 1 if len(word) < 8 else 2)
-        for end in {parts[-1], b"".join(parts[-2:])}.difference(_NOT_MISSPELT)
-        for word in _MISSPELT.split()
-        if -3 < len(end) - len(word) < 3
-    )
+    parts = name.replace(b".", b"_").replace(b"-", b"_").split(b"_")
+    secret = re.search(_NAME, name) or any(map(_is_misspelt, {parts[-1], b"".join(parts[-2:])}))
+    return bool(secret) and not re.search(_HARMLESS, name)
+
+
+def _is_misspelt(end: bytes) -> bool:
+    for word, typos in _TYPOS:
+        # Each letter that the word does not have is a typo. This rules out nearly all names fast.
+        if len(end.translate(None, word)) <= typos and _resembles(end, word, typos):
+            return end not in _NOT_MISSPELT
+    return False
 
 
 def _resembles(one: bytes, other: bytes, typos: int) -> bool:
@@ -201,9 +202,10 @@ def _names(text: bytes) -> Iterator[re.Match[bytes]]:
 
 @lru_cache(maxsize=4096)
 def _is_suspect(word: bytes) -> bool:
-    if len(word) < 3 or re.search(_HARMLESS, word[-20:]):
+    if len(word) < 3:
         return False
-    return is_secret_name(word) or bool(re.search(rb"(?i)token|community|_pass|passw", word))
+    suspect = is_secret_name(word) or re.search(rb"token|community|_pass|passw", word.lower())
+    return bool(suspect) and not re.search(_HARMLESS, word[-20:])
 
 
 def _is_timeout(name: re.Match[bytes], conf: bool) -> bool:
