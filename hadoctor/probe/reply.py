@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
+
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
 
 
+# Most nodes give the same answers, and crm_mon is asked three times on each.
+@lru_cache(maxsize=8)
 def reply(command: str, text: str) -> Element | None:
     """The `<pacemaker-result>`; None if there is none (old release, broken tool)."""
     from hadoctor.syntax.xml import parse
