@@ -51,6 +51,7 @@ class Connection:
         self._waiting: dict[int, SimpleQueue[tuple[bool, Any] | LostError]] = {}
         self._outbox: SimpleQueue[bytes | None] = SimpleQueue()
         self._ready = threading.Event()
+        self._exited = threading.Event()
         self._lock = threading.Lock()
         self._printed = bytearray()
         self._password_sent = False
@@ -117,9 +118,8 @@ class Connection:
             self.lost = error
             waiting = list(self._waiting.values())
         self._outbox.put(None)
-        try:
-            self._process.wait(grace)
-        except subprocess.TimeoutExpired:
+        # `wait` with a limit polls, and notices the end up to 50 ms late.
+        if not self._exited.wait(grace) and self._process.poll() is None:
             # Not SIGKILL: on this machine, the process is the agent itself.
             with suppress(OSError):
                 os.killpg(self._process.pid, signal.SIGTERM)
@@ -157,6 +157,7 @@ class Connection:
         for stream in filter(None, (self._process.stdout, self._process.stderr)):
             stream.close()
         self._process.wait()
+        self._exited.set()
 
     def _lines(self) -> Iterator[bytes]:
         pending, total = bytearray(), 0
