@@ -1,5 +1,6 @@
 """Loads modules from their source, in memory. This file is run as it is, so its annotations are quoted."""
 
+import gc
 import sys
 import types
 import typing
@@ -7,6 +8,8 @@ import typing
 
 def main(modules: "list[tuple[str, str]]", program: str) -> None:
     """`modules`: names and sources, each after those that it imports."""
+    # Nearly all that the start creates stays in use, so searching it for garbage is wasted time.
+    gc.set_threshold(100_000)
     vars(typing).setdefault("Protocol", object)
     # Ours is only faster, and needs Python 3.7.
     sys.modules["hadoctor.util.record"] = typing

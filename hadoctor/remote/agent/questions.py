@@ -109,7 +109,8 @@ class Node:
 
 def _withheld(path: str) -> Unknown | None:
     """No probe reads a key, but a link or a wrong setting could lead to one."""
-    if os.path.basename(os.path.realpath(path)).startswith("authkey"):
+    target = os.path.realpath(path) if os.path.islink(path) else path
+    if os.path.basename(target).startswith("authkey"):
         return Unknown(f"{path} is a key, which stays on its node", Missing.NO_PERMISSION)
     return None
 
