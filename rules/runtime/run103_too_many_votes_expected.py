@@ -81,7 +81,7 @@ def _more_than_nodes(quorum: QuorumState, cluster: ClusterState) -> Findings:
             why=f"quorum needs {quorum.quorum} votes: a removed node still counts, or a quorum device"
             " that does not run",
             fix=guided(
-                f"take it out of corosync.conf on all nodes, and run corosync-cfgtool -R{back}"
+                f"take it out of corosync.conf on all nodes, and reload it (corosync-cfgtool -R){back}"
             ),
             severity=Severity.ERROR if decisive else None,
             causes=Condition.NO_QUORUM | Condition.NODE_ABSENT if decisive else Condition.NONE,

@@ -28,6 +28,7 @@ While a node is down on purpose, or if no guest uses HA.
 * ha-manager(1): How It Works
 """
 
+from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.membership import Quorate
 from hadoctor.facts.node.place import evidence
@@ -56,7 +57,7 @@ def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findin
             f"the HA manager on {name} has stopped writing its status",
             at=evidence("ha-manager status", f"{one.kind} {name} ({one.state})"),
             why=f"the node is off or cut off, {service} does not run there, or its clock is wrong",
-            fix=guided(f"on {name}: pvecm status; systemctl status {service}"),
+            fix=guided(f"on {name}: " + sh("pvecm status; systemctl status {}", service)),
             severity=Severity.ERROR if waiting else None,
             about=(node(name),),
         )

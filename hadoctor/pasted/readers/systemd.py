@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from hadoctor.command import sh
 from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.services import Service
 from hadoctor.pasted.part import Answers, Part, Reader
@@ -45,7 +46,7 @@ def _service(name: str, text: str, logged: list[str]) -> Service:
     unit = read_service(name, {key: one[1] for key, one in found.items() if one})
     own = [line for line in logged if " systemd[" not in line]
     return unit._replace(
-        origin=f"systemctl status {name}",
+        origin=sh("systemctl status -- {}", name),
         unmet_condition=re.search(_UNMET, text) is not None,
         last_lines=telling(own) if unit.result or unit.gave_up else (),
     )

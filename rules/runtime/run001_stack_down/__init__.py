@@ -102,27 +102,26 @@ def _drop_ins(unit: Service) -> Iterator[Note]:
 
 
 def _remedy(name: str, unit: Service | None, start: str) -> str:
-    units = start.split()
     if unit is not None and unit.refused:
         return f"{unit.mending}, and start {start}"
     if unit is not None and unit.masked:
-        return sh("find out who masked it; then systemctl unmask -- {} and start {}", name, units)
+        return sh("find out who masked it; then systemctl unmask -- {} and start {}", name, start)
     if unit is not None and unit.loader_error:
-        return sh("reinstall the package of that library; then: systemctl start -- {}", units)
+        return sh("reinstall the package of that library; then: systemctl start -- {}", start)
     if unit is not None and unit.unmet_condition:
-        return sh("meet the condition or remove it; then: systemctl start -- {}", units)
+        return sh("meet the condition or remove it; then: systemctl start -- {}", start)
     if unit is not None and unit.result == "start-limit-hit":
         return sh(
             "correct the cause; then: systemctl reset-failed -- {} && systemctl start -- {}",
             name,
-            units,
+            start,
         )
     if unit is not None and unit.failed_requirements:
         name = unit.failed_requirements[0]
     elif unit is not None and unit.active == "inactive" and not unit.gave_up:
-        return sh("systemctl start -- {}", units)
+        return sh("systemctl start -- {}", start)
     return sh(
-        "correct the cause (journalctl -u {} -n 20); then: systemctl start -- {}", name, units
+        "correct the cause (journalctl -u {} -n 20); then: systemctl start -- {}", name, start
     )
 
 

@@ -28,10 +28,10 @@ While the work that it was set for goes on.
 * crm_mon of Pacemaker 2.1.5 and 3.0.0
 """
 
-from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.copies import by_resource
+from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
@@ -59,12 +59,12 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
             if cluster.maintenance
             else "stop-all-resources is set: all resources stay stopped",
             at=shown(f'{name}="true"'),
-            fix=guided(f"when the work is done: crm_attribute --name={name} --delete"),
+            fix=guided(f"when the work is done: {Shell.NONE.delete_property(name)}"),
         )
         return
     found = [one for one in by_resource(cluster) if not one.first.orphaned]
     if disabled := [one.id for one in found if one.stopped]:
-        yield _finding(disabled, "disabled", 'target_role="Stopped"', "enable", "start")
+        yield _finding(disabled, "disabled", 'target_role="Stopped"', "target-role")
     kept = {one.name for one in cluster.nodes if one.maintenance}
     unmanaged = [
         one.id
@@ -73,15 +73,15 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
     ]
     if unmanaged:
         state = "unmanaged or in maintenance"
-        yield _finding(unmanaged, state, 'managed="false"', "manage", "manage")
+        yield _finding(unmanaged, state, 'managed="false"', "is-managed")
 
 
-def _finding(names: list[str], state: str, line: str, pcs: str, crm: str) -> Finding:
-    commands = sh("pcs resource {} {}, or crm resource {} {}", pcs, names[0], crm, names[0])
+def _finding(names: list[str], state: str, line: str, setting: str) -> Finding:
+    command = Shell.NONE.delete_meta(names[0], setting)
     return Finding(
         f"{quoted(names, 8)} {'is' if len(names) == 1 else 'are'} {state}",
         at=shown(f'id="{names[0]}" {line}'),
         why="the cluster does not start or recover such a resource",
-        fix=guided(f"unless that is intended, undo it where it was set, for example: {commands}"),
+        fix=guided(f"unless that is intended, undo it where it was set, for example: {command}"),
         about=resources(*names),
     )

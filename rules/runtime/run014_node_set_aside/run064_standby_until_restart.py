@@ -50,11 +50,6 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 from . import remaining
 
-END = {
-    "standby": "pcs node unstandby {}, or crm node online {}",
-    "maintenance": "pcs node unmaintenance {}, or crm node ready {}",
-}
-
 
 @rule(
     "RUN064", severity=Severity.WARNING, layer="resources", when=When.NOW, shows=Condition.STANDBY
@@ -82,7 +77,11 @@ def standby_until_restart(
                 fix=guided(
                     shell_of(identity).end_transient(node.name, state)
                     if known
-                    else sh(END[state], node.name, node.name)
+                    else sh(
+                        "crm_attribute --node {} --name {} --delete, with --lifetime reboot if it stays",
+                        node.name,
+                        state,
+                    )
                 ),
                 about=(thing.node(node.name),),
                 data=SetAside(node.name, state),
