@@ -71,7 +71,7 @@ def _more_than_nodes(quorum: QuorumState, cluster: ClusterState) -> Findings:
     """Without the running nodelist, only the members tell that each node has one vote."""
     nodes = sum(one.type == "member" for one in cluster.nodes)
     offline = [one.name for one in cluster.nodes if one.type == "member" and not one.online]
-    back = f"; or bring {', '.join(offline)} back" if offline else ""
+    back = f"bring {', '.join(offline)} back; or " if offline else ""
     plain = all(one.nodeid and one.votes == 1 for one in quorum.voters)
     if plain and 0 < len(quorum.voters) == quorum.total <= nodes < quorum.expected:
         decisive = not quorum.quorate and 2 * quorum.total > nodes
@@ -81,7 +81,7 @@ def _more_than_nodes(quorum: QuorumState, cluster: ClusterState) -> Findings:
             why=f"quorum needs {quorum.quorum} votes: a removed node still counts, or a quorum device"
             " that does not run",
             fix=guided(
-                f"take it out of corosync.conf on all nodes, and reload it (corosync-cfgtool -R){back}"
+                f"{back}take the removed node out of corosync.conf on all nodes, and run corosync-cfgtool -R"
             ),
             severity=Severity.ERROR if decisive else None,
             causes=Condition.NO_QUORUM | Condition.NODE_ABSENT if decisive else Condition.NONE,
