@@ -82,17 +82,20 @@ def is_script(source: Source) -> bool:
 
 def _has_commands(source: Source) -> object:
     data = source.data
+    named = any(name in data for name in (b"pcs", b"crm", b"PCS", b"CRM"))
+    writes_conf = b"totem" in data and (b"<<" in data or is_script(source))
+    if not (named or writes_conf):
+        return False
     if source.name.lower().endswith(SOURCES) or re.match(rb"\s*<[?!A-Za-z_][\w-]*[\s>]", data):
         return False
     if data.startswith(b"#!") and re.match(rb".*(?:python|perl|ruby|node)", data):
         return False
-    if b"totem" in data and (b"<<" in data or is_script(source)):
+    if writes_conf:
         return True
     if not is_script(source) and is_pcs_output(source.text):
         return False
-    named = any(name in data for name in (b"pcs", b"crm", b"PCS", b"CRM"))
     command = rb"""(?:pcs|crm)[ \t"'\\)}\xc2]|[=/](?:pcs|crm)\s|\$\{?(?:PCS|CRM)"""
-    if not named or not re.search(command, data):
+    if not re.search(command, data):
         return False
     # A plain configuration may mention commands in its comments.
     code = re.sub(rb"(?m)^[ \t]*#.*", b"", data)

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.model.pacemaker import values
 from hadoctor.source import Source, Span
 from hadoctor.util.record import NamedTuple
 
 WATCHDOG_TIMEOUT = 5_000
 """The default of SBD_WATCHDOG_TIMEOUT in milliseconds."""
-_LINE = re.compile(rb"^[ \t]*(SBD_[A-Z_]+)[ \t]*=([^\r\n]*)", re.MULTILINE)
-_QUOTED = re.compile(r"""(["'])(.*)\1""", re.DOTALL)
+# Every check of a corosync.conf loads this module, so patterns and imports wait until they are needed.
+_LINE = rb"(?m)^[ \t]*(SBD_[A-Z_]+)[ \t]*=([^\r\n]*)"
+_QUOTED = r"""(?s)(["'])(.*)\1"""
 _OPTIONS = "czC:DPRTWZhvw:d:n:p:1:2:3:4:5:t:I:F:S:s:r:"
 """The options of sbd 1.5.2, for getopt(3)."""
 NO_WATCHDOG = "/dev/null"
@@ -61,6 +61,8 @@ class Sbd(NamedTuple):
     def delay(self, msgwait: int | None) -> int | None:
         """SBD_DELAY_START in seconds: how long sbd waits before it starts. `msgwait` is that of the first
         disk, which applies if there are disks. None means unknown, for both."""
+        from hadoctor.model.pacemaker import values
+
         found = self.get("SBD_DELAY_START")
         if found is None:
             return 0
@@ -86,6 +88,8 @@ class Sbd(NamedTuple):
     def watchdog_timeout(self) -> int:
         """Milliseconds after which the watchdog resets a node. With disks, the time in their headers
         applies instead."""
+        from hadoctor.model.pacemaker import values
+
         found = self.get("SBD_WATCHDOG_TIMEOUT")
         size = values.milliseconds(found.value) if found is not None else None
         return size or WATCHDOG_TIMEOUT
@@ -93,12 +97,12 @@ class Sbd(NamedTuple):
 
 def read(source: Source) -> Sbd:
     found: dict[str, Variable] = {}
-    for match in _LINE.finditer(source.data):
+    for match in re.finditer(_LINE, source.data):
         name, text = match[1].decode(), match[2].decode("latin-1")
         start = match.end(2) - len(text.lstrip(" \t"))
         text = text.strip(" \t")
         end = start + len(text)
-        quoted = _QUOTED.fullmatch(text)
+        quoted = re.fullmatch(_QUOTED, text)
         if quoted:
             start, end, text = start + 1, end - 1, quoted[2]
         at = source.span(start, end) if text else source.span(match.start(1), match.end(2))
