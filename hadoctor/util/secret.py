@@ -209,10 +209,10 @@ def _is_suspect(word: bytes) -> bool:
 
 
 def _is_timeout(name: re.Match[bytes], conf: bool) -> bool:
-    """corosync's `token` is a time."""
+    """corosync's `token` is a time, or in a template a tag."""
     if not name[0].lower().endswith(b"token"):
         return conf and not re.search(_CERTAIN, name[0].lower())
-    number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])"
+    number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])|: ?(?:\{\{|<%=)"
     return bool(re.compile(number).match(name.string, name.end())) or (
         conf and not _in_parameters(name)
     )
