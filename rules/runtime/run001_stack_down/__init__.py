@@ -64,7 +64,8 @@ def reported_down(name: str, daemons: Daemons, why: str, more: str = "") -> Find
     tool = daemons.complaint(name)
     if tool is None or daemons.services.get(name):
         return found
-    return found._replace(at=evidence(tool.command, tool.line))
+    message = f"{name} is not running, or its tools cannot reach it{more}"
+    return found._replace(message=message, at=evidence(tool.command, tool.line))
 
 
 def stopped_by_pacemaker(services: Services | Unknown) -> bool:
