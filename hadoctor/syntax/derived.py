@@ -54,6 +54,9 @@ class Derived(Source):
     def file(self) -> Source:
         return self.base.file
 
+    def renamed(self, name: str) -> Derived:
+        return Derived(self.base.renamed(name), self._pieces)
+
     def in_base(self, start: int, end: int) -> Span:
         first = max(0, bisect_right(self._starts, start) - 1)
         last = max(first, bisect_left(self._starts, end) - 1)

@@ -97,6 +97,15 @@ def test_check_takes_the_configuration_and_changes_nothing(run, tmp_path):
     assert path.read_text() == text
 
 
+def test_a_mistake_in_commands_that_several_nodes_share(run, tmp_path):
+    file = tmp_path / "session.txt"
+    file.write_text(f"[root@oak1 ~]# pcs resource create vip IPaddr2 ip=192.0.2.300\n{LOG}")
+    code, out, _ = run("diagnose", file)
+    assert code == 1
+    assert out.count("error RES005") == 1
+    assert "session.txt:1:" in out
+
+
 def test_a_file_named_corosync_conf_is_no_excerpt(run, tmp_path):
     path = shutil.copy(
         FOLDER / "conf-without-beginning-and-end/post.txt", tmp_path / "corosync.conf"
