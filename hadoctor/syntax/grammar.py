@@ -34,8 +34,9 @@ def grammar(language: str) -> str:
 
 @cache
 def parser(language: str) -> Lark:
-    # Lark needs these only for its cache, and for grammars that import others.
-    with postponed("getpass", "hashlib", "pickle", "pkgutil", "tempfile"):
+    # Lark needs these only for its cache, for grammars that import others, and for other parsers than LALR.
+    others = (f"lark.parsers.{name}" for name in ("earley", "xearley", "cyk"))
+    with postponed("getpass", "hashlib", "pickle", "pkgutil", "tempfile", *others):
         from lark import Lark
 
     return Lark(grammar(language), parser="lalr", lexer="basic")
