@@ -101,4 +101,4 @@ def _holds(looked: Diagnosis, name: str, question: Callable[[Facts, World], bool
         with reached(route) as world:
             return question(facts, world)
     except LostError:
-        return False  # the next look names the node
+        return True  # Nothing is known to be at rest; the next look names the node.

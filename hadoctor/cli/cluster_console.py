@@ -61,9 +61,8 @@ class ClusterConsole(Console):
                 found.setdefault(name, set()).add(cause.code)
         return found
 
-    def node_plans(self, doubtful: Collection[str]) -> dict[str, Plan | None]:
-        """None for a node that no longer answers. Not for nodes with a file in doubt: on their own, they
-        might give the opposite advice."""
+    def node_plans(self, doubtful: Collection[str]) -> dict[str, Plan]:
+        """Not for nodes with a file in doubt: on their own, they might give the opposite advice."""
         causes, settings = self.causes(), self.looker.settings
         # A finding can prevent a repair even if its rule was not selected.
         _, rules = rule_set(self.looker.options._replace(select=()))
@@ -82,7 +81,12 @@ class ClusterConsole(Console):
                 for one in self.looked.snapshots.members
                 if one.name in causes and one.name not in doubtful
             }
-        return {name: one.result() for name, one in futures.items()}
+        plans = {name: found for name, one in futures.items() if (found := one.result())}
+        for name in sorted(futures.keys() - plans.keys()):
+            self.say(
+                f"{name} no longer answers; for its repairs, run 'hadoctor diagnose --fix' there"
+            )
+        return plans
 
     def show_board(self) -> None:
         if self.human:

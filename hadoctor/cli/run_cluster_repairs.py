@@ -28,11 +28,8 @@ from hadoctor.distribute.afterwards import follow_ups
 from hadoctor.distribute.plan import unverified
 from hadoctor.distribute.send import send
 from hadoctor.distribute.transfer import Transfer
-from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Reported, Severity
-from hadoctor.remote.nodelist import NODES_MAX
-from hadoctor.remote.route import is_host
-from hadoctor.remote.survey import OTHERS
+from hadoctor.remote.running_nodes import running_nodes
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.proof import PAUSE
 from hadoctor.repair.result import Status
@@ -43,18 +40,15 @@ from hadoctor.report import distribution
 from hadoctor.report.json import document
 from hadoctor.report.plan import machine
 from hadoctor.rollout.crew import Crew
-from hadoctor.rollout.preview import preview, stops_cluster
+from hadoctor.rollout.preview import predict_rest, preview, stops_cluster
 from hadoctor.rollout.record import Run, State
 from hadoctor.rollout.run import carry_out, resume, runs
+from hadoctor.rollout.stored import stored
 
-_DONE = ("kept", "done")
 _FAILED = {
-    "unchanged": "FAILED, nothing was changed",
-    "no route": "not installed, because the node cannot fetch the key",
-    "refused": "not started",
-    "undone": "FAILED and rolled back",
-    "stuck": "FAILED, and rollback failed too",
-    "lost": "FAILED; the node rolls it back unless the confirmation has reached it",
+    State.REFUSED: "not started",
+    State.UNDONE: distribution.failure(Status.UNDONE),
+    State.STUCK: distribution.failure(Status.STUCK),
 }
 _OPEN = "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
 
@@ -69,16 +63,18 @@ def run_cluster_repairs(
     looker = Looker(options._replace(verbose=options.verbose or bool(options.select)), on)
     session = _Session(looker, wanted, may_stop)
     session.show_board()
-    # The program on the nodes runs as root, whoever runs this one.
-    if why_not := wanted.why_not(root=True):
-        if session.plan().jobs:
-            session.say(f"nothing was changed: {why_not}")
-    else:
-        try:
+    try:
+        # The program on the nodes runs as root, even if this one does not.
+        if why_not := wanted.why_not(root=True):
+            session.only_show()
+            if session.shown:
+                session.say(f"nothing was changed: {why_not}")
+        else:
             with Crew(session.looked.snapshots.visits) as crew:
                 session.work(crew)
-        except RefusedError as error:
-            fail(f"nothing was changed: {error}", Exit.INPUT)
+    except RefusedError as error:
+        what = "nothing more" if session.results else "nothing"
+        fail(f"{what} was changed: {error}", Exit.INPUT)
     session.conclude()
     if also:
         write_outputs(session.looked, options, also)
@@ -91,7 +87,7 @@ class _Session(ClusterConsole):
     def __init__(self, looker: Looker, wanted: Wanted, may_stop: str | None) -> None:
         super().__init__(looker)
         self.options = ["--on", ",".join(looker.on)] if looker.on else ["--all"]
-        if more := self._unlisted():
+        if more := running_nodes(self.looked.snapshots.visits, self.looked.snapshots.unreachable):
             looker.on = more
             self._look()
         self.wanted = wanted
@@ -107,16 +103,18 @@ class _Session(ClusterConsole):
         upgrade = self.looked.report.upgrade
         return upgrade.preparations if upgrade else ()
 
-    def _unlisted(self) -> list[str]:
-        """If the only node has lost its nodelist: all nodes that its running corosync knows."""
-        first, *others = self.looked.snapshots.visits
-        running, route = first.node.facts.get(RunningMap), first.route
-        unnamed = any(one.name == OTHERS for one in self.looked.snapshots.unreachable)
-        if others or not unnamed or not isinstance(running, RunningMap):
-            return []
-        user = route.destination.removesuffix(route.host)
-        peers = (one.name for one in running.nodes[:NODES_MAX] if one != running.own)
-        return [route.destination or first.name, *(user + one for one in peers if is_host(one))]
+    def only_show(self) -> None:
+        """An unfinished run comes first, and what else is needed is only clear after it."""
+        _, found, failures = stored(self.looked.snapshots.visits)
+        for name, why in failures.items():
+            self.say(f"not checked: whether a run was interrupted on {name} ({why})")
+        unfinished = [one for one in found if one.open]
+        for run in unfinished:
+            self._show_rest(run)
+            self.say(run.doubt or "unless that run is still at work, it is continued first")
+            self._say_undo(run)
+        if not unfinished:
+            self.plan()
 
     def plan(self) -> Agenda:
         """Plans for the cluster as it is now, and shows what is new."""
@@ -124,7 +122,7 @@ class _Session(ClusterConsole):
         proposals = self.proposals(everywhere=True)
         waiting = [one for proposal in proposals for one in proposal.transfers]
         doubtful = {name for one in proposals for name in one.doubtful}
-        plans = {name: plan for name, plan in self.node_plans(doubtful).items() if plan}
+        plans = self.node_plans(doubtful)
         after = follow_ups([*self.installed, *waiting], self.hosts())
         after += between_nodes.procedures(self.looked.report.findings, self.hosts())
         with working("asking what would happen"):
@@ -141,7 +139,7 @@ class _Session(ClusterConsole):
         deadline = time.monotonic() + REST
         with working("waiting for the cluster to settle"):
             while time.monotonic() < deadline and verification.busy(self.looked):
-                time.sleep(PAUSE)
+                time.sleep(PAUSE)  # Pacemaker does not announce the end of a transition.
                 self._look()
 
     def _look(self) -> Diagnosis:
@@ -178,24 +176,33 @@ class _Session(ClusterConsole):
             self._look()
         return not self.failed
 
-    def _resume(self, run: Run, crew: Crew) -> bool:
+    def _show_rest(self, run: Run) -> Job:
         verb = "undo" if run.state is State.UNDOING else "finish"
+        with working("asking what would happen"):
+            lines = () if run.doubt else predict_rest(run, self.looked.snapshots.visits)
         title = f"{verb} what was interrupted: {run.title}"
-        job = Job(title, run.rollout, stops_cluster=stops_cluster(run.rollout))
+        job = Job(title, run.rollout, preview=lines, stops_cluster=stops_cluster(run.rollout))
         self.shown.append(job)
         self.show(agenda_report.document([job], len(self.shown)))
+        return job
+
+    def _say_undo(self, run: Run) -> None:
+        self.say(sh("  to undo it: hadoctor undo {} {}", self.options, run.identity))
+
+    def _resume(self, run: Run, crew: Crew) -> bool:
+        job = self._show_rest(run)
         if refusal := run.doubt or self._unwanted(job):
-            self.say(f"- {title}: {refusal}")
-            self.say(sh("  to undo it: hadoctor undo {} {}", self.options, run.identity))
+            self.say(f"- {job.title}: {refusal}")
+            self._say_undo(run)
             return False
-        self.say(f"- {title} …")
+        self.say(f"- {job.title} …")
         outcome = resume(run, crew, self._tell)
         if outcome.state is (State.UNDONE if run.state is State.UNDOING else State.DONE):
             # Not "verified": the record does not say which findings it was for.
-            self._note(job, outcome.identity, outcome.state.value, outcome.why)
+            self._note(job, *outcome)
             self.say(f"  {outcome.state.value}")
         else:
-            self._told(job, outcome.identity, outcome.state.value, outcome.why)
+            self._told(job, *outcome)
         return not self.failed
 
     def _refusal(self, job: Job, crew: Crew) -> str:
@@ -228,11 +235,10 @@ class _Session(ClusterConsole):
             with working("  applying and verifying"):
                 result = crew[job.node].apply(work, self._proof(job, before))
         else:
-            outcome = carry_out(job.title, work, crew, self._tell, self._proof(job, before))
-            self._told(job, outcome.identity, outcome.state.value, outcome.why)
+            self._told(job, *carry_out(job.title, work, crew, self._tell, self._proof(job, before)))
             return
         identity = result.entry and f"{job.node}:{result.entry}"
-        self._told(job, identity, result.status.value, result.why)
+        self._told(job, identity, result.status, result.why)
 
     def _arrived(self, transfer: Transfer) -> str:
         self._look()
@@ -245,20 +251,25 @@ class _Session(ClusterConsole):
     def _tell(self, text: str) -> None:
         self.say(f"  {text}")
 
-    def _told(self, job: Job, identity: str, state: str, why: str) -> None:
+    def _told(self, job: Job, identity: str, state: Status | State, why: str) -> None:
         self._note(job, identity, state, why)
         final = isinstance(job.work, Repair) and not of_repair(job.work).open
-        if state in _DONE:
+        if state in (Status.KEPT, State.DONE):
             undo = sh("undo: hadoctor undo {} {}", self.options, identity)
             self.say(f"  done and verified; {'cannot be undone' if final else undo}")
             return
         self.failed = True
-        words = "FAILED and cannot be undone" if final and state == "stuck" else _FAILED.get(state)
-        self.say(f"  {words or _OPEN}: {why}")
+        if isinstance(state, State):
+            words = _FAILED.get(state, _OPEN)
+        elif final and state is Status.STUCK:
+            words = "FAILED and cannot be undone"
+        else:
+            words = distribution.failure(state)
+        self.say(f"  {words}: {why}")
 
-    def _note(self, job: Job, identity: str, state: str, why: str) -> None:
-        about = {"title": job.title, "node": job.node or None}
-        self.results.append({**about, "id": identity or None, "state": state, "why": why or None})
+    def _note(self, job: Job, identity: str, state: Status | State, why: str) -> None:
+        about = {"title": job.title, "node": job.node or None, "id": identity or None}
+        self.results.append({**about, "state": state.value, "why": why or None})
 
     def conclude(self) -> None:
         if self.results:

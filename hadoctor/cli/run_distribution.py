@@ -26,14 +26,6 @@ from hadoctor.report import distribution
 from hadoctor.report.json import document
 from hadoctor.report.plan import machine
 
-_FAILED = {
-    Status.UNCHANGED: "FAILED, nothing was changed",
-    Status.NO_ROUTE: "not installed, because the node cannot fetch the key",
-    Status.UNDONE: "FAILED and rolled back",
-    Status.STUCK: "FAILED, and rollback failed too",
-}
-_LOST = "FAILED; the node rolls the file back unless the confirmation has reached it"
-
 
 def run_distribution(options: Options, on: Sequence[str], wanted: Wanted) -> NoReturn:
     also = outputs(options)
@@ -45,7 +37,7 @@ def run_distribution(options: Options, on: Sequence[str], wanted: Wanted) -> NoR
         run.show(distribution.document(proposal))
     transfers = [one for proposal in planned for one in proposal.transfers]
     manual = [one.transfer for proposal in planned for one in proposal.manual]
-    # The program on the nodes runs as root, whoever runs this one.
+    # The program on the nodes runs as root, even if this one does not.
     why_not = wanted.why_not(root=True)
     if not why_not:
         run.install(transfers)
@@ -118,7 +110,7 @@ class _Run(ClusterConsole):
             self.say(f"  installed and verified; undo on {transfer.node}: {undo}")
             self.say(sh("  or without hadoctor: {} {}", copy, transfer.order.path))
             return
-        self.say(f"  {_FAILED.get(result.status, _LOST)}: {result.why}")
+        self.say(f"  {distribution.failure(result.status)}: {result.why}")
         if result.status is Status.NO_ROUTE:
             self.say("")
             self.show(distribution.by_hand(Manual(transfer, "hadoctor does not carry the key")))
@@ -134,15 +126,10 @@ class _Run(ClusterConsole):
 
     def other_repairs(self, planned: Sequence[Proposal]) -> dict[str, Plan]:
         doubtful = {name for one in planned for name in one.doubtful}
-        asked = self.node_plans(doubtful)
-        plans = {name: found for name, found in asked.items() if found}
+        plans = self.node_plans(doubtful)
         self.show(distribution.elsewhere(plans))
         if any(one.repairs for one in plans.values()):
             self.say("--fix-cluster applies these repairs from here")
-        for name in sorted(asked.keys() - plans.keys()):
-            self.say(
-                f"{name} no longer answers; for its repairs, run 'hadoctor diagnose --fix' there"
-            )
         if names := ", ".join(sorted(self.causes().keys() & doubtful)):
             self.say(f"for other repairs on {names}, run this again when the files are in use")
         return plans

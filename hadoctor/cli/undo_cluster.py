@@ -14,12 +14,11 @@ from hadoctor.cli.stop_cluster import StopConsent
 from hadoctor.cli.undoable import Item, chosen, conclude, of_journal, tell
 from hadoctor.command import sh
 from hadoctor.facts import Facts
-from hadoctor.facts.serialize import LoadError, load
 from hadoctor.facts.subject import Subject
 from hadoctor.inputs.snapshot import subjects
 from hadoctor.phrase import listed
 from hadoctor.probe.node import configurations
-from hadoctor.remote.connection import AgentError, LostError, connect
+from hadoctor.remote.connection import LostError
 from hadoctor.remote.survey import Visit
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.journal import Unreadable
@@ -27,10 +26,11 @@ from hadoctor.repair.repairer import listing
 from hadoctor.repair.result import Status
 from hadoctor.repair.undo import Listed
 from hadoctor.report.text import printable
-from hadoctor.rollout.crew import PROGRAM, Crew, together
+from hadoctor.rollout.crew import Crew
 from hadoctor.rollout.preview import stops_cluster
-from hadoctor.rollout.record import Run, State, agreed
+from hadoctor.rollout.record import Run, State
 from hadoctor.rollout.run import runs, take_back
+from hadoctor.rollout.stored import stored
 from hadoctor.target import DEFAULTS
 
 _STAMP = len("20250101T000000Z")
@@ -38,27 +38,10 @@ _STAMP = len("20250101T000000Z")
 
 
 def list_cluster(on: Sequence[str]) -> None:
-    """Takes no lock, so it also works while a repair is running."""
     found = ask_all(on, look=configurations)
-    routes = {one.name: one.route for one in found.visits}
-    journals: dict[str, Sequence[Listed | Unreadable]] = {}
-    records: dict[str, dict[str, bytes]] = {}
-
-    def read(name: str) -> str:
-        try:
-            with connect(routes[name], PROGRAM) as connection:
-                journals[name] = listing(connection)
-                answer = connection.ask("rollout records")
-            why, stored = load(tuple[str, dict[str, bytes] | None], answer, "the answer")
-        except (LostError, AgentError, LoadError) as error:
-            return str(error)
-        if stored is not None:
-            records[name] = stored
-        return str(why)
-
     with working("reading the journals"):
-        failures = {name: why for name, why in together(read, routes).items() if why}
-    for item in _items(journals, agreed(records)):
+        journals, changes, failures = stored(found.visits)
+    for item in _items(journals, changes):
         tell(str(item))
     say_unreachable(found.unreachable)
     for name, why in failures.items():

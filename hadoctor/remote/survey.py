@@ -31,7 +31,7 @@ Look = Callable[["Remote"], "NodeSnapshot"]
 AT_ONCE = 16
 """Nodes that are probed at the same time; each takes a thread per probe."""
 OTHERS = "other nodes"
-"""Stands for nodes whose names are not known."""
+"""The name for nodes whose real names are not known."""
 
 
 class Visit(NamedTuple):

@@ -12,11 +12,25 @@ from hadoctor.distribute.plan import Manual, Proposal
 from hadoctor.distribute.transfer import Transfer
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import Turn
+from hadoctor.repair.result import Status
 from hadoctor.report import plan as repairs
 from hadoctor.report.difference import difference
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.plan import Lines
 from hadoctor.report.text import printable
+
+_FAILED = {
+    Status.UNCHANGED: "FAILED, nothing was changed",
+    Status.NO_ROUTE: "not installed, because the node cannot fetch the key",
+    Status.UNDONE: "FAILED and rolled back",
+    Status.STUCK: "FAILED, and rollback failed too",
+}
+_LOST = "FAILED; the node rolls the change back unless the confirmation has reached it"
+
+
+def failure(status: Status) -> str:
+    """For a change that a node has not kept."""
+    return _FAILED.get(status, _LOST)
 
 
 def document(proposal: Proposal) -> Lines:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.drill.status import with_standby, without_standby
@@ -20,6 +20,7 @@ from hadoctor.rollout import foresight
 from hadoctor.rollout.allowed import COROSYNC, PACEMAKER
 from hadoctor.rollout.dangers import LIMIT, Access
 from hadoctor.rollout.look import View, look
+from hadoctor.rollout.record import Run
 from hadoctor.rollout.tasks import Task, every, tasks_of
 from hadoctor.scheduler.moves import moves, stopped
 from hadoctor.scheduler.preview import settle
@@ -28,6 +29,8 @@ from hadoctor.target import DEFAULTS
 
 if TYPE_CHECKING:
     from hadoctor.remote.survey import Visit
+
+_NO_ANSWER = "cannot ask the scheduler"
 
 
 class Preview(NamedTuple):
@@ -40,12 +43,35 @@ class Preview(NamedTuple):
 
 
 def preview(rollout: Rollout, visits: Sequence[Visit]) -> Preview:
-    routes = {one.name: one.route for one in visits}
-    rollout = foresight.narrowed(rollout, routes)
+    rollout = foresight.narrowed(rollout, [one.name for one in visits])
     tasks = tasks_of(rollout)
     whole = stops_cluster(rollout)
+    with _access(visits) as access:
+        view = look(access.worlds, rollout.nodes)
+        if unmet := foresight.unmet(rollout, access, view):
+            return Preview((), whole, unmet, applies=False)
+        against = foresight.against(tasks, access, view)
+        try:
+            return Preview(tuple(_predicted(tasks, access, view)), whole, against)
+        except (SchedulerError, SyntaxError) as error:
+            return Preview((), whole, (*against, f"{_NO_ANSWER}: {error}"))
+
+
+def predict_rest(run: Run, visits: Sequence[Visit]) -> tuple[str, ...]:
+    """For an interrupted run. It gets no objections, as the cluster must not stay halfway; each of its
+    steps is still checked."""
+    with _access(visits) as access:
+        try:
+            return tuple(_predicted(run.remaining, access, look(access.worlds, run.rollout.nodes)))
+        except (SchedulerError, SyntaxError) as error:
+            return (f"{_NO_ANSWER}: {error}",)
+
+
+@contextmanager
+def _access(visits: Sequence[Visit]) -> Iterator[Access]:
+    routes = {one.name: one.route for one in visits}
+    opened: dict[str, Remote] = {}
     with ExitStack() as stack:
-        opened: dict[str, Remote] = {}
 
         def world(name: str) -> Remote:
             try:
@@ -55,14 +81,7 @@ def preview(rollout: Rollout, visits: Sequence[Visit]) -> Preview:
                 raise RefusedError(f"{name} cannot be reached") from error
             return opened[name]
 
-        access, view = Access(world, routes), look(world, rollout.nodes)
-        if unmet := foresight.unmet(rollout, access, view):
-            return Preview((), whole, unmet, applies=False)
-        against = foresight.against(tasks, access, view)
-        try:
-            return Preview(tuple(_predicted(tasks, access, view)), whole, against)
-        except (SchedulerError, SyntaxError) as error:
-            return Preview((), whole, (*against, f"cannot ask the scheduler: {error}"))
+        yield Access(world, routes)
 
 
 def stops_cluster(rollout: Rollout) -> bool:

@@ -17,6 +17,7 @@ from hadoctor.repair.rollout import Rollout
 from hadoctor.repair.step import Disruption
 from hadoctor.rollout.allowed import forbidden, is_value
 from hadoctor.rollout.store import IDENTITY
+from hadoctor.rollout.tasks import Task, tasks_of, undoing, without
 from hadoctor.util.formats import ROLLOUT
 
 
@@ -63,6 +64,17 @@ class Run(NamedTuple):
     @property
     def open(self) -> bool:
         return self.state in (State.RUNNING, State.UNDOING)
+
+    @property
+    def undo_tasks(self) -> tuple[Task, ...]:
+        return undoing(tasks_of(self.rollout), self.forward.begun)
+
+    @property
+    def remaining(self) -> tuple[Task, ...]:
+        """What is still to do, in the direction in which it was going."""
+        if self.state is State.UNDOING:
+            return without(self.undo_tasks, self.backward.done)
+        return without(tasks_of(self.rollout), self.forward.done)
 
     @property
     def order(self) -> bytes:

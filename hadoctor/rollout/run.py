@@ -32,7 +32,7 @@ from hadoctor.rollout.look import SBD, look
 from hadoctor.rollout.record import Outcome, Run, State, agreed
 from hadoctor.rollout.rescue import START
 from hadoctor.rollout.settings import value_of
-from hadoctor.rollout.tasks import Task, every, tasks_of, undoing
+from hadoctor.rollout.tasks import every, tasks_of
 from hadoctor.rollout.waiting import Watch, refuse
 from hadoctor.rollout.walk import Tell, Walk
 
@@ -126,7 +126,7 @@ def _hindrance(run: Run, crew: Crew) -> str:
 
 def _check_undo(run: Run, crew: Crew) -> None:
     """Checks the undo of a finished run like a new one."""
-    watch, tasks = Watch(crew, run.rollout.nodes), _undoing(run)
+    watch, tasks = Watch(crew, run.rollout.nodes), run.undo_tasks
     refuse(f"run {one.identity} is not finished" for one in runs(crew) if one.open)
     view = watch.look()
     if not tasks:
@@ -138,10 +138,6 @@ def _check_undo(run: Run, crew: Crew) -> None:
         if isinstance(action, Install) and number not in run.backward.done:
             crew.ask_all(action.nodes, "untouched", run.identity, number, action.path)
     refuse(foresight.against(tasks, watch.access, view))
-
-
-def _undoing(run: Run) -> tuple[Task, ...]:
-    return undoing(tasks_of(run.rollout), run.forward.begun)
 
 
 def _forward(walk: Walk, verify: Callable[[], str]) -> Outcome:
@@ -161,7 +157,7 @@ def _forward(walk: Walk, verify: Callable[[], str]) -> Outcome:
 
 
 def _backward(run: Run, crew: Crew, tell: Tell) -> Outcome:
-    walk, tasks = Walk(run, crew, tell), _undoing(run)
+    walk, tasks = Walk(run, crew, tell), run.undo_tasks
     with DeferSignals():
         try:
             walk.save(state=State.UNDOING)

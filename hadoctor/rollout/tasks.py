@@ -45,6 +45,11 @@ def every(tasks: Iterable[Task]) -> Iterator[Task]:
         yield from every(task.inner)
 
 
+def without(tasks: Iterable[Task], numbers: Collection[int]) -> tuple[Task, ...]:
+    kept = (one for one in tasks if one.number not in numbers)
+    return tuple(one._replace(inner=without(one.inner, numbers)) for one in kept)
+
+
 def undoing(
     tasks: Iterable[Task], begun: Collection[int], *, changed: bool = False
 ) -> tuple[Task, ...]:

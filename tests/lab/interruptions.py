@@ -71,8 +71,8 @@ def tried(seed: int, kinds: tuple[Kind, ...]) -> Trial:
         old = _files(cluster.nodes[0])
         with _client(cluster) as lost:
             step, delay = chance.randint(1, kind.steps), chance.random() ** 2 * 2
-            after, running, log = _struck(cluster, kind, (step, delay), blow, victim)
-            _healed(cluster, victim)
+            after, running, log = struck(cluster, kind, (step, delay), blow, victim)
+            healed(cluster, victim)
             torn = [f"{node.name}: {one}" for node in cluster.nodes for one in _torn(node, old)]
             quorum = until(lambda: _quorate(pids), bool, 60)
             again = cluster.desk.run(*kind.again(cluster), timeout=LIMIT)
@@ -86,7 +86,7 @@ def tried(seed: int, kinds: tuple[Kind, ...]) -> Trial:
     return Trial(seed, kind.name, size, blow, after, running, quorum, len(lost), (*found,), log)
 
 
-def _struck(
+def struck(
     cluster: Cluster, kind: Kind, moment: tuple[int, float], blow: str, victim: Node
 ) -> tuple[str, bool, str]:
     """The last step, whether hadoctor was still running, and its output."""
@@ -115,7 +115,7 @@ def _struck(
         return "".join(steps[-1:]), running, f"{log}--- about here\n{process.stdout.read()}"
 
 
-def _healed(cluster: Cluster, victim: Node) -> None:
+def healed(cluster: Cluster, victim: Node) -> None:
     """Returns when all nodes are on, and have noticed that hadoctor is gone."""
     cluster.switch.heal()
     if victim.pid is None:

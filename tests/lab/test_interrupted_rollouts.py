@@ -16,7 +16,7 @@ from .cluster import CHECKOUT, Cluster
 from .cluster_files import corosync_conf
 from .codes import only_with_all
 from .faults import CONF, KEY
-from .interruptions import Kind, tried
+from .interruptions import KILL, Kind, healed, struck, tried
 from .plan import Plan
 from .rollouts import command
 
@@ -55,3 +55,25 @@ def test_a_random_moment(seed: int) -> None:
     assert trial.after, trial.log
     assert trial.quorum, trial.log
     assert not trial.violations, trial.log
+
+
+@only_with_all
+def test_a_dry_run_shows_the_rest() -> None:
+    available.require(True)
+    rolling = next(one for one in KINDS if one.name == "rolling")
+    plan = Plan(pacemaker=True, full=True, ssh=True, desk=True, token=3000)
+    with Cluster(plan._replace(files=rolling.files(plan)), limit=300) as cluster:
+        one = cluster.nodes[0]
+        struck(cluster, rolling, (3, 0.0), KILL, one)
+        healed(cluster, one)
+        records = "cat /var/lib/hadoctor/rollouts/*/run.json"
+        before = one.sh(records).out
+        shown = cluster.desk.run(*rolling.again(cluster), "--dry-run", timeout=300).out
+        print(shown)
+        assert "1. finish what was interrupted" in shown
+        assert "in maintenance mode, services keep running" in shown
+        assert one.sh(records).out == before
+        done = cluster.desk.run(*rolling.again(cluster), timeout=300)
+        print(done.out)
+        assert "in maintenance mode, services keep running" in done.out
+        cluster.wait_sound(60)

@@ -136,3 +136,10 @@ def test_nothing_restarts_without_a_reason() -> None:
     assert back(CONF, InMaintenance(RESTARTS), begun=(0, 1)) == [0]
     assert back(CONF, InMaintenance(RESTARTS), begun=(0, 1, 2)) == [0, 1, 2]
     assert back(WhileStopped(NODES, UNITS, (CONF,)), begun=(0,)) == []
+
+
+def test_what_remains_of_an_interrupted_run() -> None:
+    run = run_of(CONF, InMaintenance(RESTARTS))._replace(forward=Progress((0, 1, 2, 3), (0, 2)))
+    assert [one.number for one in every(run.remaining)] == [1, 3]
+    back = run._replace(state=State.UNDOING, backward=Progress((0, 1, 3), (0, 3)))
+    assert [one.number for one in every(back.remaining)] == [1, 2]
