@@ -1,0 +1,15 @@
+"""Keeps the README and the manual true.
+
+`pages` finds their commands, and `words` asks the real parser about them. `session` runs them among
+the files of `examples`; those that need a cluster are typed by tests/lab/test_manual.py, and
+`elsewhere` lists the rest.
+
+Commands are the lines of `sh` blocks, lines after a `$ ` prompt, and `hadoctor …` in the text or in
+YAML. Output after a prompt must be the real one; … stands for what is left out. The blocks of a
+page run in order, in one folder. An `sh` block for the lab begins with `# needs a cluster`.
+Three comments, which readers do not see, can stand before a block:
+
+    <!-- run: COMMAND -->          prepares the folder
+    <!-- file: NAME -->            saves the block as a file
+    <!-- output of: COMMAND -->    prints the output that the block shows
+"""

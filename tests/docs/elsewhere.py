@@ -1,0 +1,22 @@
+"""The commands of the manual that neither tests/docs nor the lab's test of the manual types."""
+
+from __future__ import annotations
+
+import re
+
+TESTED = {
+    r"python3 -m venv|\. \.venv/|pip install \.": "test_readme.py::test_the_first_commands_work",
+    r"make packages": "packages/test_install.py::test_install_upgrade_remove",
+    r"ansible-playbook |cat hadoctor-reports/": (
+        "lab/test_playbook.py::test_the_worst_cluster_comes_first"
+    ),
+    r"hadoctor check --pre-commit": "cli/test_pre_commit.py::test_every_commit_checks_all_clusters",
+}
+"""How a command begins, and the test that runs it."""
+
+CANNOT_RUN: dict[str, str] = {}
+"""How a command begins, and why no test can run it."""
+
+
+def elsewhere(line: str) -> bool:
+    return any(re.match(start, line) for start in (*TESTED, *CANNOT_RUN))

@@ -1,0 +1,77 @@
+"""The manual names everything that the program has, and nothing else."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from hadoctor.cli import COMMANDS
+from hadoctor.cli.exit import Exit
+from hadoctor.engine.registry import all_rules, find, find_group
+from hadoctor.model.pacemaker import agents
+from hadoctor.report import FORMATS
+
+from .pages import PAGES, ROOT, inline, text_of
+from .words import options
+
+MANUAL = "\n".join(map(text_of, PAGES))
+OPTION = re.compile(r"(?<![\w-])--[a-z][\w-]*")
+OTHER_PROGRAM = re.compile(r"(pcs|crm|crm_\w+|cibadmin)\b")
+OF_THE_READER = {"ACME001", "HADOCTOR_SOURCE"}
+"""Names that the examples make up."""
+
+
+def known(*commands: str) -> set[str]:
+    return {name for command in commands for names in options(command) for name in names}
+
+
+@pytest.mark.parametrize("command", ["", *COMMANDS])
+def test_each_option_is_on_a_page_that_names_its_command(command):
+    assert f"hadoctor {command}" in MANUAL
+    text = "\n".join(
+        one for one in map(text_of, PAGES) if re.search(f"(`|hadoctor ){command}", one)
+    )
+    written = set(re.findall(r"(?<![\w-])--?[a-z][\w-]*", text)) | {"--help"}
+    assert [names for names in options(command) if not written.intersection(names)] == []
+
+
+def test_formats_and_exit_codes_are_described():
+    assert [name for name in FORMATS if f"`{name}`" not in MANUAL] == []
+    codes = [code for name, code in vars(Exit).items() if name.isupper()]
+    assert any(all(f"\n| {code} |" in text_of(page) for code in codes) for page in PAGES)
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_options_in_the_text_exist(page):
+    """Except in paragraphs and rows about the commands of other programs."""
+    spans, unknown = list(inline(page, "code_inline")), []
+    foreign = {line for line, span in spans if OTHER_PROGRAM.match(span.content)}
+    for line, span in spans:
+        first = span.content.partition(" ")[0]
+        if line not in foreign and (first in COMMANDS or first.startswith("--")):
+            allowed = known(first) if first in COMMANDS else known("", *COMMANDS)
+            named = set(OPTION.findall(span.content))
+            unknown += [(line, one) for one in named - allowed]
+    assert unknown == []
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_rule_codes_exist(page):
+    codes = set(re.findall(r"\b[A-Z]{2,4}\d{3}\b", text_of(page))) - OF_THE_READER
+    assert [code for code in codes if not (find(code) or find_group(code))] == []
+
+
+def test_environment_variables():
+    variable = re.compile(r"\bHADOCTOR_[A-Z_]+")
+    files = (*ROOT.glob("hadoctor/**/*.py"), *ROOT.glob("packaging/scripts/*"))
+    read = {name for file in files for name in variable.findall(file.read_text())}
+    assert set(variable.findall(MANUAL)) - OF_THE_READER == read
+
+
+@pytest.mark.parametrize("page", [*PAGES, "ARCHITECTURE.md", "CONTRIBUTING.md"])
+def test_counts(page):
+    """Numbers below 100 are about some of them."""
+    counts = {"rules": len(all_rules()), "agents": len(list(agents.names()))}
+    said = re.findall(r"\b(\d{3,})\s+(?:[a-z-]+\s+){0,3}?(rules|agents)\b", text_of(page))
+    assert said == [(str(counts[what]), what) for _, what in said]
