@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from hadoctor.facts.subject import Subject
     from hadoctor.inputs.folders import Unread
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 
 def check(
