@@ -55,7 +55,7 @@ def test_json_lines_arrive_before_the_run_ends(cli):
 
 def test_the_gitlab_job(cli, monkeypatch):
     monkeypatch.delenv("CI_PROJECT_DIR", raising=False)
-    manual = (ROOT / "docs/automation.md").read_text()
+    manual = (ROOT / "docs/ci.md").read_text()
     job = yaml.safe_load(re.search(r"(?s)```yaml\nhadoctor:(.*?)```", manual)[1])
     marks = []
     for head in ("", "# moved\n"):

@@ -18,7 +18,7 @@ pytestmark = pytest.mark.real
 ROOT = Path(__file__).parents[2]
 PRE_COMMIT = (sys.executable, "-m", "pre_commit")
 INSTALLED, FROM_REPOSITORY = re.findall(
-    r"(?s)```yaml\n(repos:.*?)```", (ROOT / "docs" / "check.md").read_text()
+    r"(?s)```yaml\n(repos:.*?)```", (ROOT / "docs" / "ci.md").read_text()
 )
 CLUSTERS = ("db", "mail", "web")
 CRM = """\
