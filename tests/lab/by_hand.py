@@ -23,12 +23,17 @@ class Typed(NamedTuple):
     result: Result
 
 
+def install(node: Node) -> None:
+    """Make the checkout's hadoctor a command there."""
+    start = shlex.join(["env", f"PYTHONPATH={CHECKOUT}", node.python, "-Bm", "hadoctor"])
+    node.write("/usr/local/bin/hadoctor", f'#!/bin/sh\nexec {start} "$@"\n', 0o755)
+
+
 def type_in(cluster: Cluster, node: Node, commands: list[str]) -> list[Typed]:
     """Run each command on the node that it names, otherwise on the one that printed it."""
     for one in cluster.nodes:
         if one.pid is not None:
-            start = shlex.join(["env", f"PYTHONPATH={CHECKOUT}", one.python, "-Bm", "hadoctor"])
-            one.write("/usr/local/bin/hadoctor", f'#!/bin/sh\nexec {start} "$@"\n', 0o755)
+            install(one)
     return [
         Typed(where.name, command, where.run("bash", "-c", command, timeout=LIMIT))
         for command in commands

@@ -1,0 +1,127 @@
+"""The commands of the manual that need a cluster, typed on a terminal; see tests/docs.
+
+A block is typed on n1, or at the desk if it names nodes with --on. Each question gets a yes. Before
+a repair something is broken, and before an undo something is repaired.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from pathlib import Path
+
+import pexpect
+import pytest
+
+from tests.docs.examples import provide
+from tests.docs.failures import failures
+from tests.docs.pages import PAGES, Block, Command, shows
+from tests.docs.sorting import for_the_lab, runnable
+from tests.docs.words import calls, needs_cluster, parsed, parts
+from tests.extent import EVERYTHING
+
+from .by_hand import LIMIT, install
+from .cluster import Cluster
+from .faults import KEY
+from .fixtures import lab
+from .inside import ENVIRONMENT
+from .lab import Lab
+from .node import Node
+
+__all__ = ["lab"]
+FOLDER = "/root/manual"
+USUAL = ("hadoctor diagnose", "hadoctor diagnose --all", "hadoctor why web")
+"""Without LAB=all, only these are typed."""
+SITE = f"""
+useradd -m -p '*' admin && cp -r /root/.ssh ~admin && chown -R admin ~admin/.ssh &&
+echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin &&
+mkdir -p /var/lib/prometheus/node-exporter && cp -p {KEY} /root/key
+"""
+"""What the examples take for granted, and a spare key."""
+ANSWERS = {r"\[y/N\] ": "y\n", r"type its name \(lab\): ": "lab\n", r"Ctrl-C": "\x03"}
+
+
+def chosen() -> list[Block]:
+    """Many pages have the same commands."""
+    found = (block for page in PAGES for block in runnable(page) if for_the_lab(block))
+    distinct = {block.commands: block for block in found}
+    return list(distinct.values()) if EVERYTHING else [distinct[(Command(one),)] for one in USUAL]
+
+
+@pytest.fixture(scope="module")
+def cluster(lab: Lab) -> Cluster:
+    found = lab.shared(pacemaker=True, ssh=True, desk=True, full=EVERYTHING, chrony=EVERYTHING)
+    for node in (*found.nodes, found.desk):
+        install(node)
+    for node in found.nodes:
+        node.sh(SITE, check=True)
+    return found
+
+
+def on_a_terminal(node: Node, command: Command) -> str:
+    """What it prints. Fails unless the command works."""
+    text = command.text if command.stdin is None else f"{command.text} <<'END'\n{command.stdin}END"
+    program, *words = [*node.enter(), "bash", "-o", "pipefail", "-c", f"cd {FOLDER} && {text}"]
+    env = ENVIRONMENT | {"BROWSER": "true", "NO_COLOR": "1"}
+    screen, code = pexpect.run(
+        shlex.join([program, *words]), LIMIT, True, ANSWERS, env=env, encoding="utf-8"
+    )
+    print(f"{node.name}$ {command.text}\n{screen}")
+    may_find = any(one.may_find for one in parts(command.text))
+    assert code == 0 or (code == 1 and may_find), f"exit code {code}: {screen}"
+    return screen
+
+
+def is_sound(cluster: Cluster) -> bool:
+    return all(node.run("stat", "-c", "%a", KEY).out == "400\n" for node in cluster.nodes)
+
+
+def type_in(cluster: Cluster, node: Node, command: Command) -> None:
+    arguments = next(calls(command.text), [])
+    given = parsed(arguments) if arguments else {}
+    everywhere = given.keys() & {"all_", "on"}
+    repairs = arguments[:1] == ["diagnose"] and given.keys() & {"fix", "fix_cluster"}
+    undoes = arguments[:1] == ["undo"]
+    if repairs and everywhere:
+        cluster["n2"].run("rm", KEY, check=True)
+    elif repairs or undoes:
+        cluster["n1"].run("chmod", "644", KEY, check=True)
+    try:
+        if undoes:
+            command = command._replace(text=re.sub(r"\S*\bID\b", repaired(cluster, everywhere), command.text))
+        screen = on_a_terminal(node, command)
+        if undoes:
+            assert is_sound(cluster) == ("list_" in given), screen
+        elif repairs and "select" not in given:
+            assert is_sound(cluster) != ("dry_run" in given), screen
+    finally:
+        if repairs or undoes:
+            for one in cluster.nodes:
+                one.run("cp", "-p", "/root/key", KEY, check=True)
+    if command.shown:
+        assert shows(re.sub(r"\d[\d.]*", "…", command.shown), screen), f"it prints:\n{screen}"
+
+
+def repaired(cluster: Cluster, everywhere: object) -> str:
+    """The ID of a new repair."""
+    one = cluster["n1"]
+    one.hadoctor("diagnose", "--fix", "--yes", "--select", "SEC003", timeout=LIMIT)
+    assert is_sound(cluster)
+    identity = one.hadoctor("undo", "--list").out.splitlines()[-1].split()[0]
+    return f"n1:{identity}" if everywhere else identity
+
+
+@pytest.mark.parametrize("block", chosen(), ids=str)
+def test_it_works_as_written(cluster: Cluster, block: Block, tmp_path: Path) -> None:
+    lines = [command.text for command in block.commands]
+    asked = [parsed(arguments) for line in lines for arguments in calls(line)]
+    outside = any("on" in one for one in asked) and not any(
+        needs_cluster(line) and "--on" not in line for line in lines
+    )
+    node = cluster.desk if outside else cluster["n1"]
+    provide(" ".join(lines), tmp_path)
+    node.sh(f"rm -rf {FOLDER} && cp -r {tmp_path} {FOLDER}", check=True)
+    with failures() as noting:
+        for command in block.commands:
+            with noting(block, command):
+                type_in(cluster, node, command)
