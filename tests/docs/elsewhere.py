@@ -6,6 +6,7 @@ import re
 
 TESTED = {
     r"python3 -m venv|\. \.venv/|pip install \.": "test_readme.py::test_the_first_commands_work",
+    r"\./hadoctor\.pyz ": "lab/test_packages.py::test_from_installation_to_removal",
     r"make packages": "packages/test_install.py::test_install_upgrade_remove",
     r"ansible-playbook |cat hadoctor-reports/": (
         "lab/test_playbook.py::test_the_worst_cluster_comes_first"

@@ -81,8 +81,10 @@ def filled(line: str) -> str:
 
 
 def provide(line: str, folder: Path) -> None:
-    """Puts the examples that a line names into the folder, unless they are there."""
-    for word in re.findall(r"[\w./-]+", line.replace("check .", "check corosync.conf .")):
+    """Puts the examples that a line names into the folder, unless they are there or it writes them."""
+    line = re.sub(r"check \.(?!\S)", "check corosync.conf", line)
+    written = re.findall(r"(?:>|-o) ?([\w.-]+)", line)
+    for word in re.findall(r"[\w./-]+", line):
         first, _, rest = word.partition("/")
         name, source = first, FILES.get(first)
         if first == "fixtures":
@@ -90,7 +92,7 @@ def provide(line: str, folder: Path) -> None:
             name = f"fixtures/{source}"
         if first == "recorded":
             _record(rest.partition("/")[0], folder / first)
-        elif (folder / name).exists():
+        elif name in written or (folder / name).exists():
             continue
         elif name in TEXTS:
             (folder / name).write_text(TEXTS[name])

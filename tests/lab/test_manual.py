@@ -15,7 +15,7 @@ import pytest
 
 from tests.docs.examples import provide
 from tests.docs.failures import failures
-from tests.docs.pages import PAGES, Block, Command, shows
+from tests.docs.pages import PAGES, ROOT, Block, Command, shows
 from tests.docs.sorting import for_the_lab, runnable
 from tests.docs.words import calls, needs_cluster, parsed, parts
 from tests.extent import EVERYTHING
@@ -30,22 +30,29 @@ from .node import Node
 
 __all__ = ["lab"]
 FOLDER = "/root/manual"
-USUAL = ("hadoctor diagnose", "hadoctor diagnose --all", "hadoctor why web")
-"""Without LAB=all, only these are typed."""
+USUAL = "docs/on-call.md"
+"""Without LAB=all, only the first block of this page is typed."""
 SITE = f"""
 useradd -m -p '*' admin && cp -r /root/.ssh ~admin && chown -R admin ~admin/.ssh &&
 echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin &&
-mkdir -p /var/lib/prometheus/node-exporter && cp -p {KEY} /root/key
+cp {ROOT}/fixtures/manual/cluster.crm /root && cp -p {KEY} /root/key
 """
 """What the examples take for granted, and a spare key."""
 ANSWERS = {r"\[y/N\] ": "y\n", r"type its name \(lab\): ": "lab\n", r"Ctrl-C": "\x03"}
 
 
 def chosen() -> list[Block]:
-    """Many pages have the same commands."""
-    found = (block for page in PAGES for block in runnable(page) if for_the_lab(block))
-    distinct = {block.commands: block for block in found}
-    return list(distinct.values()) if EVERYTHING else [distinct[(Command(one),)] for one in USUAL]
+    """Without the blocks whose commands are all part of a longer one."""
+    found = [block for page in PAGES for block in runnable(page) if for_the_lab(block)]
+    if not EVERYTHING:
+        return [next(block for block in found if block.page == USUAL)]
+    kept, seen = [], set()
+    for block in sorted(found, key=lambda one: -len(one.commands)):
+        bare = {one._replace(text=one.text.removeprefix("sudo ")) for one in block.commands}
+        if not bare <= seen:
+            kept.append(block)
+            seen |= bare
+    return kept
 
 
 @pytest.fixture(scope="module")
@@ -88,7 +95,9 @@ def type_in(cluster: Cluster, node: Node, command: Command) -> None:
         cluster["n1"].run("chmod", "644", KEY, check=True)
     try:
         if undoes:
-            command = command._replace(text=re.sub(r"\S*\bID\b", repaired(cluster, everywhere), command.text))
+            command = command._replace(
+                text=re.sub(r"\S*\bID\b", repaired(cluster, everywhere), command.text)
+            )
         screen = on_a_terminal(node, command)
         if undoes:
             assert is_sound(cluster) == ("list_" in given), screen
