@@ -4,9 +4,11 @@
 the files of `examples`; those that need a cluster are typed by tests/lab/test_manual.py, and
 `elsewhere` lists the rest.
 
-Commands are the lines of `sh` blocks, lines after a `$ ` prompt, and `hadoctor …` in the text or in
-YAML. Output after a prompt must be the real one; … stands for what is left out. The blocks of a
-page run in order, in one folder. An `sh` block for the lab begins with `# needs a cluster`.
+Commands are the lines of `sh` blocks, lines after a `$ ` prompt, `hadoctor …` in the text or in YAML,
+and Python that begins with `import hadoctor`. Output after a prompt must be the real one; … stands
+for what is left out. The blocks of a page run in order, in one folder. An `sh` block for the lab
+begins with `# needs a cluster`.
+
 Three comments, which readers do not see, can stand before a block:
 
     <!-- run: COMMAND -->          prepares the folder

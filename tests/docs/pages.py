@@ -96,7 +96,9 @@ def _of_fence(place: Block, fence: Token, said: dict[str, str]) -> Iterator[Bloc
         save = f"install -D -m 644 /dev/stdin {said['file']}"
         yield place._replace(commands=(Command(save, text),))
         return
-    if re.search(r"(?m)^\$ ", text):
+    if fence.info == "python" and text.startswith("import hadoctor"):
+        kind, commands = "sh", [Command("python3 -", text)]
+    elif re.search(r"(?m)^\$ ", text):
         kind, commands = "transcript", _transcript(text)
     else:
         typed = _STATEMENT.finditer(text if fence.info in ("sh", "bash", "shell") else "")

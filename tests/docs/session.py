@@ -16,7 +16,7 @@ from .words import Part, needs_cluster, parts
 
 _HARMLESS = re.compile(
     r"(cat|cp|diff|echo|grep|head|install|ls|mkdir|mv|printf|rm|sed|tail|touch"
-    r"|git (add|commit|init|show|update-ref))\b"
+    r"|git (-c \S+ )*(add|commit|init|show|update-ref))\b|python3 -$"
 )
 
 
@@ -33,7 +33,7 @@ class Session:
     def type(self, command: Command) -> None:
         """Fails unless the command works, and prints what the page shows."""
         assert not needs_cluster(command.text), "this must not run outside the lab"
-        provide(command.text, self.top)
+        provide(f"{command.text} {command.stdin or ''}", self.top)
         stdin, screen = command.stdin, ""
         for part in parts(command.text):
             done = self._run(part, stdin)

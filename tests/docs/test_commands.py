@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
+import sys
 import tempfile
 import webbrowser
+from pathlib import Path
 
 import pytest
 
@@ -21,9 +23,11 @@ from .words import calls, needs_cluster, parsed
 
 @pytest.fixture(autouse=True)
 def _reader(tmp_path, monkeypatch):
-    """Somebody with an empty home folder, whose browser does nothing."""
+    """Somebody with hadoctor and an empty home folder, whose browser does nothing."""
     for name in ("HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME"):
         monkeypatch.setenv(name, str(tmp_path))
+    monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=":")
+    monkeypatch.setenv("PYTHONPATH", str(ROOT))
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     monkeypatch.setattr(webbrowser, "open", lambda _: True)
 
