@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, TextIO
 
 from hadoctor.engine.discretion import reveals
+from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Severity
 from hadoctor.source import Span, shown
 from hadoctor.target import dotted
@@ -256,11 +257,12 @@ def lead_object(lead: Lead) -> dict[str, Any]:
 
 def finding_object(reported: Reported) -> dict[str, Any]:
     found = reported.finding
-    fix = found.fix
+    fix, rule = found.fix, rule_of(reported.code)
     return {
         "code": reported.code,
         **({"group": reported.group} if reported.group else {}),
         "name": reported.name,
+        **({"since": rule.since} if rule and rule.since else {}),
         "severity": reported.severity.word,
         "message": found.message,
         "why": found.why or None,

@@ -107,7 +107,8 @@ def _load(path: Path, name: str) -> SiteRule:
     if scope not in SCOPES:
         raise _InvalidError(f"SCOPE must be one of {', '.join(SCOPES)}")
     layer = _LAYERS.get(scope, rule.layer) if rule.layer == LAYERS[0] else rule.layer
-    return SiteRule(str(path), scope, rule._replace(check=_guarded(rule.check), layer=layer))
+    rule = rule._replace(check=_guarded(rule.check), layer=layer, since="")
+    return SiteRule(str(path), scope, rule)
 
 
 def _scope(rule: Rule) -> str:

@@ -24,6 +24,11 @@ def test_every_link_leads_to_a_page(dist, monkeypatch):
     assert page_url("OURS001") == ""
 
 
+def test_a_page_names_the_version_that_introduced_its_rule(dist):
+    for code, version in (("COR006", "0.1"), ("COR270", "0.2")):
+        assert f"Since hadoctor {version}." in (dist / f"html/rules/{code}.html").read_text("utf-8")
+
+
 def test_search_and_follow(dist, browser):
     browser.get((dist / "html/index.html").as_uri())
     shown(browser, "input").send_keys("two_node")

@@ -54,9 +54,3 @@ def test_rules_on_several_inputs_are_in_their_folders() -> None:
     for kind, scope in ((Fleet, FLEET), (Peers, PEERS)):
         asks = {file.code for file in files() if kind in load(file).needs.values()}
         assert asks == {code for code, _ in chosen().names(scope)}
-
-
-def test_a_rule_names_the_version_that_introduced_it():
-    from hadoctor.engine.registry import rule_of
-
-    assert [rule_of(code).since for code in ("COR006", "RUN090")] == ["0.1", "0.2"]

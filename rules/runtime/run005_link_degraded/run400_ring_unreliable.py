@@ -49,6 +49,7 @@ from . import own
 @rule(
     "RUN400",
     severity=Severity.WARNING,
+    since="0.2",
     layer="network",
     when=When.NOW,
     shows=Condition.LINK_DOWN,
