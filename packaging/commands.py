@@ -7,6 +7,10 @@ from typing import Any, NamedTuple
 from typer.main import get_command
 
 from hadoctor.cli import _whole
+from hadoctor.cli.help import Page, entry_of, page_of
+
+FROM_THE_CIB = {("why", "name"), ("why", "not_on")}
+"""These would be completed with the resources and nodes of the machine that builds the packages."""
 
 
 class Parameter(NamedTuple):
@@ -20,26 +24,21 @@ class Parameter(NamedTuple):
 
 class Command(NamedTuple):
     name: str
-    help: str
+    page: Page
     parameters: tuple[Parameter, ...]
 
 
 def describe() -> list[Command]:
+    """First hadoctor itself, without a name."""
     group: Any = get_command(_whole())
-    return [_command(name, command) for name, command in group.commands.items()]
+    return [_command(name, command) for name, command in {"": group, **group.commands}.items()]
 
 
 def _command(name: str, command: Any) -> Command:
-    context = command.context_class(command)
-    shown = (one for one in command.params if not one.hidden)
-    return Command(name, command.help, tuple(_parameter(one, context) for one in shown))
-
-
-def _parameter(one: Any, context: Any) -> Parameter:
-    option = one.param_type_name == "option"
-    return Parameter(
-        (*one.opts, *one.secondary_opts) if option else (),
-        "" if option and (one.is_flag or one.count) else one.metavar or one.name.upper(),
-        one.help or "",
-        tuple(item.value for item in one.shell_complete(context, "") if item.value),
-    )
+    context = command.context_class(command, **command.context_settings)
+    parameters = []
+    for one in command.get_params(context):
+        items = [] if (name, one.name) in FROM_THE_CIB else one.shell_complete(context, "")
+        choices = tuple(item.value for item in items if item.value)
+        parameters.append(Parameter(*entry_of(one), choices))
+    return Command(name, page_of(name, command, context), tuple(parameters))

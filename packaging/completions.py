@@ -16,22 +16,24 @@ def script(shell: str, commands: list[Command]) -> str:
 
 
 def _bash(commands: list[Command]) -> Iterator[str]:
-    yield f"' ') choices='{' '.join(one.name for one in commands)}';;"
+    yield f"' ') choices='{' '.join(one.name for one in commands[1:])}';;"
     for command in commands:
         flags = " ".join(flag for one in command.parameters for flag in one.flags)
-        yield f"'{command.name} -') choices='{flags} --help';;"
+        yield f"'{command.name} -') choices='{flags}';;"
         for one in command.parameters:
             if one.value:
                 keys = "|".join(f"'{command.name} {flag}'" for flag in one.flags or ("",))
                 yield f"{keys}) choices={quote(' '.join(one.choices))};;"
 
 
-def _zsh(commands: list[Command]) -> Iterator[str]:
-    names = " ".join(quote(f"{one.name}:{one.help}") for one in commands)
+def _zsh(described: list[Command]) -> Iterator[str]:
+    main, *commands = described
+    names = " ".join(quote(f"{one.name}:{one.page.help}") for one in commands)
     yield f"'') names=({names}); _describe command names;;"
+    yield f"-) compadd -- {' '.join(flag for one in main.parameters for flag in one.flags)};;"
     for command in commands:
         specs = " ".join(quote(spec) for one in command.parameters for spec in _zsh_specs(one))
-        yield f"{command.name}) _arguments --help {specs};;"
+        yield f"{command.name}) _arguments : {specs};;"
 
 
 def _zsh_specs(one: Parameter) -> Iterator[str]:
@@ -39,16 +41,19 @@ def _zsh_specs(one: Parameter) -> Iterator[str]:
     action = f":value: _hadoctor_words {words}" if words else ":value:_files"
     text = re.sub(r"[][:\\]", r"\\\g<0>", one.help)
     if not one.flags:
-        yield action if words else f"*{action}"
+        yield f"*{action}" if one.value.endswith("...") else action
     for flag in one.flags:
         yield f"*{flag}=[{text}]{action}" if one.value else f"{flag}[{text}]"
 
 
 def _fish(commands: list[Command]) -> Iterator[str]:
     for command in commands:
-        yield f"complete -c hadoctor -n __fish_use_subcommand -f -a {command.name} -d {quote(command.help)}"
+        start = "complete -c hadoctor -n __fish_use_subcommand"
+        if command.name:
+            yield f"{start} -f -a {command.name} -d {quote(command.page.help)}"
+            start = f"complete -c hadoctor -n '__hadoctor_command {command.name}'"
         for one in command.parameters:
-            words = ["complete -c hadoctor", f"-n '__hadoctor_command {command.name}'"]
+            words = [start]
             words += [f"-l {flag[2:]}" if flag[1] == "-" else f"-s {flag[1]}" for flag in one.flags]
             if one.flags:
                 words += ["-r -d" if one.value else "-d", quote(one.help)]

@@ -9,7 +9,6 @@ from __future__ import annotations
 import errno
 import gc
 import sys
-from collections.abc import Callable
 from contextlib import suppress
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, NoReturn
@@ -147,7 +146,7 @@ def _run(arguments: list[str]) -> None:
             if options := options_of(rest, OF_HISTORY):
                 run_history(options)
         app = _app(add_completion=False)
-        app.command(help=COMMANDS[name])(_command(name))
+        _add(app, name)
         app(rest, prog_name=f"hadoctor {name}")
     else:
         _whole()(arguments, prog_name="hadoctor")
@@ -167,9 +166,11 @@ def _complete_for_bash() -> NoReturn:
     sys.exit(Exit.CLEAN)
 
 
-def _command(name: str) -> Callable[..., None]:
-    found: Callable[..., None] = getattr(import_module(f"hadoctor.cli.{name}"), name)
-    return found
+def _add(app: typer.Typer, name: str) -> None:
+    from hadoctor.cli.with_help import Command
+
+    function = getattr(import_module(f"hadoctor.cli.{name}"), name)
+    app.command(name, cls=Command, help=COMMANDS[name], short_help=COMMANDS[name])(function)
 
 
 def _app(**options: Any) -> typer.Typer:
@@ -190,10 +191,12 @@ def _whole() -> typer.Typer:
     import typer
 
     from hadoctor import __version__
+    from hadoctor.cli.with_help import Group
 
     app = _app(
         help="Config linter and diagnostics toolkit for Corosync and Pacemaker clusters.",
         no_args_is_help=True,
+        cls=Group,
     )
 
     def version(value: bool) -> None:
@@ -209,6 +212,6 @@ def _whole() -> typer.Typer:
     ) -> None:
         pass
 
-    for name, text in COMMANDS.items():
-        app.command(name, help=text, short_help=text)(_command(name))
+    for name in COMMANDS:
+        _add(app, name)
     return app

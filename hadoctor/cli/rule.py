@@ -16,7 +16,7 @@ def rule(
     code: Annotated[
         str | None,
         typer.Argument(
-            metavar="CODE",
+            metavar="[CODE]",
             help="A code or a name, such as QUO002. Or 'test': test the site rules"
             " against their pages; 'trust': allow them to run.",
             autocompletion=codes,

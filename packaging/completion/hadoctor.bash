@@ -1,7 +1,6 @@
 # Sets `choices` for "COMMAND OPTION", for "COMMAND -" (its options) or "COMMAND " (its argument).
 _hadoctor_choices() {
     case $1 in
-' -') choices='--help --version';;
 @TABLE@
 *) return 1;;
     esac

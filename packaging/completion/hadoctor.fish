@@ -8,6 +8,4 @@ function __hadoctor_words
     printf '%s\n' "$before"$argv
 end
 
-complete -c hadoctor -s h -l help -d 'Show the help.'
-complete -c hadoctor -n __fish_use_subcommand -l version -d 'Show the version.'
 @TABLE@

@@ -17,7 +17,7 @@ if ((CURRENT > 2)); then
     shift words
     ((CURRENT--))
 elif [[ $PREFIX == -* ]]; then
-    compadd -- --help --version
+    command=-
 fi
 case $command in
 @TABLE@

@@ -1,15 +1,75 @@
-"""The help of every command can be read: `ocf:heartbeat:` is no emoji."""
+"""`--help` groups all options, and ends with examples that the real parser accepts."""
 
 from __future__ import annotations
 
+import re
+import shlex
+from itertools import takewhile
+
 import pytest
+from typer.main import get_command
 
-from hadoctor.cli import COMMANDS
+from hadoctor.cli import COMMANDS, COMPLETE, _whole
+from hadoctor.cli.exit import Exit
+from hadoctor.cli.guide import EXITS, GUIDES
+from hadoctor.cli.help import UNGROUPED
+
+EVERY_PAGE = pytest.mark.parametrize("name", ["", *COMMANDS])
 
 
-@pytest.mark.parametrize("command", COMMANDS)
-def test_no_emoji(command: str, cli) -> None:
-    code, shown, _ = cli(f"{command} --help")
+@pytest.fixture(scope="module")
+def parsers():
+    group = get_command(_whole())
+    return {"": group, **group.commands}
+
+
+def flags(parser) -> set[str]:
+    return {flag for one in parser.params for flag in one.opts if flag.startswith("-")}
+
+
+@EVERY_PAGE
+def test_every_option_has_a_group_and_examples_come_last(name, cli, parsers, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+    code, shown, _ = cli(f"{name} --help")
     assert code == 0
-    assert "Usage: hadoctor" in shown
-    assert max(shown) < "\u2600"
+    assert shown.startswith(f"Usage: hadoctor {name}")
+    assert max(shown) < "\u2600", "ocf:heartbeat: has become an emoji"
+    assert [line for line in shown.splitlines() if len(line) > 80] == []
+    *groups, ungrouped, examples = shown.split("\n\n")
+    assert re.fullmatch(rf"{UNGROUPED}:\n  -h, --help .*", ungrouped), "add it to guide.py"
+    terms = re.findall(r"(?m)^  (?:(-\w), )?(--[\w-]+)", "\n".join(groups))
+    assert {flag for term in terms for flag in term if flag} == flags(parsers[name])
+    assert re.fullmatch(rf"Examples:\n(  # .+\n  .*hadoctor {name}.*\n)+", examples)
+
+
+@EVERY_PAGE
+def test_the_parser_accepts_the_examples(name, parsers):
+    for line in GUIDES[name].examples.values():
+        words = shlex.split(line)
+        command, *rest = takewhile(lambda word: word != ">", words[words.index("hadoctor") + 1 :])
+        context = parsers[command].make_context(command, [w for w in rest if w != "--help"])
+        for one in parsers[command].params:
+            offered = [item.value for item in one.shell_complete(context, "")]
+            given = context.params[one.name] or ()
+            # The names that `why` offers depend on the machine.
+            if offered and given != one.default and not {"why", "test"} & {command, *rest}:
+                for value in [given] if isinstance(given, str) else given:
+                    assert re.sub("=.*", "=", value) in offered, line
+
+
+def test_the_man_page_explains_every_exit_code():
+    assert list(EXITS) == [code for name, code in vars(Exit).items() if name.isupper()]
+
+
+@pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
+@pytest.mark.parametrize("name", ["", "diagnose"])
+def test_installed_completion_offers_every_word(name, shell, cli, parsers, monkeypatch):
+    """Asks like the scripts of --install-completion."""
+    words = ["hadoctor", name, "-"] if name else ["hadoctor", ""]
+    monkeypatch.setenv(COMPLETE, f"complete_{shell}")
+    monkeypatch.setenv("COMP_WORDS", "\n".join(words))
+    monkeypatch.setenv("COMP_CWORD", str(len(words) - 1))
+    monkeypatch.setenv("_TYPER_COMPLETE_ARGS", " ".join(words))
+    monkeypatch.setenv("_TYPER_COMPLETE_FISH_ACTION", "get-args")
+    offered = re.findall(r'(?m)(?:^"?|\(\(")([\w-]+)', cli("").out)
+    assert set(offered) >= (flags(parsers[name]) if name else set(COMMANDS))

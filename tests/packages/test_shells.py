@@ -9,6 +9,7 @@ import pexpect
 import pytest
 
 from hadoctor.cli import COMMANDS
+from hadoctor.cli.guide import GUIDES
 from tests.required import require
 
 pytestmark = pytest.mark.real
@@ -20,6 +21,16 @@ COMPLETED = {
     "check --format=sar": "check --format=sarif",
     "check --select TOT001,cor006": "check --select TOT001,COR006",
     "check --fix only": "check --fix only.conf",
+    "--vers": "--version",
+    "diagnose --prob": "diagnose --probe",
+    "diagnose --compa": "diagnose --compare",
+    "diagnose --fix-cl": "diagnose --fix-cluster",
+    "hist": "history",
+    "history --sin": "history --since",
+    "why web --not-o": "why web --not-on",
+    "why web only": "why web only.conf",
+    "plan only.conf --load rep": "plan only.conf --load replace",
+    **{f"{name} --hel": f"{name} --help" for name in COMMANDS},
     "explain totem.token_coe": "explain totem.token_coefficient",
     "explain ocf:heartbeat:Filesy": "explain ocf:heartbeat:Filesystem",
 }
@@ -54,12 +65,18 @@ def test_tab(shell, share, tmp_path):
         for typed, completed in COMPLETED.items():
             terminal.sendline(f"hadoctor {typed}\t")
             terminal.expect("<<(.*?)>>")
-            assert terminal.match[1] == completed, terminal.before
+            assert terminal.match[1].removesuffix("=") == completed, terminal.before
 
 
 def test_man_page(share):
     need("mandoc")
     command = ["mandoc", "-Tascii", "-Wwarning", share / "man/man1/hadoctor.1.gz"]
     text = re.sub(".\b", "", subprocess.check_output(command, text=True))
-    for words in (*(f"hadoctor {name}\n" for name in COMMANDS), "--select CODES", "no findings"):
-        assert words in text
+    assert "--select CODES" in text
+    assert "No findings" in text
+    pages = dict(re.findall(r"(?ms)^   hadoctor (\w+) \[OPTIONS\](.*?)(?=^ {0,3}\S)", text))
+    assert list(pages) == list(COMMANDS)
+    for name, page in {"": text.partition("\nCOMMANDS")[0], **pages}.items():
+        groups, examples = GUIDES[name]
+        for words in (*groups, *" ".join(groups.values()).split(), *examples.values()):
+            assert words in " ".join(page.split()), name
