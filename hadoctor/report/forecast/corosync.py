@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from hadoctor.facts.node.drift import RUNNING
 from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE, Edit, Needs
+from hadoctor.phrase import listed
 from hadoctor.plan.corosync.rollout import Action, Note, Rollout, Step
 from hadoctor.report.forecast.markup import code, table
 from hadoctor.report.frame import HANG, Piece
@@ -157,11 +158,15 @@ def _reasons(edit: Edit) -> list[str]:
 
 
 def _step(step: Step, quote: Quote) -> str:
-    return STEPS[step.action].format(", ".join(map(quote, step.nodes)) or "all nodes")
+    return STEPS[step.action].format(_nodes(step.nodes, quote) or "all nodes")
 
 
 def _note(note: Note, quote: Quote) -> str:
-    return note.text.format(", ".join(map(quote, note.nodes)))
+    return note.text.format(_nodes(note.nodes, quote))
+
+
+def _nodes(names: Sequence[str], quote: Quote) -> str:
+    return listed(map(quote, names), len(names))
 
 
 def _votes(step: Step) -> str:
