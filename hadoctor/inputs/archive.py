@@ -9,7 +9,7 @@ import tarfile
 import zlib
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import IO, Any, NamedTuple, cast
+from typing import IO, Any, cast
 
 from hadoctor.inputs.compression import (
     CHUNK,
@@ -20,6 +20,7 @@ from hadoctor.inputs.compression import (
     decompressed,
 )
 from hadoctor.util.postpone import postponed
+from hadoctor.util.record import NamedTuple
 
 with postponed("zipfile"):
     import zipfile

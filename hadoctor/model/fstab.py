@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import NamedTuple
+
+from hadoctor.util.record import NamedTuple
 
 FSTAB = "/etc/fstab"
 _OCTAL = re.compile(r"\\([0-7]{3})")

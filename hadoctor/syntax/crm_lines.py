@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
+
+from hadoctor.util.record import NamedTuple
 
 
 class Run(NamedTuple):

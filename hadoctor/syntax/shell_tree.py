@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from enum import Enum, auto
-from typing import NamedTuple
+
+from hadoctor.util.record import NamedTuple
 
 
 class Kind(Enum):

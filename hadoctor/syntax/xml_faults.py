@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
+
+from hadoctor.util.record import NamedTuple
 
 # The error codes of expat.h. `xml.parsers.expat.errors` has the same ones, but importing it takes
 # time.

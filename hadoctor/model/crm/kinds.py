@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from hadoctor.util.record import NamedTuple
 
 
 class Kind(NamedTuple):

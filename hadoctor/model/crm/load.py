@@ -6,7 +6,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from itertools import islice
-from typing import NamedTuple
 
 from hadoctor.model.cib.schemas import newest, number_of
 from hadoctor.model.crm.assemble import assemble
@@ -18,6 +17,7 @@ from hadoctor.source import Source, Span
 from hadoctor.syntax.crm import Script, parse
 from hadoctor.syntax.element import Budget, Element, TooLargeError
 from hadoctor.target import DEFAULTS, Targets
+from hadoctor.util.record import NamedTuple
 
 
 class Loaded(NamedTuple):

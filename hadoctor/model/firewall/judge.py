@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from enum import Enum
-from typing import NamedTuple
 
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.evaluate import (
@@ -22,6 +21,7 @@ from hadoctor.model.firewall.evaluate import (
 )
 from hadoctor.model.firewall.packet import Direction, Packet, State, reverse
 from hadoctor.model.firewall.ruleset import RuleSet
+from hadoctor.util.record import NamedTuple
 
 
 class Standing(Enum):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple
 
 from hadoctor.finding import Unchecked
 from hadoctor.model.pcs.arguments import MADE_UP
@@ -14,6 +13,7 @@ from hadoctor.source import Source, Span, suggest
 from hadoctor.syntax.element import Budget, Element, TooLargeError, Value
 from hadoctor.syntax.pcs import Pair, Word
 from hadoctor.target import Targets
+from hadoctor.util.record import NamedTuple
 
 REFERENCES = ("resource_ref", "obj_ref", "role")
 """Elements whose `id` names another element."""
