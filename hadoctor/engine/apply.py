@@ -30,9 +30,9 @@ Answer = Finding | Unchecked | Unknown | Failure
 def applies(rule: Rule, facts: Facts) -> bool:
     """Whether inputs can have the facts that the rule needs. If not, it does not apply, and is not
     counted as skipped."""
-    foreign = {name for name, kind in rule.needs.items() if not facts.applies_to(kind)}
-    if not foreign:
+    if facts.applies_to(*rule.needs.values()):
         return True
+    foreign = {name for name, kind in rule.needs.items() if not facts.applies_to(kind)}
     # Facts that only a node can supply do not count.
     own = {n for n, kind in rule.needs.items() if not kind.__module__.startswith(OF_NODES)}
     return foreign <= rule.optional and (not own or not own <= foreign)
@@ -40,11 +40,17 @@ def applies(rule: Rule, facts: Facts) -> bool:
 
 def apply(rule: Rule, facts: Facts) -> Iterator[Answer]:
     """The results of one rule. Unknown: it could not check, or not everything."""
-    arguments = {parameter: facts.get(kind) for parameter, kind in rule.needs.items()}
-    missing = [(p, fact) for p, fact in arguments.items() if isinstance(fact, Unknown)]
-    needed = [fact for p, fact in missing if p not in rule.optional]
-    if needed or (missing and len(missing) == len(arguments)):
-        yield needed[0] if needed else missing[0][1]
+    arguments: dict[str, Any] = {}
+    missing = []
+    for parameter, kind in rule.needs.items():
+        fact = arguments[parameter] = facts.get(kind)
+        if isinstance(fact, Unknown):
+            if parameter not in rule.optional:
+                yield fact
+                return
+            missing.append(fact)
+    if missing and len(missing) == len(arguments):
+        yield missing[0]
         return
     try:
         if rule.samples and _passes_sample(rule, arguments):

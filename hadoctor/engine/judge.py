@@ -16,7 +16,7 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import Input, Subject
-from hadoctor.finding import Finding, Reported, Unchecked, guided
+from hadoctor.finding import Finding, Reported, Severity, Unchecked, guided
 from hadoctor.rule import Rule
 from hadoctor.source import Span
 
@@ -70,15 +70,16 @@ class Judge:
             return results
         name, prefix, gaps = group.name, group.prefix, facts.get(Gaps)
         ignored = [self.settings.ignored(member.input.path) for member in group.members]
-        for rule in self.rules.of(group.scope):
-            if applies(rule, facts) and not (all(ignored) and all(map(rule.within, ignored))):
-                self._record(rule, self._answers(rule, facts, prefix), name, gaps, results)
+        rules = self.rules.of(group.scope)
+        if all(ignored):
+            rules = tuple(rule for rule in rules if not all(map(rule.within, ignored)))
+        for rule in rules:
+            if applies(rule, facts):
+                answers = self.nodes.ask(rule, facts, prefix) if prefix else apply(rule, facts)
+                self._record(rule, answers, name, gaps, results)
         # The input itself comes before the files next to it.
         results.found.sort(key=lambda r: (r.finding.at.source.name != name, *place(r)))
         return results
-
-    def _answers(self, rule: Rule, facts: Facts, prefix: str) -> Iterator[Answer]:
-        return self.nodes.ask(rule, facts, prefix) if prefix else apply(rule, facts)
 
     def _record(
         self, rule: Rule, answers: Iterator[Answer], name: str, gaps: Gaps | Unknown, into: Results
@@ -92,10 +93,9 @@ class Judge:
                 why = Nearby((answer.at,)).sentence(answer.why)
                 into.skipped.append(Skipped(rule.code, rule.name, why, name, _in_file(answer)))
             elif isinstance(answer, Unknown):
-                listed = (one.severity for one in into.found[before:])
-                cut = max(listed, default=rule.severity) if answer == CUT_OFF else None
-                skipped = Skipped(rule.code, rule.name, answer.why, name, None, cut)
-                into.skipped += [] if answer == gap else [skipped]
+                cut = _worst(into.found[before:], rule) if answer == CUT_OFF else None
+                if answer != gap:
+                    into.skipped.append(Skipped(rule.code, rule.name, answer.why, name, None, cut))
                 looked = False
             elif site := self.rules.site.get(rule.code):
                 why = f"site rule failed on {name}: {answer.error}"
@@ -135,6 +135,10 @@ class Judge:
         for keeps in filter(None, (member.keeps for member in group.members)):
             found = [one for one in found if keeps(one.code, one.finding)]
         return [one for one in found if not self.settings.ignores(one)]
+
+
+def _worst(found: Sequence[Reported], rule: Rule) -> Severity:
+    return max((one.severity for one in found), default=rule.severity)
 
 
 def _in_file(unchecked: Unchecked) -> Span:

@@ -163,11 +163,14 @@ class RuleSet:
         self.unloaded = tuple(one for one in site if isinstance(one, Input))
         """The site rules that could not be loaded."""
         self._loaded = (*loaded, *((one.scope, one.rule) for one in self.site.values()))
+        self._by_scope: dict[str, tuple[Rule, ...]] = {}
 
     def of(self, scope: str) -> tuple[Rule, ...]:
         """The rules for a scope."""
-        files = (load(file) for file in self._files if file.scope == scope)
-        return (*files, *(rule for of, rule in self._loaded if of == scope))
+        if scope not in self._by_scope:
+            files = (load(file) for file in self._files if file.scope == scope)
+            self._by_scope[scope] = (*files, *(rule for of, rule in self._loaded if of == scope))
+        return self._by_scope[scope]
 
     def load(self, *, peers: bool) -> None:
         """Loads the rules for a node ahead of time. `peers`: also those that compare nodes."""

@@ -10,6 +10,7 @@ with the reason.
 from __future__ import annotations
 
 from enum import Enum
+from functools import cache
 from typing import Any, TypeVar
 
 from hadoctor.util.record import NamedTuple
@@ -67,14 +68,12 @@ class Facts:
                 self._derived[kind] = derived(self)
             made: T | Unknown = self._derived[kind]
             return made
-        of_node = kind.__module__.startswith(OF_NODES)
-        why = getattr(kind, "ABSENT", NEEDS_NODE if of_node else "not among the inputs")
-        return Unknown(why, Missing.NOT_GIVEN)
+        return _absent(kind)
 
-    def applies_to(self, kind: type) -> bool:
-        """Whether this kind of input can have such a fact at all. If not, rules that need it do not
+    def applies_to(self, *kinds: type) -> bool:
+        """Whether this kind of input can have such facts at all. If not, rules that need them do not
         apply and are not counted as skipped."""
-        return kind not in self._foreign
+        return self._foreign.isdisjoint(kinds)
 
     def with_(self, known: dict[type, Any]) -> Facts:
         return Facts({**self._known, **known}, self._foreign)
@@ -88,3 +87,10 @@ class Facts:
         known = {**other._known, **self._known}
         known.update({k: v for k, v in other._known.items() if isinstance(known[k], Unknown)})
         return Facts(known, self._foreign & other._foreign)
+
+
+@cache
+def _absent(kind: type) -> Unknown:
+    of_node = kind.__module__.startswith(OF_NODES)
+    why = getattr(kind, "ABSENT", NEEDS_NODE if of_node else "not among the inputs")
+    return Unknown(why, Missing.NOT_GIVEN)
