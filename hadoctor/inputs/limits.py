@@ -43,11 +43,12 @@ def _corosync(data: bytes) -> Iterator[Count]:
 
 def _crm(data: bytes) -> Iterator[Count]:
     count = longest = start = 0
-    for end in re.finditer(rb"\\[ \t]*[\r\n]+|([\r\n]+|\Z)", data):
+    # A continued line, or the end of a statement. A set of characters in front makes the search fast.
+    for end in re.finditer(rb"[\\\r\n](?:(?<=\\)[ \t]*[\r\n]+|(?<!\\)([\r\n]*))", data):
         if end.lastindex:
             count, longest, start = count + 1, max(longest, end.start() - start), end.end()
-    yield "statements and comments", count - 1, scaled(150_000, len(data))
-    yield "bytes in one statement", longest, MIB // 2
+    yield "statements and comments", count, scaled(150_000, len(data))
+    yield "bytes in one statement", max(longest, len(data) - start), MIB // 2
     yield "bytes that are not plain ASCII", len(data.translate(None, _ORDINARY)), 2_000_000
 
 

@@ -12,8 +12,8 @@ from hadoctor.target import Target
 
 _CHANGED = str.maketrans({"\t": "    ", "\n": "\\n", "\r": "\\r", "\x7f": "\\177"})
 """What Pacemaker before 2.1.10 writes for certain characters in a value."""
-_TAB = re.compile(rb"\S *\t")
-"""A text that does not match has none of them in a value; tabs that indent a line do not count."""
+_TAB = re.compile(rb"\t(?<=\S\t)")
+"""A tab that does not indent a line, in a text without spaces. The search is fast as the tab comes first."""
 
 
 def configuration(objects: Objects, source: Source, pacemaker: Target) -> Element:
@@ -43,7 +43,8 @@ def _section(tag: str, whole: Element) -> Element:
 
 
 def _suspicious(text: bytes) -> bool:
-    return b"&#" in text or b"\x7f" in text or (b"\t" in text and _TAB.search(text) is not None)
+    """Whether a value may have one of the characters that Pacemaker changes."""
+    return b"&#" in text or b"\x7f" in text or _TAB.search(text.translate(None, b" ")) is not None
 
 
 def _spoil(whole: Element) -> None:
