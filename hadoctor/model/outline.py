@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from functools import lru_cache
 
 from hadoctor.finding import Note
 from hadoctor.model.schema import Schema
@@ -35,7 +36,17 @@ class Place(NamedTuple):
 
 
 def outline(document: Document) -> Iterator[Place]:
-    stack = [("", document.root, 0)]
+    return iter(_kept(document.root))
+
+
+@lru_cache(maxsize=1)
+def _kept(root: Section) -> tuple[Place, ...]:
+    """A dozen rules go through the same file, one after the other."""
+    return tuple(_places(root))
+
+
+def _places(root: Section) -> Iterator[Place]:
+    stack = [("", root, 0)]
     while stack:
         path, around, index = stack.pop()
         if index == len(around.children):

@@ -8,18 +8,20 @@ from typing import TYPE_CHECKING
 
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Reported, guided
-from hadoctor.repair.procedure import Procedure, Turn
-from hadoctor.repair.step import Repair
 from hadoctor.report.text import plural
 
 if TYPE_CHECKING:
     from hadoctor.repair.plan import Plan
+    from hadoctor.repair.procedure import Procedure
+    from hadoctor.repair.step import Repair
 
 COMMAND = "hadoctor diagnose --fix"
 
 
 def offer(plan: Plan, first: Iterable[Reported]) -> str:
     """`first`: the most likely cause, with its consequences."""
+    from hadoctor.repair.procedure import Turn
+
     cause = tuple(first)
     repairs = plural(len(plan.repairs), "repair") if plan.repairs else ""
     if any(_cures(one, cause) for one in plan.repairs):

@@ -7,7 +7,6 @@ several braces on one line.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
@@ -21,7 +20,6 @@ if TYPE_CHECKING:
 
 BUFFER = 511
 """The size of the daemon's line buffer in bytes, including the line end."""
-_CUT = re.compile(r"[^\n]{511}|\0")
 
 
 def lines(source: Source, reader: Reader) -> tuple[list[Token], list[Problem]]:
@@ -31,7 +29,7 @@ def lines(source: Source, reader: Reader) -> tuple[list[Token], list[Problem]]:
         text = text.replace("\xa0", " ")
     found = tokens("corosync", text)
     problems: list[Problem] = []
-    if _CUT.search(text):
+    if "\0" in text or max(map(len, text.split("\n"))) >= BUFFER:
         found = [part for line in found for part in _readable(line, source, reader, problems)]
     if reader.strict:
         found = [

@@ -70,9 +70,10 @@ def timer_out_of_range(corosync: Corosync) -> Findings:
 def _bad(corosync: Corosync) -> Iterator[tuple[Entry, str]]:
     timers = corosync.timers
     written = set()
+    entries = corosync.cmap.entries
     for path, option in corosync.schema.options.items():
-        entry = corosync.entry(path)
-        if option.section != "totem" or path in ("totem.token", "totem.version") or not entry:
+        entry = entries.get(path)
+        if not entry or option.section != "totem" or path in ("totem.token", "totem.version"):
             continue
         number = entry.number or 0
         unit = f" {option.unit}" if option.unit else ""
