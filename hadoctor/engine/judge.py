@@ -12,7 +12,7 @@ from hadoctor.engine.discretion import Nearby, discreet
 from hadoctor.engine.outcome import Broken, Skipped
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.settings import Settings
-from hadoctor.facts import Facts, Unknown
+from hadoctor.facts import Unknown
 from hadoctor.facts.groups import Group
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import Input, Subject

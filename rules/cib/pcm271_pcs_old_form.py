@@ -32,13 +32,16 @@ The changelog of pcs, 0.10.1 and 0.12.0; pcs 0.11.5 and 0.12.0, which the tests 
 """
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from hadoctor.defect import Dated
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.finding import Blocks, Edit, Finding, Fix, Note, Severity, guided
-from hadoctor.model.pcs.cib import OldForm
 from hadoctor.rule import Findings, Reach, rule
 from hadoctor.target import Target, release
+
+if TYPE_CHECKING:
+    from hadoctor.model.pcs.cib import OldForm
 
 
 @rule("PCM271", severity=Severity.ERROR, since="0.2", reach=Reach.PLACES)
@@ -59,7 +62,7 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
         )
 
 
-def _written_for(pcs: Target, forms: Sequence[OldForm]) -> Finding:
+def _written_for(pcs: Target, forms: "Sequence[OldForm]") -> Finding:
     first, *others = sorted(forms, key=lambda one: (release(one.gone), one.at.start))
     return Finding(
         f"written for pcs {pcs.name}: if that is your release, use --target pcs={pcs.name}",

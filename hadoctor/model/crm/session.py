@@ -42,11 +42,11 @@ _WITH_VALUE = r"(?-i:-[fcDHXol])[ \t]+\S+"
 # The lookaheads leave only one way to match `-f -f -f`; a hostile line would take forever otherwise.
 _OPTIONS = rf"(?:[ \t]+(?:{_WITH_VALUE}|(?!{_WITH_VALUE})-\S+)(?!\S))*(?![ \t]+-\S)"
 _CONFIGURE = r"[ \t]+(?:cfg|conf(?:i(?:g(?:u(?:r(?:e)?)?)?)?)?)(?=[ \t\\]|$)[ \t]*"
-_LINE = re.compile(
-    rf"[ \t]*(?:(?P<crm>{CRM_PROMPT})(?:(?:sudo )?crm{_OPTIONS}{_CONFIGURE})?"
-    rf"|crm(?={_OPTIONS}[ \t\\]|{_OPTIONS}$)(?P<configure>{_OPTIONS}{_CONFIGURE})?)",
-    re.IGNORECASE,
+_LINE = (
+    rf"(?i)[ \t]*(?:(?P<crm>{CRM_PROMPT})(?:(?:sudo )?crm{_OPTIONS}{_CONFIGURE})?"
+    rf"|crm(?={_OPTIONS}[ \t\\]|{_OPTIONS}$)(?P<configure>{_OPTIONS}{_CONFIGURE})?)"
 )
+"""Not compiled here: that takes long, and most runs see no session."""
 _INPUT = re.compile(r" <<('?)EOF\1$")
 _CONFIGURE_ALONE = re.compile(_CONFIGURE.removeprefix(r"[ \t]+"), re.IGNORECASE)
 _BEGINNING = re.compile(r"(?m)\\\s*\n[^\n\\]*|^[ \t]*([A-Za-z_-]+)(?!\S)")
@@ -81,7 +81,7 @@ def unwrap(source: Source) -> Unwrapped:
         plain = Source(source.name, _ANSI.sub(b"", source.data))
         colours = Span(plain, found.start(), min(found.start() + 1, len(plain.data)))
         source = plain
-    if b"crm" in source.data and any(map(_LINE.match, _lines(source.text))):
+    if b"crm" in source.data and any(map(re.compile(_LINE).match, _lines(source.text))):
         masked = _Masked(source)
         if masked.at is not None:
             at = _reading(source, masked.text).span(*masked.at)
@@ -92,7 +92,7 @@ def unwrap(source: Source) -> Unwrapped:
 
 def statement_of(command: str) -> str:
     """What follows `crm configure` on a command line."""
-    match = _LINE.match(command)
+    match = re.match(_LINE, command)
     return command[match.end() :].strip() if match and match["configure"] else ""
 
 
@@ -171,7 +171,7 @@ class _Masked:
         if self.input and line.strip() == "EOF":
             self.input = False
             return _blank(line)
-        match = None if self.input else _LINE.match(line)
+        match = None if self.input else re.match(_LINE, line)
         if match is None:
             return self._bare(line)
         self.at = self.at or (at + len(line) - len(line.lstrip()), at + match.end())

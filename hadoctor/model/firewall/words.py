@@ -105,11 +105,10 @@ def cidr(text: str, family: int) -> Span | None:
 def _hosts(length: int | str, family: int) -> int | None:
     """The last host in a network that begins at 0. Cached, as a blocklist has many networks with
     few different lengths."""
-    from netaddr import IPAddress, IPNetwork
-
     bits = number(length)
     if bits is None:
+        from netaddr import IPAddress
+
         mask = IPAddress(str(length)) if address(length, family) is not None else None
         bits = mask.netmask_bits() if mask is not None and mask.is_netmask() else -1
-    first = "0.0.0.0" if family == 4 else "::"
-    return IPNetwork(f"{first}/{bits}").last if 0 <= bits <= BITS[family] else None
+    return (1 << (BITS[family] - bits)) - 1 if 0 <= bits <= BITS[family] else None
