@@ -40,7 +40,7 @@ from hadoctor.model.refusal import Topic
 from hadoctor.rule import Findings, Reach, rule
 
 
-@rule("PCM270", severity=Severity.ERROR, since="0.2", reach=Reach.STATEMENT)
+@rule("PCM270", severity=Severity.ERROR, reach=Reach.STATEMENT)
 def pcs_command_unreadable(file: PacemakerFile) -> Findings:
     if file.notation == "pcs":
         yield from file.findings(Topic.SYNTAX)

@@ -41,7 +41,7 @@ from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM272", severity=Severity.WARNING, since="0.2")
+@rule("PCM272", severity=Severity.WARNING)
 def change_undone_by_push(file: PacemakerFile) -> Findings:
     for at, push in file.undone:
         yield Finding(

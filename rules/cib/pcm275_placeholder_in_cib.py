@@ -38,7 +38,7 @@ from hadoctor.finding import Severity
 from hadoctor.rule import Findings, rule
 
 
-@rule("PCM275", severity=Severity.ERROR, since="0.2")
+@rule("PCM275", severity=Severity.ERROR)
 def placeholder_in_cib(_file: PacemakerFile | Unknown, template: Template | Unknown) -> Findings:
     if isinstance(template, Template) and template.answer:
         yield template.answer

@@ -50,7 +50,7 @@ from hadoctor.model.corosync import CorosyncFile
 from hadoctor.rule import Findings, rule
 
 
-@rule("COR270", severity=Severity.ERROR, since="0.2")
+@rule("COR270", severity=Severity.ERROR)
 def placeholder_left(_file: CorosyncFile | Unknown, template: Template | Unknown) -> Findings:
     if isinstance(template, Template) and template.answer:
         yield template.answer

@@ -37,7 +37,7 @@ from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 
 
-@rule("FW260", severity=Severity.WARNING, since="0.2", when=When.NOW)
+@rule("FW260", severity=Severity.WARNING, when=When.NOW)
 def conntrack_table_full(table: Conntrack) -> Findings:
     if table.limit and table.entries >= 0.9 * table.limit:
         yield Finding(

@@ -55,7 +55,7 @@ from hadoctor.thing import option
 NAME = "net.ipv4.tcp_timestamps"
 
 
-@rule("CLD005", severity=Severity.WARNING, since="0.2", layer="network")
+@rule("CLD005", severity=Severity.WARNING, layer="network")
 def tcp_timestamps_on_azure(
     pacemaker: Pacemaker | Unknown, sysctls: Sysctls | Unknown, identity: Identity | Unknown
 ) -> Findings:

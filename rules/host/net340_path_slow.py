@@ -50,7 +50,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from ._measured import BREAKS, between, ends, suspects
 
 
-@rule("NET340", severity=Severity.WARNING, since="0.2", when=When.NOW, may_cause=BREAKS)
+@rule("NET340", severity=Severity.WARNING, when=When.NOW, may_cause=BREAKS)
 def path_slow(measured: Measured) -> Findings:
     for bad, good in measured.by_link(measured.slow):
         worst = max(bad, key=lambda one: one.round_trip)

@@ -54,7 +54,6 @@ from ._measured import BREAKS, between, ends, suspects
 @rule(
     "NET341",
     severity=Severity.WARNING,
-    since="0.2",
     when=When.NOW,
     may_cause=BREAKS,
     # knet takes a lost packet for one that was too large.

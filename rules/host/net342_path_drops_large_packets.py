@@ -49,13 +49,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from ._measured import between, ends, suspects
 
 
-@rule(
-    "NET342",
-    severity=Severity.WARNING,
-    since="0.2",
-    when=When.NOW,
-    causes=Condition.LARGE_PACKETS_LOST,
-)
+@rule("NET342", severity=Severity.WARNING, when=When.NOW, causes=Condition.LARGE_PACKETS_LOST)
 def path_drops_large_packets(measured: Measured) -> Findings:
     for bad, good in measured.by_link(lambda one: one.large_lost):
         worst = min(bad, key=lambda one: one.largest)

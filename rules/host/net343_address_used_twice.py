@@ -69,7 +69,6 @@ WHY = "packets for {} go to whichever host answered last"
 @rule(
     "NET343",
     severity=Severity.ERROR,
-    since="0.2",
     when=When.NOW,
     noted=True,
     causes=BREAKS,

@@ -68,7 +68,7 @@ from hadoctor.thing import links
 from ._sides import odd, places, sides, table
 
 
-@rule("NET354", severity=Severity.WARNING, since="0.2", clues=("NET006",))
+@rule("NET354", severity=Severity.WARNING, clues=("NET006",))
 def bindnetaddr_differs(peers: Peers) -> Findings:
     known = dict(peers.each(Interfaces))
     for link in sorted({number for peer in known for number in peer.corosync.interfaces}):

@@ -57,7 +57,6 @@ SHARE = 0.1
 @rule(
     "NET350",
     severity=Severity.ERROR,
-    since="0.2",
     when=When.NOW,
     shows=Condition.CUT_OFF,
     causes=Condition.CUT_OFF,

@@ -51,7 +51,6 @@ from ._shared import affected
 @rule(
     "NET351",
     severity=Severity.ERROR,
-    since="0.2",
     when=When.NOW,
     shows=Condition.CUT_OFF,
     causes=Condition.CUT_OFF,

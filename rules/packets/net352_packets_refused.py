@@ -52,7 +52,6 @@ WORDS = {CLOSED: "port unreachable", PROHIBITED: "prohibited", LOOP: "time excee
 @rule(
     "NET352",
     severity=Severity.ERROR,
-    since="0.2",
     when=When.NOW,
     shows=Condition.LINK_DOWN,
     causes=Condition.CUT_OFF,

@@ -57,7 +57,6 @@ from hadoctor.rule import Condition, Findings, When, rule
 @rule(
     "NET353",
     severity=Severity.ERROR,
-    since="0.2",
     when=When.NOW,
     explains=("RUN037", "RUN010"),
 )

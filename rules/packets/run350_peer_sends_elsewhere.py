@@ -59,7 +59,6 @@ COMPARE = guided("compare corosync.conf on the nodes: hadoctor diagnose --all")
 @rule(
     "RUN350",
     severity=Severity.ERROR,
-    since="0.2",
     layer="corosync",
     when=When.NOW,
     shows=Condition.LINK_DOWN | Condition.PACKETS_REJECTED,

@@ -58,7 +58,6 @@ RECENT = 60.0
 @rule(
     "RUN351",
     severity=Severity.ERROR,
-    since="0.2",
     layer="corosync",
     when=When.NOW,
     shows=Condition.LINK_DOWN | Condition.PACKETS_REJECTED,

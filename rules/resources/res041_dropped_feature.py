@@ -38,7 +38,7 @@ from hadoctor.target import DISTRIBUTIONS
 from hadoctor.thing import resources
 
 
-@rule("RES041", severity=Severity.ERROR, since="0.2", covers=("RES017",), reach=Reach.STATEMENT)
+@rule("RES041", severity=Severity.ERROR, covers=("RES017",), reach=Reach.STATEMENT)
 def dropped_feature(pacemaker: Pacemaker) -> Findings:
     name = pacemaker.target.distribution
     if not name:

@@ -49,7 +49,7 @@ NEEDED = {
 }
 
 
-@rule("RUN290", severity=Severity.WARNING, layer="host", when=When.NOW, since="0.2")
+@rule("RUN290", severity=Severity.WARNING, layer="host", when=When.NOW)
 def unit_failed(daemons: Daemons) -> Findings:
     names = (*(one.name for one in daemons.units), *(one.unit for one in daemons.unreachable))
     for name in dict.fromkeys(names):

@@ -61,7 +61,7 @@ from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import interface, resources
 
 
-@rule("RUN291", severity=Severity.ERROR, layer="network", when=When.NOW, since="0.2")
+@rule("RUN291", severity=Severity.ERROR, layer="network", when=When.NOW)
 def address_on_dead_link(known: SomeInterfaces, pacemaker: Pacemaker | Unknown) -> Findings:
     vips = () if isinstance(pacemaker, Unknown) else addresses(pacemaker)
     owners = {vip.literal: vip.resource.id for vip in vips}

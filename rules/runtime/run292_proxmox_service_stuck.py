@@ -42,7 +42,7 @@ WAITS = {
 }
 
 
-@rule("RUN292", severity=Severity.ERROR, layer="resources", when=When.NOW, since="0.2")
+@rule("RUN292", severity=Severity.ERROR, layer="resources", when=When.NOW)
 def proxmox_service_stuck(status: HaStatus) -> Findings:
     for one in status.services:
         message = f"HA service {one.id} on {one.node} is in the state '{one.state}'"

@@ -44,7 +44,6 @@ from hadoctor.thing import node
     layer="resources",
     when=When.NOW,
     may_cause=Condition.RESOURCE_STOPPED,
-    since="0.2",
 )
 def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findings:
     # Without quorum, /etc/pve is read-only, and all times get old.

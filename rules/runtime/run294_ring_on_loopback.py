@@ -48,7 +48,6 @@ from hadoctor.thing import links
     when=When.NOW,
     causes=Condition.CUT_OFF,
     advice="look for the node's name in /etc/hosts, and compare corosync.conf with: ip addr",
-    since="0.2",
 )
 def ring_on_loopback(
     own: RingAddresses, corosync: Corosync | Unknown, interfaces: Interfaces | Unknown

@@ -42,6 +42,6 @@ from hadoctor.rule import Findings, When, rule
 from ._complaints import finding, understood
 
 
-@rule("RUN300", severity=Severity.ERROR, when=When.NOW, since="0.2")
+@rule("RUN300", severity=Severity.ERROR, when=When.NOW)
 def failure_logged(log: Log) -> Findings:
     yield from (finding(one, meant, log) for one, meant in understood(log) if not meant.owned)

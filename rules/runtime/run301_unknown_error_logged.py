@@ -43,7 +43,7 @@ LAST_MOMENT = 10.0
 """Seconds before its end in which a daemon logs why it gives up."""
 
 
-@rule("RUN301", severity=Severity.WARNING, when=When.PAST, since="0.2")
+@rule("RUN301", severity=Severity.WARNING, when=When.PAST)
 def unknown_error_logged(log: Log) -> Findings:
     known = list(understood(log))
     if any(meant.causes for _, meant in known):

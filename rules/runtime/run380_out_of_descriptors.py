@@ -37,7 +37,7 @@ from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon
 
 
-@rule("RUN380", severity=Severity.ERROR, since="0.2", layer="host", when=When.NOW)
+@rule("RUN380", severity=Severity.ERROR, layer="host", when=When.NOW)
 def out_of_descriptors(files: OpenFiles) -> Findings:
     for one in (one for one in files.daemons if one.used >= one.limit):
         name = Process(one.name, one.pid).full_name

@@ -65,7 +65,7 @@ LISTENERS = re.compile(r"haproxy|anything|gcp-ilb")
 """The agents that answer the health checks of a load balancer. Alias addresses need the routes."""
 
 
-@rule("CLD006", severity=Severity.WARNING, since="0.2", layer="network")
+@rule("CLD006", severity=Severity.WARNING, layer="network")
 def guest_agent_keeps_address(
     pacemaker: Pacemaker, agent: GuestAgent | Unknown, identity: Identity | Unknown
 ) -> Findings:

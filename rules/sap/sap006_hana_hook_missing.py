@@ -59,7 +59,7 @@ from hadoctor.thing import resources
 from ._hooks import ANGI, CLASSIC, RED_HAT, RISK, is_classic, on_this_node, reporting
 
 
-@rule("SAP006", severity=Severity.WARNING, since="0.2")
+@rule("SAP006", severity=Severity.WARNING)
 def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Findings:
     for resource, database in on_this_node(pacemaker, hana):
         if database.hooks is None:

@@ -58,7 +58,7 @@ from ._hooks import ANGI, RED_HAT, RISK, is_classic, on_this_node, reporting
 ENTRY = "{}adm ALL=(ALL) NOPASSWD: /usr/sbin/crm_attribute -n hana_{}_site_srHook_*"
 
 
-@rule("SAP007", severity=Severity.WARNING, since="0.2")
+@rule("SAP007", severity=Severity.WARNING)
 def hana_hook_denied(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Findings:
     for resource, database in on_this_node(pacemaker, hana):
         hooks = reporting(database.hooks or ())

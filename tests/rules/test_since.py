@@ -1,18 +1,23 @@
 """Each rule names the version of hadoctor that introduced it."""
 
 import json
-from pathlib import Path
 
 from hadoctor.engine.registry import all_rules
+from hadoctor.rule import RELEASED
 from tests.cli.here import hadoctor
 
-ROWS = [line.split() for line in Path(__file__).with_name("since.txt").read_text().splitlines()[1:]]
+
+def number(version):
+    return tuple(map(int, version.split(".")))
 
 
-def test_every_rule_is_listed_with_its_version():
-    listed = {code: version for version, *codes in ROWS for code in codes}
-    named = {rule.code: rule.since for rule in all_rules()}
-    assert named == listed, 'give a new rule since="NEXT VERSION", and add it to since.txt'
+def test_a_rule_is_released_or_names_a_later_version():
+    released = " ".join(RELEASED.values()).split()
+    assert sorted(released) == [rule.code for rule in all_rules() if rule.code in released]
+    for rule in all_rules():
+        if rule.code not in released:
+            assert rule.since, f'{rule.code} needs since="…" with the next version'
+            assert number(rule.since) > max(map(number, RELEASED))
 
 
 def test_the_page_and_json_show_it(tmp_path):

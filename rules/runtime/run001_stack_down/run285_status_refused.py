@@ -39,7 +39,6 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 @rule(
     "RUN285",
-    since="0.2",
     severity=Severity.ERROR,
     layer="pacemaker",
     when=When.NOW,

@@ -40,7 +40,7 @@ from hadoctor.thing import node
 from .._trouble import shown
 
 
-@rule("RUN283", since="0.2", severity=Severity.ERROR, when=When.NOW, shows=Condition.NODE_ABSENT)
+@rule("RUN283", severity=Severity.ERROR, when=When.NOW, shows=Condition.NODE_ABSENT)
 def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Findings:
     # Before there is a DC, all nodes count as offline.
     if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.unshown):

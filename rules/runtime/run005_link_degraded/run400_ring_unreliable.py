@@ -49,7 +49,6 @@ from . import own
 @rule(
     "RUN400",
     severity=Severity.WARNING,
-    since="0.2",
     layer="network",
     when=When.NOW,
     shows=Condition.LINK_DOWN,

@@ -45,7 +45,6 @@ from ._status_only import idle, obstacle
 
 @rule(
     "RUN280",
-    since="0.2",
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,

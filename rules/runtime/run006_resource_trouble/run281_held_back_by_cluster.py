@@ -40,7 +40,6 @@ from ._status_only import idle, obstacle
 
 @rule(
     "RUN281",
-    since="0.2",
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,

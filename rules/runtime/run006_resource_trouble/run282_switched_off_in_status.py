@@ -43,7 +43,6 @@ from .._trouble import shown
 
 @rule(
     "RUN282",
-    since="0.2",
     severity=Severity.WARNING,
     layer="resources",
     when=When.NOW,

@@ -40,7 +40,6 @@ from .._trouble import shown
 
 @rule(
     "RUN286",
-    since="0.2",
     severity=Severity.ERROR,
     layer="resources",
     when=When.NOW,

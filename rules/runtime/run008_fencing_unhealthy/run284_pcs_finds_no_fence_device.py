@@ -38,7 +38,6 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 @rule(
     "RUN284",
-    since="0.2",
     severity=Severity.ERROR,
     layer="fencing",
     when=When.NOW,

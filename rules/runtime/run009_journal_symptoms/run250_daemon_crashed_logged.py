@@ -50,7 +50,6 @@ PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
     severity=Severity.INFO,
     layer="corosync",
     when=When.PAST,
-    since="0.2",
     advice="read the journal of that time; after a crash, also see coredumpctl list",
 )
 def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
