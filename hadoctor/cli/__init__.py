@@ -1,7 +1,7 @@
 """The command line. Each command has its own module, which is imported when the command is called.
 
-`check`, and `history` on files, do without typer, which takes a third of the start: `check_options`
-parses their options.
+`check`, `history` on files and a plain `diagnose` do without typer, which takes a third of the start:
+`check_options` parses their options.
 """
 
 from __future__ import annotations
@@ -132,24 +132,31 @@ def _run(arguments: list[str]) -> None:
         _complete_for_bash()
     if arguments and arguments[0] in COMMANDS and COMPLETE not in os.environ:
         name, *rest = arguments
-        if name == "check":
-            from hadoctor.cli.check_options import options_of
-            from hadoctor.cli.run_check import run_check
-
-            options = options_of(rest)
-            if options is not None:
-                run_check(options)
-        if name == "history":
-            from hadoctor.cli.check_options import OF_HISTORY, options_of
-            from hadoctor.cli.run_history import run_history
-
-            if options := options_of(rest, OF_HISTORY):
-                run_history(options)
+        _try_without_typer(name, rest)
         app = _app(add_completion=False)
         _add(app, name)
         app(rest, prog_name=f"hadoctor {name}")
     else:
         _whole()(arguments, prog_name="hadoctor")
+
+
+def _try_without_typer(name: str, arguments: list[str]) -> None:
+    """Runs the command and exits, unless its arguments need typer."""
+    from hadoctor.cli.check_options import OF_DIAGNOSE, OF_HISTORY, options_of
+
+    if name == "check" and (options := options_of(arguments)):
+        from hadoctor.cli.run_check import run_check
+
+        run_check(options)
+    if name == "history" and (options := options_of(arguments, OF_HISTORY)) and options.paths:
+        from hadoctor.cli.run_history import run_history
+
+        run_history(options)
+    if name == "diagnose" and (options := options_of(arguments, OF_DIAGNOSE)):
+        from hadoctor.cli.observe import run_diagnose
+        from hadoctor.cli.parsed import for_diagnosis
+
+        run_diagnose(for_diagnosis(options, elsewhere=bool(options.paths)), None, options.paths)
 
 
 def _complete_for_bash() -> NoReturn:

@@ -125,11 +125,17 @@ _BY_NAME = {name: option for option in OPTIONS for name in option.names}
 
 OF_HISTORY = ("format", "output", "open", "color", "verbose")
 """The fields of the options that `history` has too."""
+OF_DIAGNOSE = (
+    *OF_HISTORY,
+    *("select", "ignore", "target", "platform", "profile", "config", "no_config", "fail_on"),
+)
+"""The same for `diagnose`. Its `--fix` is a different option."""
 
 
 def options_of(arguments: list[str], only: tuple[str, ...] = ()) -> Options | None:
     """The options of a command line; None for one that only typer can answer: with an error, a call for
-    help, or a form that is rarely used. `only`: the fields that another command has; it needs a path."""
+    help, or a form that is rarely used. `only`: the fields that another command has, which has
+    no default path."""
     given: dict[str, Any] = {}
     paths: list[str] = []
     rest = iter(arguments)
@@ -152,6 +158,4 @@ def options_of(arguments: list[str], only: tuple[str, ...] = ()) -> Options | No
                 return None
         several = isinstance(getattr(DEFAULTS, option.field), tuple)
         given[option.field] = (*given.get(option.field, ()), value) if several else value
-    if only and not paths:
-        return None
-    return DEFAULTS._replace(paths=tuple(paths) or DEFAULTS.paths, **given)
+    return DEFAULTS._replace(paths=tuple(paths) or (() if only else DEFAULTS.paths), **given)

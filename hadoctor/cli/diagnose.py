@@ -25,7 +25,7 @@ from hadoctor.cli.options import (
     Select,
     Target,
 )
-from hadoctor.cli.parsed import DEFAULTS, Options
+from hadoctor.cli.parsed import DEFAULTS, Options, for_diagnosis
 from hadoctor.repair.step import Disruption
 
 ALLOWED = {one.word: one for one in Disruption if Disruption.NONE < one < Disruption.FENCE_RISK}
@@ -135,8 +135,6 @@ def diagnose(
     ] = False,
 ) -> None:
     options = Options(
-        # Settings next to this node's corosync.conf say nothing about another cluster.
-        paths=() if bundles or on else DEFAULTS.paths,
         platform=platform,
         profile=profile,
         config=config,
@@ -152,6 +150,7 @@ def diagnose(
         verbose=verbose,
         probe=probe,
     )
+    options = for_diagnosis(options, elsewhere=bool(bundles or on))
     allowed = [_disruption(word) for words in allow or () for word in words.split(",")]
     if stop_cluster is not None and not fix_cluster:
         fail("--stop-cluster needs --fix-cluster", Exit.USAGE)

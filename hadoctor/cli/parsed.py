@@ -52,3 +52,8 @@ class Options(NamedTuple):
 
 
 DEFAULTS = Options()
+
+
+def for_diagnosis(options: Options, *, elsewhere: bool) -> Options:
+    """Settings next to this node's corosync.conf say nothing about a cluster `elsewhere`."""
+    return options._replace(paths=() if elsewhere else DEFAULT_PATHS)

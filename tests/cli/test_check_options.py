@@ -1,4 +1,4 @@
-"""The options of `check` work the same with and without typer."""
+"""The options of `check` and `diagnose` work the same with and without typer."""
 
 from __future__ import annotations
 
@@ -8,8 +8,10 @@ import sys
 import pytest
 import typer
 
+from hadoctor import cli
 from hadoctor.cli import check as command
-from hadoctor.cli.check_options import OPTIONS, options_of
+from hadoctor.cli import observe
+from hadoctor.cli.check_options import OF_DIAGNOSE, OPTIONS, options_of
 from hadoctor.cli.parsed import Options
 from tests.cli.test_check import GOOD
 
@@ -36,6 +38,23 @@ def test_as_with_typer(line: list[str], monkeypatch: pytest.MonkeyPatch) -> None
     app.command()(command.check)
     app(line, standalone_mode=False)
     assert [options_of(line)] == found
+
+
+@pytest.mark.parametrize(
+    "line", [line for line in LINES if options_of(line, OF_DIAGNOSE)], ids=" ".join
+)
+def test_diagnose_as_with_typer(line: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    calls: list[object] = []
+
+    def run(options: Options, on: None, bundles: list[str], compare: None = None) -> None:
+        calls.append((options, on, list(bundles), compare))
+
+    # Unlike the real function, this one returns, so the command line then goes to typer as well.
+    monkeypatch.setattr(observe, "run_diagnose", run)
+    with pytest.raises(SystemExit):
+        cli._run(["diagnose", *line])
+    without_typer, with_typer = calls
+    assert without_typer == with_typer
 
 
 @pytest.mark.parametrize(
