@@ -30,9 +30,9 @@ Answer = Finding | Unchecked | Unknown | Failure
 def applies(rule: Rule, facts: Facts) -> bool:
     """Whether inputs can have the facts that the rule needs. If not, it does not apply, and is not
     counted as skipped."""
-    if facts.applies_to(*rule.needs.values()):
-        return True
     foreign = {name for name, kind in rule.needs.items() if not facts.applies_to(kind)}
+    if not foreign:
+        return True
     # Facts that only a node can supply do not count.
     own = {n for n, kind in rule.needs.items() if not kind.__module__.startswith(OF_NODES)}
     return foreign <= rule.optional and (not own or not own <= foreign)

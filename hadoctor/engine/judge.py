@@ -12,7 +12,7 @@ from hadoctor.engine.discretion import Nearby, discreet
 from hadoctor.engine.outcome import Broken, Skipped
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.settings import Settings
-from hadoctor.facts import Unknown
+from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.groups import Group
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import Input, Subject
@@ -54,6 +54,7 @@ class Judge:
         self.settings = settings
         self._derived = any(one.source and one.source.file is not one.source for one in subjects)
         self._allows = {one.input.path: one.allows for one in subjects if one.allows}
+        self._by_input: dict[tuple[str, frozenset[type]], tuple[Rule, ...]] = {}
 
     @cached_property
     def nodes(self) -> SharedAnswers:
@@ -70,16 +71,22 @@ class Judge:
             return results
         name, prefix, gaps = group.name, group.prefix, facts.get(Gaps)
         ignored = [self.settings.ignored(member.input.path) for member in group.members]
-        rules = self.rules.of(group.scope)
+        rules = self._applicable(group.scope, facts)
         if all(ignored):
             rules = tuple(rule for rule in rules if not all(map(rule.within, ignored)))
         for rule in rules:
-            if applies(rule, facts):
-                answers = self.nodes.ask(rule, facts, prefix) if prefix else apply(rule, facts)
-                self._record(rule, answers, name, gaps, results)
+            answers = self.nodes.ask(rule, facts, prefix) if prefix else apply(rule, facts)
+            self._record(rule, answers, name, gaps, results)
         # The input itself comes before the files next to it.
         results.found.sort(key=lambda r: (r.finding.at.source.name != name, *place(r)))
         return results
+
+    def _applicable(self, scope: str, facts: Facts) -> tuple[Rule, ...]:
+        """The rules are the same for all inputs of one kind."""
+        kind = scope, facts.foreign
+        if kind not in self._by_input:
+            self._by_input[kind] = tuple(one for one in self.rules.of(scope) if applies(one, facts))
+        return self._by_input[kind]
 
     def _record(
         self, rule: Rule, answers: Iterator[Answer], name: str, gaps: Gaps | Unknown, into: Results

@@ -55,7 +55,8 @@ class Facts:
 
     def __init__(self, known: dict[type, Any], foreign: frozenset[type] = frozenset()) -> None:
         self._known = known
-        self._foreign = foreign
+        self.foreign = foreign
+        """The kinds that this kind of input cannot have."""
         self._derived: dict[type, Any] = {}
 
     def get(self, kind: type[T]) -> T | Unknown:
@@ -70,23 +71,23 @@ class Facts:
             return made
         return _absent(kind)
 
-    def applies_to(self, *kinds: type) -> bool:
-        """Whether this kind of input can have such facts at all. If not, rules that need them do not
+    def applies_to(self, kind: type) -> bool:
+        """Whether this kind of input can have such a fact at all. If not, rules that need it do not
         apply and are not counted as skipped."""
-        return self._foreign.isdisjoint(kinds)
+        return kind not in self.foreign
 
     def with_(self, known: dict[type, Any]) -> Facts:
-        return Facts({**self._known, **known}, self._foreign)
+        return Facts({**self._known, **known}, self.foreign)
 
     def without(self, *kinds: type) -> Facts:
         """The same facts, for an input that cannot have those kinds."""
-        return Facts(self._known, self._foreign | set(kinds))
+        return Facts(self._known, self.foreign | set(kinds))
 
     def merged(self, other: Facts) -> Facts:
         """Both sets of facts combined; a fact is known if either set knows it."""
         known = {**other._known, **self._known}
         known.update({k: v for k, v in other._known.items() if isinstance(known[k], Unknown)})
-        return Facts(known, self._foreign & other._foreign)
+        return Facts(known, self.foreign & other.foreign)
 
 
 @cache
