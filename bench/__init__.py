@@ -1,5 +1,5 @@
-"""Benchmarks: hadoctor against the tools that people use instead, as ratios of CPU time.
+"""Benchmarks: hadoctor against the tools that people use instead, mostly as ratios of CPU time.
 
-`make bench`, or `python -m bench`. Everything is measured in one run on one machine, with the
-programs taking turns, so that only the ratios matter; `--check` exits with 1 if a limit is missed.
+`make bench` runs all parts, `python -m bench PART...` some of them. The programs that are compared take
+turns on one machine, so that only the ratios matter. The results are in docs/figures.md.
 """

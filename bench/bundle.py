@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import io
 import random
-import subprocess
-import sys
 import tarfile
 from pathlib import Path
 
-from bench.measure import beside, cpu, in_turn
+from bench.measure import beside, cpu, cpu_and_memory
 
 REPORT = Path(__file__).parent.parent / "fixtures/bundles/fenced-sos2.tar.xz"
 LOGS = {
@@ -20,21 +18,14 @@ LOGS = {
     "var/log/corosync/corosync.log": 25,
 }
 """In MB."""
-PEAK = (
-    "import resource, subprocess, sys; subprocess.run(sys.argv[1:], capture_output=True);"
-    " print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)"
-)
 
 
 def large_report(folder: Path) -> tuple[dict[str, float], float]:
     """CPU seconds, and the MB of memory that hadoctor needs."""
     path = folder / "sosreport.tar.xz"
     _write(path)
-    command = [*beside("hadoctor"), "diagnose", str(path)]
-    runs = {"tar -t": lambda: cpu(["tar", "-tf", str(path)]), "hadoctor": lambda: cpu(command)}
-    return in_turn(runs, 1), int(
-        subprocess.check_output([sys.executable, "-c", PEAK, *command])
-    ) / 1000
+    seconds, memory = cpu_and_memory([*beside("hadoctor"), "diagnose", str(path)])
+    return {"tar -t": cpu(["tar", "-tf", str(path)]), "hadoctor": seconds}, memory
 
 
 def _write(path: Path) -> None:

@@ -14,9 +14,8 @@ SLOW = ", 100 ms"
 """Added to the names for that round trip."""
 
 
-def one_and_all(rounds: int, *, slow: bool) -> dict[str, float] | str:
-    """The seconds for each, or the reason why no cluster can be created here. `slow`: also over
-    the slow network."""
+def one_and_all(rounds: int) -> dict[str, float] | str:
+    """The seconds for each, or the reason why no cluster can be created here."""
     from tests.lab import available
     from tests.lab.cluster import CHECKOUT, Cluster
     from tests.lab.plan import Plan
@@ -38,8 +37,6 @@ def one_and_all(rounds: int, *, slow: bool) -> dict[str, float] | str:
 
         runs = {ALL: lambda: wall("--all"), ON: lambda: wall("--on", "n2")}
         found = in_turn({ONE: wall, **runs}, rounds)
-        if not slow:
-            return found
         for node in cluster.nodes:
             # The delay passes on raw frames, so TCP needs real checksums.
             node.run("ethtool", "-K", "eth0", "tx", "off", check=True)

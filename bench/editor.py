@@ -1,16 +1,14 @@
-"""How soon headless Neovim has the findings for a change. Run it alone with `python -m bench.editor`."""
+"""How soon headless Neovim has the findings for a change."""
 
 from __future__ import annotations
 
 import math
 import subprocess
-import sys
-import tempfile
 from pathlib import Path
 from statistics import median
 
 from bench import inputs, resources
-from bench.measure import beside, environment
+from bench.measure import Aim, beside, environment
 from tests.lsp import neovim
 
 TYPING = """
@@ -30,8 +28,8 @@ end, changed)
 """
 
 
-def delays(folder: Path) -> list[tuple[str, float, float]]:
-    """Prints the measurements, and returns the aims: name, seconds, limit."""
+def delays(folder: Path) -> list[Aim]:
+    """Prints the measurements, and returns the aims."""
     if why := neovim.why_not():
         print(f"\nin the editor: not measured ({why})")
         return []
@@ -41,13 +39,13 @@ def delays(folder: Path) -> list[tuple[str, float, float]]:
     cib.write_bytes(subprocess.run(convert, capture_output=True, check=True).stdout)
     print("\nin the editor, 50 changes in 5 s")
     return [
-        (
+        Aim(
             "editor, two nodes: slowest change",
             max(_type("two nodes", inputs.two_nodes(folder)[0])),
             0.1,
         ),
-        ("editor, 1000 resources, crm: last change", _type("1000 resources, crm", crm)[-1], 2),
-        ("editor, 1000 resources, XML: last change", _type("1000 resources, XML", cib)[-1], 2),
+        Aim("editor, 1000 resources, crm: last change", _type("1000 resources, crm", crm)[-1], 2),
+        Aim("editor, 1000 resources, XML: last change", _type("1000 resources, XML", cib)[-1], 2),
     ]
 
 
@@ -57,17 +55,3 @@ def _type(name: str, file: Path) -> list[float]:
     shown = list(filter(math.isfinite, seconds))
     print(f"  {name:<32} {len(shown):2} checked, median {median(shown):.3f} s")
     return seconds
-
-
-def main() -> int:
-    with tempfile.TemporaryDirectory() as folder:
-        aims = delays(Path(folder))
-    for name, seconds, limit in aims:
-        print(
-            f"{name:<44} {seconds:.3f} s <= {limit} {'reached' if seconds <= limit else 'MISSED'}"
-        )
-    return int(not aims or any(seconds > limit for _, seconds, limit in aims))
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -7,15 +7,12 @@ import io
 import random
 import re
 import shutil
-import subprocess
-import sys
 import tarfile
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from bench.bundle import PEAK
-from bench.measure import beside, cpu, in_turn
+from bench.measure import beside, cpu, cpu_and_memory, in_turn
 
 FIXTURES = Path(__file__).parent.parent / "fixtures"
 INCIDENT = FIXTURES / "incidents/network-cut"
@@ -51,12 +48,10 @@ def large_logs(folder: Path, megabytes: int, kind: str) -> tuple[dict[str, float
         files[-1].parent.mkdir(parents=True, exist_ok=True)
         with files[-1].open("w") as file:
             file.writelines(_padded(source, megabytes * 10**6 // len(sources), kind))
-    command = [*beside("hadoctor"), "history", str(top)]
     # With /dev/null as its output, grep would stop at the first match.
     grep = ["sh", "-c", 'grep -c "is down" "$@" | cat', "sh", *map(str, files)]
-    found = {"grep -c": cpu(grep), "hadoctor history": cpu(command)}
-    memory = int(subprocess.check_output([sys.executable, "-c", PEAK, *command])) / 1000
-    return found, memory
+    seconds, memory = cpu_and_memory([*beside("hadoctor"), "history", str(top)])
+    return {"grep -c": cpu(grep), "hadoctor history": seconds}, memory
 
 
 def beside_crm(folder: Path, rounds: int, bundle: str) -> dict[str, float]:

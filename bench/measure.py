@@ -9,8 +9,28 @@ import subprocess
 import sys
 from collections.abc import Callable, Mapping
 from pathlib import Path
+from typing import NamedTuple
 
 QUIET = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
+_USAGE = """\
+import resource, subprocess, sys
+subprocess.run(sys.argv[1:], stdin=subprocess.DEVNULL, capture_output=True)
+used = resource.getrusage(resource.RUSAGE_CHILDREN)
+print(used.ru_utime + used.ru_stime, used.ru_maxrss)
+"""
+
+
+class Aim(NamedTuple):
+    """A goal: `value` must be at most `limit` (for a speed, at least)."""
+
+    name: str
+    value: float
+    limit: float
+    at_least: bool = False
+
+    @property
+    def reached(self) -> bool:
+        return self.value >= self.limit if self.at_least else self.value <= self.limit
 
 
 def cpu(
@@ -21,6 +41,14 @@ def cpu(
     subprocess.run(command, env={**environment(), **(env or {})}, cwd=folder, **QUIET)
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
     return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+
+
+def cpu_and_memory(command: list[str]) -> tuple[float, float]:
+    """One run, with its peak resident size in MB. A small process starts it, as a child inherits the
+    peak of its parent."""
+    said = subprocess.check_output([sys.executable, "-c", _USAGE, *command], env=environment())
+    seconds, kibibytes = map(float, said.split())
+    return seconds, kibibytes * 1024 / 1e6
 
 
 def in_turn(commands: dict[str, Callable[[], float]], rounds: int) -> dict[str, float]:
@@ -43,3 +71,9 @@ def environment() -> dict[str, str]:
 def beside(name: str) -> list[str]:
     """A program in the same environment as the running Python."""
     return [str(Path(sys.executable).parent / name)]
+
+
+def table(title: str, found: dict[str, float], base: str, unit: str = "s CPU") -> None:
+    print(f"\n{title}")
+    for name, seconds in found.items():
+        print(f"  {name:<32} {seconds:8.3f} {unit}   x{seconds / found[base]:.2f}")

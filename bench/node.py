@@ -22,9 +22,9 @@ SLOW = {
 _ASKED = re.compile(r"checked in (\d+\.\d+) s")
 
 
-def beside_others(rounds: int, *, slow: bool) -> tuple[dict[str, float], float] | str:
+def beside_others(rounds: int) -> tuple[dict[str, float], float] | str:
     """The seconds for each tool, and for the slowest probe; or the reason why no cluster can be
-    created here. `slow`: also run the tools that take half a minute, once."""
+    created here. The tools that take half a minute run only once."""
     from tests.lab import available
     from tests.lab.cluster import CHECKOUT, Cluster
     from tests.lab.plan import Plan
@@ -55,6 +55,5 @@ def beside_others(rounds: int, *, slow: bool) -> tuple[dict[str, float], float] 
         cluster.switch.drop("ip protocol icmp")
         found |= in_turn({FILTERED: probe}, 1)
         cluster.switch.heal()
-        if slow:
-            found |= in_turn({name: run(script) for name, script in SLOW.items()}, 1)
+        found |= {name: wall(script) for name, script in SLOW.items()}
     return found, sorted(plain)[len(plain) // 2]

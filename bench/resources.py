@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import shutil
 import subprocess
-import sys
+from collections.abc import Callable
 from pathlib import Path
 
-from bench.measure import beside, cpu, in_turn
+from bench.measure import beside, cpu, cpu_and_memory
 
 PRIMITIVE = """\
 primitive vip{i} IPaddr2 \\
@@ -40,14 +40,13 @@ def dump(resources: int) -> str:
     return "".join([*parts, PROPERTIES])
 
 
-def against_the_shell(folder: Path, rounds: int) -> tuple[dict[str, float], float | None]:
-    """CPU seconds of both on 1,000 resources, and their ratio."""
-    text = folder / "thousand.crm"
-    text.write_text(dump(1000))
-    hadoctor = [*beside("hadoctor"), "check", "--format", "brief", str(text)]
-    runs = {"hadoctor check, 1000 resources": lambda: cpu(hadoctor)}
+def beside_the_shell(folder: Path, resources: int) -> dict[str, Callable[[], float]]:
+    """The runs of hadoctor and, if it is installed, of the crm shell."""
+    text = folder / "dump.crm"
+    text.write_text(dump(resources))
+    runs = {"hadoctor check": lambda: cpu(_check(text))}
     if shutil.which("crm"):
-        cib = folder / "thousand.xml"
+        cib = folder / "dump.xml"
         configuration = subprocess.run(
             [*beside("hadoctor"), "convert", str(text), "--to", "cib"],
             capture_output=True,
@@ -61,22 +60,17 @@ def against_the_shell(folder: Path, rounds: int) -> tuple[dict[str, float], floa
         runs["crm configure verify, the same CIB"] = lambda: cpu(
             ["crm", "configure", "verify"], {"CIB_file": str(cib)}
         )
-    found = in_turn(runs, rounds)
-    own, *other = found.values()
-    return found, own / other[0] if other else None
+    return runs
 
 
-def growth(folder: Path) -> tuple[dict[str, float], float]:
-    """CPU seconds for increasing numbers of resources, and the cost per resource among 20,000
-    relative to 2,000."""
+def growth(folder: Path) -> dict[str, tuple[float, float]]:
+    """CPU seconds and peak memory in MB for 2,000 and 20,000 resources."""
     found = {}
     for resources in (2000, 20000):
         text = folder / f"{resources}.crm"
         text.write_text(dump(resources))
-        command = [*beside("hadoctor"), "check", "--format", "brief", str(text)]
-        found[f"hadoctor check, {resources} resources"] = min(cpu(command) for _ in range(2))
-    few, many = found.values()
-    return found, many / few / 10
+        found[f"{resources} resources"] = min(cpu_and_memory(_check(text)) for _ in range(2))
+    return found
 
 
 def hostile(folder: Path) -> dict[str, tuple[float, float]]:
@@ -85,16 +79,8 @@ def hostile(folder: Path) -> dict[str, tuple[float, float]]:
     crm.write_text("primitive p Dummy params " + "a=b " * 5_000_000)
     cib = folder / "hostile.xml"
     cib.write_text("<cib><configuration>" + "<a b='c'/>" * 2_000_000 + "</configuration></cib>")
-    found = {}
-    for path in (crm, cib):
-        command = [*beside("hadoctor"), "check", "--format", "brief", str(path)]
-        seconds = cpu([sys.executable, "-c", MEASURED, str(folder / "peak"), *command])
-        found[path.name] = (seconds, int((folder / "peak").read_text()) / 1024)
-    return found
+    return {path.name: cpu_and_memory(_check(path)) for path in (crm, cib)}
 
 
-MEASURED = """\
-import resource, subprocess, sys
-subprocess.run(sys.argv[2:], stdout=subprocess.DEVNULL)
-open(sys.argv[1], "w").write(str(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss))
-"""
+def _check(path: Path) -> list[str]:
+    return [*beside("hadoctor"), "check", "--format", "brief", str(path)]

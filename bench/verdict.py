@@ -1,9 +1,6 @@
-"""Configurations on which `check --verdict` is slow. `python -m bench.verdict` prints a large cluster,
-`python -m bench.verdict 100` one with that many resources that must stay apart."""
+"""Configurations on which `check --verdict` is slow: a large cluster, and resources that must stay apart."""
 
 from __future__ import annotations
-
-import sys
 
 SERVICE = """\
 primitive app{i}-fs Filesystem params device=/dev/vg/app{i} directory=/srv/app{i} fstype=xfs \\
@@ -33,7 +30,3 @@ def apart(resources: int) -> str:
     names = [f"vm{i}" for i in range(resources)]
     primitives = "".join(f"primitive {name} Dummy op monitor interval=30s\n" for name in names)
     return f"{cluster(0, 3)}{primitives}colocation apart -inf: {' '.join(names)}\n"
-
-
-if __name__ == "__main__":
-    print(apart(int(sys.argv[1])) if sys.argv[1:] else cluster(), end="")

@@ -1,0 +1,286 @@
+"""The parts of the benchmark. Each prints what it has measured, and returns its aims."""
+
+from __future__ import annotations
+
+import shutil
+import time
+from pathlib import Path
+
+from bench import (
+    bundle,
+    cluster,
+    editor,
+    history,
+    inputs,
+    node,
+    nodes,
+    plan,
+    released,
+    resources,
+    verdict,
+    why,
+)
+from bench.measure import Aim, beside, cpu, cpu_and_memory, in_turn, table
+
+
+def cold_start(folder: Path, rounds: int) -> list[Aim]:
+    """One small file, from program start to result."""
+    conf, cib, yaml = inputs.two_nodes(folder)
+    hadoctor = [*beside("hadoctor"), "check", str(conf)]
+    runs = {"hadoctor check": lambda: cpu(hadoctor)}
+    yamllint = [*beside("yamllint"), str(yaml)]
+    if Path(yamllint[0]).exists():
+        runs["yamllint, the same as YAML"] = lambda: cpu(yamllint)
+    if shutil.which("corosync"):
+        command = inputs.corosync(conf)
+        runs["corosync -t"] = lambda: cpu(command)
+    if shutil.which("crm"):
+        runs["crm configure verify"] = lambda: cpu(
+            ["crm", "configure", "verify"], {"CIB_file": str(cib)}
+        )
+    if shutil.which("pcs"):
+        runs["pcs -f cib.xml config"] = lambda: cpu(["pcs", "-f", str(cib), "config"])
+    found = in_turn(runs, rounds)
+    table("cold start, a two-node file", found, "hadoctor check")
+    own = found["hadoctor check"]
+    aims = []
+    if "yamllint, the same as YAML" in found:
+        aims.append(Aim("cold start / yamllint", own / found["yamllint, the same as YAML"], 1.15))
+    if "crm configure verify" in found:
+        aims.append(
+            Aim("cold start / crm configure verify", own / found["crm configure verify"], 0.3)
+        )
+    return aims
+
+
+def many(folder: Path, rounds: int) -> list[Aim]:
+    """A thousand files in one run."""
+    files = inputs.thousand(folder)
+    hadoctor = [*beside("hadoctor"), "check", "--format", "brief", str(files)]
+    runs = {"hadoctor check, 1000 files": lambda: cpu(hadoctor)}
+    if shutil.which("corosync"):
+        command = inputs.corosync(next(files.rglob("*.conf")))
+        runs["1000 x corosync -t"] = lambda: 1000 * sum(cpu(command) for _ in range(20)) / 20
+    found = in_turn(runs, min(rounds, 3))
+    table("a thousand files", found, "hadoctor check, 1000 files")
+    if len(found) < 2:
+        return []
+    ratio = found["hadoctor check, 1000 files"] / found["1000 x corosync -t"]
+    return [Aim("1000 files / 1000 x corosync -t", ratio, 1 / 10)]
+
+
+def search(folder: Path, rounds: int) -> list[Aim]:
+    """The search for one cluster among other files."""
+    root, check = inputs.unrelated(folder), [*beside("hadoctor"), "check"]
+    runs = {
+        "hadoctor check": lambda: cpu([*check, str(root)]),
+        "only the cluster": lambda: cpu([*check, str(root / "cluster")]),
+        "grep -rl pcs": lambda: cpu(["grep", "-rl", "pcs", str(root)]),
+    }
+    found = in_turn(runs, rounds)
+    table("10,000 unrelated files", found, "grep -rl pcs")
+    whole, start, grep = found.values()
+    return [Aim("search of 10,000 files / grep -rl pcs", (whole - start) / grep, 3)]
+
+
+def large(folder: Path, rounds: int) -> list[Aim]:
+    """A file of one megabyte: the parser alone, and the whole program."""
+    from hadoctor.source import Source
+    from hadoctor.syntax.corosync import parse
+    from hadoctor.target import DEFAULT
+
+    data = inputs.megabyte()
+    file = folder / "large.conf"
+    file.write_bytes(data)
+    parse(Source("warm", b"a: b\n"), DEFAULT)
+    speeds = []
+    for _ in range(5):
+        start = time.process_time()
+        parse(Source("large", data), DEFAULT)
+        speeds.append(len(data) / 1e6 / (time.process_time() - start))
+    speed = sorted(speeds)[len(speeds) // 2]
+    hadoctor = [*beside("hadoctor"), "check", "--format", "brief", str(file)]
+    runs = {"hadoctor check": lambda: cpu(hadoctor)}
+    if shutil.which("corosync"):
+        command = inputs.corosync(file)
+        runs["corosync -t"] = lambda: cpu(command)
+    table(f"a file of {len(data) / 1e6:.1f} MB", in_turn(runs, min(rounds, 3)), "hadoctor check")
+    return [Aim("parsed, MB/s", speed, 1.0, at_least=True)]
+
+
+def thousand_resources(folder: Path, rounds: int) -> list[Aim]:
+    found = in_turn(resources.beside_the_shell(folder, 1000), min(rounds, 3))
+    return _against_the_shell(found, 1000, 1 / 10)
+
+
+def five_thousand_resources(folder: Path, _rounds: int) -> list[Aim]:
+    """One run of each, as the crm shell takes a minute."""
+    found = {name: run() for name, run in resources.beside_the_shell(folder, 5000).items()}
+    return _against_the_shell(found, 5000, 1 / 25)
+
+
+def _against_the_shell(found: dict[str, float], count: int, limit: float) -> list[Aim]:
+    table(f"a dump of {count} resources", found, "hadoctor check")
+    own, *shell = found.values()
+    return [Aim(f"{count} resources / crm configure verify", own / one, limit) for one in shell]
+
+
+def growth(folder: Path, _rounds: int) -> list[Aim]:
+    found = resources.growth(folder)
+    _with_memory("how the cost grows", found)
+    (few, _), (many, _) = found.values()
+    return [Aim("a resource among 20,000 / among 2,000", many / few / 10, 1.3)]
+
+
+def saved_nodes(folder: Path, rounds: int) -> list[Aim]:
+    aims = []
+    for command in ("check", "diagnose"):
+        found, ratio = nodes.one_and_many(folder, min(rounds, 2), command)
+        table(f"{command} on saved nodes of a cluster with 1000 resources", found, "1 node")
+        aims.append(Aim(f"{command}: 50 saved nodes / 1 saved node", ratio, 4))
+    return aims
+
+
+def hostile(folder: Path, _rounds: int) -> list[Aim]:
+    _with_memory("20 MB of nonsense", resources.hostile(folder))
+    return []
+
+
+def failover(folder: Path, _rounds: int) -> list[Aim]:
+    if not shutil.which("crm_simulate"):
+        return []
+    text = folder / "verdict.crm"
+    text.write_text(verdict.cluster(300, 8))
+    found = cpu_and_memory([*beside("hadoctor"), "check", "--verdict", str(text)])
+    _with_memory("the loss of each of 8 nodes, with 300 resources", {"hadoctor check": found})
+    return []
+
+
+def _with_memory(title: str, found: dict[str, tuple[float, float]]) -> None:
+    print(f"\n{title}")
+    for name, (seconds, memory) in found.items():
+        print(f"  {name:<32} {seconds:8.3f} s CPU   {memory:.0f} MB")
+
+
+def in_editor(folder: Path, _rounds: int) -> list[Aim]:
+    return editor.delays(folder)
+
+
+def reasons(folder: Path, rounds: int) -> list[Aim]:
+    if not (runs := why.runs(folder)):
+        return []
+    found = in_turn(runs, rounds)
+    table("why a resource among 100 is stopped", found, "hadoctor why")
+    own, start, tool = found.values()
+    return [Aim("why without its start-up / crm_resource --why", (own - start) / tool, 3)]
+
+
+def diagnose(_folder: Path, rounds: int) -> list[Aim]:
+    found = node.beside_others(rounds)
+    if isinstance(found, str):
+        print(f"\non a node of a cluster: not measured ({found})")
+        return []
+    seconds, slowest = found
+    table("on a node of a cluster", seconds, node.OWN, "s     ")
+    own = seconds[node.OWN]
+    print(f"  {'(of that the slowest probe)':<32} {slowest:8.3f} s")
+    return [
+        Aim("diagnose, seconds beyond its slowest probe", own - slowest, 1.0),
+        Aim("diagnose / pcs status --full", own / seconds[node.PCS], 1.0),
+        Aim("diagnose --probe, seconds added at worst", seconds[node.FILTERED] - own, 3.0),
+        Aim("diagnose / crm cluster health", own / seconds["crm cluster health"], 0.1),
+    ]
+
+
+def prediction(folder: Path, rounds: int) -> list[Aim]:
+    """One new parameter in a cluster with 20 resources."""
+    if not (runs := plan.runs(folder)):
+        return []
+    found = in_turn(runs, rounds)
+    table("the effects of a change", found, "hadoctor plan")
+    own, by_hand = found.values()
+    return [Aim("plan / pcs -f and crm_simulate", own / by_hand, 1)]
+
+
+def support_bundle(folder: Path, _rounds: int) -> list[Aim]:
+    found, megabytes = bundle.large_report(folder)
+    table("a sos report that unpacks to 300 MB", found, "tar -t")
+    return [
+        Aim("sos report of 300 MB, CPU seconds", found["hadoctor"], 10),
+        Aim("sos report of 300 MB, MB of memory", megabytes, 500),
+    ]
+
+
+def large_logs(folder: Path, _rounds: int) -> list[Aim]:
+    aims = []
+    for kind in history.KINDS:
+        found, memory = history.large_logs(folder, 1000, kind)
+        table(f"1 GB of logs: {kind}", found, "grep -c")
+        ratio = found["hadoctor history"] / found["grep -c"]
+        aims += [Aim(f"history, {kind} / grep -c", ratio, 10)]
+        aims += [Aim(f"history, {kind}, MB of memory", memory, 200)]
+    return aims
+
+
+def incidents(folder: Path, rounds: int) -> list[Aim]:
+    aims = []
+    for logs in history.BUNDLES:
+        if found := history.beside_crm(folder, min(rounds, 5), logs):
+            table(f"a crm report of {logs}", found, "hadoctor history")
+            ratio = found["hadoctor history"] / found["crm history"]
+            aims.append(Aim(f"history / crm history, {logs}", ratio, 1 / 3))
+    return aims
+
+
+def all_nodes(_folder: Path, rounds: int) -> list[Aim]:
+    found = cluster.one_and_all(rounds)
+    if isinstance(found, str):
+        print(f"\nall nodes of a cluster: not measured ({found})")
+        return []
+    table("all nodes of a cluster", found, cluster.ONE, "s     ")
+    return [
+        Aim("diagnose, 3 nodes / 1 node", found[cluster.ALL] / found[cluster.ONE], 2.5),
+        *(
+            Aim(f"{name}: seconds added by 100 ms", found[name + cluster.SLOW] - found[name], 5)
+            for name in (cluster.ALL, cluster.ON)
+        ),
+    ]
+
+
+def first_release(folder: Path, rounds: int) -> list[Aim]:
+    """No release may be slower than the first."""
+    found = released.compare(folder, rounds)
+    if isinstance(found, str):
+        print(f"\ncompared with the first release: not measured ({found})")
+        return []
+    limits = {"1000 resources": 0.8}
+    aims = []
+    for name, seconds in found.items():
+        table(f"{name}, compared with the first release", seconds, released.RELEASE)
+        own, old = seconds.values()
+        aims.append(Aim(f"{name} / first release", own / old, limits.get(name, 1.0)))
+    return aims
+
+
+PARTS = {
+    "start": cold_start,
+    "files": many,
+    "search": search,
+    "large-file": large,
+    "resources": thousand_resources,
+    "resources-5000": five_thousand_resources,
+    "growth": growth,
+    "saved-nodes": saved_nodes,
+    "hostile": hostile,
+    "verdict": failover,
+    "editor": in_editor,
+    "diagnose": diagnose,
+    "all-nodes": all_nodes,
+    "bundle": support_bundle,
+    "why": reasons,
+    "plan": prediction,
+    "history": large_logs,
+    "history-report": incidents,
+    "first-release": first_release,
+}
+"""Each gets an empty folder and the number of rounds. The slow ones have fewer rounds."""
