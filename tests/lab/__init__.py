@@ -6,6 +6,7 @@
   administrator's back.
 * `supervisor` is the process on which a cluster depends: the first in its own namespaces, in which
   every node (`machine`, `boot`, `contents`) has namespaces of its own.
+* `preloaded` saves the start of hadoctor in a node.
 * `python -m tests.lab` controls the lab manually.
 
 Nothing in the lab affects the machine: each node writes to an overlay in memory, packets stay in

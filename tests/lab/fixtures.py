@@ -15,7 +15,7 @@ import pytest
 
 from tests.stacks.stack import Stack
 
-from . import available
+from . import available, preloaded
 from .cluster import Cluster
 from .lab import Lab
 
@@ -25,6 +25,8 @@ def lab(each_stack: Stack) -> Iterator[Lab]:
     """The lab; if it is not available, the test is skipped, or fails in CI. Its clusters end with
     the module: idle ones slow down all others, and logs from one test would affect the next."""
     available.require()
+    if preloaded.serves(each_stack):
+        preloaded.server()  # It loads while the first cluster starts.
     made = Lab(each_stack)
     try:
         yield made

@@ -47,6 +47,31 @@ class CommandError(LabError):
         super().__init__(f"{where}: {' '.join(argv)}: exit code {result.code}: {said}")
 
 
+class Streams:
+    """The standard streams of a program, in a `with` block. They are files instead of pipes, because
+    a daemon that the program leaves behind keeps those open."""
+
+    def __init__(self, stdin: str) -> None:
+        self._files = [tempfile.TemporaryFile() for _ in range(3)]  # noqa: SIM115 - see __exit__
+        self.stdin, self.stdout, self.stderr = self._files
+        self.stdin.write(stdin.encode())
+        self.stdin.flush()
+        self.stdin.seek(0)
+
+    def __enter__(self) -> Streams:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for file in self._files:
+            file.close()
+
+    def result(self, code: int) -> Result:
+        for file in self._files:
+            file.seek(0)
+        out, err = (file.read().decode(errors="replace") for file in (self.stdout, self.stderr))
+        return Result(code, out, err)
+
+
 def run(
     enter: Sequence[str],
     argv: Sequence[str],
@@ -56,13 +81,12 @@ def run(
     env: dict[str, str] | None = None,
 ) -> Result:
     """Run a program after `enter`, which puts it into its namespaces."""
-    # Files instead of pipes, because a daemon that the program leaves behind keeps those open.
-    with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err, _input(stdin) as given:
+    with Streams(stdin) as streams:
         process = subprocess.Popen(
             [*enter, *argv],
-            stdin=given,
-            stdout=out,
-            stderr=err,
+            stdin=streams.stdin,
+            stdout=streams.stdout,
+            stderr=streams.stderr,
             env=ENVIRONMENT | (env or {}),
             cwd="/",
             start_new_session=True,
@@ -75,11 +99,7 @@ def run(
                 with suppress(ProcessLookupError):
                     os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
-        out.seek(0)
-        err.seek(0)
-        return Result(
-            code, out.read().decode(errors="replace"), err.read().decode(errors="replace")
-        )
+        return streams.result(code)
 
 
 def _ends(pid: int, timeout: float) -> bool:
@@ -89,11 +109,3 @@ def _ends(pid: int, timeout: float) -> bool:
         return bool(select.select([handle], [], [], timeout)[0])
     finally:
         os.close(handle)
-
-
-def _input(text: str) -> tempfile.SpooledTemporaryFile[bytes]:
-    given = tempfile.SpooledTemporaryFile[bytes](0)
-    given.write(text.encode())
-    given.rollover()
-    given.seek(0)
-    return given
