@@ -31,22 +31,21 @@ def serve(node: Node) -> None:
 
 
 def certify(server: Node, cluster: str, nodes: Sequence[Node]) -> None:
-    """Does what `corosync-qdevice-net-certutil -Q` does over ssh, step by step."""
+    """Like `corosync-qdevice-net-certutil -Q`, but it copies the first node's database to the others:
+    exporting the key and importing it take five seconds each."""
     first = nodes[0]
-    authority = _read(server, f"{SERVER}/qnetd-cacert.crt")
-    for node in nodes:
-        _write(node, "/root/ca.crt", authority)
-        node.sh(f"rm -rf {NET}/nssdb; corosync-qdevice-net-certutil -i -c /root/ca.crt", check=True)
+    _write(first, "/root/ca.crt", _read(server, f"{SERVER}/qnetd-cacert.crt"))
+    first.sh(f"rm -rf {NET}/nssdb; corosync-qdevice-net-certutil -i -c /root/ca.crt", check=True)
     first.sh(f"corosync-qdevice-net-certutil -r -n {cluster}", check=True, timeout=60)
     _write(server, "/root/node.crq", _read(first, f"{NET}/nssdb/qdevice-net-node.crq"))
     server.sh(f"corosync-qnetd-certutil -s -c /root/node.crq -n {cluster}", check=True, timeout=60)
     signed = _read(server, f"{SERVER}/cluster-{cluster}.crt")
     _write(first, "/root/cluster.crt", signed)
-    first.sh("corosync-qdevice-net-certutil -M -c /root/cluster.crt", check=True, timeout=60)
-    pair = _read(first, f"{NET}/nssdb/qdevice-net-node.p12")
+    first.sh(f"certutil -d {NET}/nssdb -A -t u,u,u -n 'Cluster Cert' -i /root/cluster.crt", check=True)
+    first.sh(f"tar -cf /root/nssdb.tar -C {NET} nssdb", check=True)
     for node in nodes[1:]:
-        _write(node, "/root/node.p12", pair)
-        node.sh("corosync-qdevice-net-certutil -m -c /root/node.p12", check=True, timeout=60)
+        _write(node, "/root/nssdb.tar", _read(first, "/root/nssdb.tar"))
+        node.sh(f"mkdir -p {NET}; tar -xf /root/nssdb.tar -C {NET}", check=True)
 
 
 def _read(node: Node, path: str) -> str:
