@@ -7,7 +7,7 @@ from typing import Protocol, TypeVar
 from hadoctor.engine.registry import rule_of
 from tests.extent import EVERYTHING, only_with_all
 
-__all__ = ["EVERYTHING", "group", "one_of_each", "one_of_each_family", "only_with_all"]
+__all__ = ["EVERYTHING", "group", "named", "one_of_each", "one_of_each_family", "only_with_all"]
 
 
 class Coded(Protocol):
@@ -27,11 +27,16 @@ def one_of_each(every: tuple[One, ...]) -> tuple[One, ...]:
     return every if EVERYTHING else tuple(reversed(first.values()))
 
 
-def one_of_each_family(every: tuple[One, ...], *also: str) -> tuple[One, ...]:
-    """The first entry of a table for each family of rules, and those with the names in `also`."""
+def one_of_each_family(every: tuple[One, ...]) -> tuple[One, ...]:
+    """The first entry of a table for each family of rules."""
     first = {one.code.rstrip("0123456789"): one for one in reversed(every)}
-    first |= {one.name: one for one in every if one.name in also and one not in first.values()}
     return every if EVERYTHING else tuple(reversed(first.values()))
+
+
+def named(every: tuple[One, ...], names: str) -> tuple[One, ...]:
+    """The entries of a table with these names."""
+    by_name = {one.name: one for one in every}
+    return every if EVERYTHING else tuple(by_name[name] for name in names.split())
 
 
 def group(code: str) -> str:

@@ -41,7 +41,9 @@ def certify(server: Node, cluster: str, nodes: Sequence[Node]) -> None:
     server.sh(f"corosync-qnetd-certutil -s -c /root/node.crq -n {cluster}", check=True, timeout=60)
     signed = _read(server, f"{SERVER}/cluster-{cluster}.crt")
     _write(first, "/root/cluster.crt", signed)
-    first.sh(f"certutil -d {NET}/nssdb -A -t u,u,u -n 'Cluster Cert' -i /root/cluster.crt", check=True)
+    first.sh(
+        f"certutil -d {NET}/nssdb -A -t u,u,u -n 'Cluster Cert' -i /root/cluster.crt", check=True
+    )
     first.sh(f"tar -cf /root/nssdb.tar -C {NET} nssdb", check=True)
     for node in nodes[1:]:
         _write(node, "/root/nssdb.tar", _read(first, "/root/nssdb.tar"))

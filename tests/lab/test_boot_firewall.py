@@ -23,7 +23,7 @@ HOSTS = (
     ("sles", "nftables", ["/etc/nftables/rules/main.nft"]),
     ("ubuntu", "ufw", []),
     ("rhel", "firewalld", []),
-    # test_generate.py reboots with the same two services in every run.
+    # test_generate.py reboots with the same two services.
     ("ubuntu", "nftables", ["/etc/nftables.conf"]),
     ("ubuntu", "iptables", ["/etc/iptables/rules.v4", "/etc/iptables/rules.v6"]),
 )[: None if EVERYTHING else 3]

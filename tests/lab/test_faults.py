@@ -11,15 +11,21 @@ import pytest
 
 from . import pasting
 from .cluster import Cluster
-from .codes import group, one_of_each
+from .codes import group, named
 from .faults import CLUSTER, DAEMONS, FILES, HOSTS, NETWORK, Fault
 from .fixtures import cluster, lab
 from .node import Node
 from .polling import until
 
 __all__ = ["cluster", "lab"]
+USUAL = """
+    key-readable junk-line token-differs udpu-with-crypto key-missing another-address-for-a-name
+    maintenance unknown-property fencing-off standby moved agent-missing fence-device-stopped
+    no-monitor program-missing loop shared-memory-full limit-of-packets interface-down
+    """
+"""A fault for each family of rules, and for each source of evidence."""
 FAULTS = pytest.mark.parametrize(
-    "fault", one_of_each(FILES + HOSTS + CLUSTER + DAEMONS + NETWORK), ids=lambda f: f.name
+    "fault", named(FILES + HOSTS + CLUSTER + DAEMONS + NETWORK, USUAL), ids=lambda f: f.name
 )
 
 TITLE = "(?:probable cause|found|in the configuration|in the logs)"

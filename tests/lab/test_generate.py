@@ -139,9 +139,10 @@ def moves(cluster: Cluster, address: str, service: str) -> None:
     holders = [first]
     for _ in range(2):
         last = holders[-1]
-        cluster[last].run("crm", "node", "standby", last, check=True, timeout=30)
+        standby = ("crm_attribute", "--node", last, "--name", "standby", "--update")
+        cluster[last].run(*standby, "on", check=True, timeout=30)
         holders.append(until_moved(cluster, service, last))
-        cluster[last].run("crm", "node", "online", last, check=True, timeout=30)
+        cluster[last].run(*standby, "off", check=True, timeout=30)
         cluster.wait_sound(LIMIT)
         shown = cluster[holders[-1]].run("ip", "-o", "address", "show", "to", address)
         assert shown.out.strip(), holders
@@ -194,9 +195,9 @@ MADE = (
 )
 
 
-@pytest.mark.parametrize(("transport", "firewall", "plan"), MADE if EVERYTHING else MADE[:2])
+@pytest.mark.parametrize(("transport", "firewall", "plan"), MADE if EVERYTHING else MADE[:1])
 def test_made(lab: Lab, transport: str, firewall: str, plan: dict[str, Any]) -> None:
-    if (firewall, lab.stack) == ("nftables", HOST) and not EVERYTHING:
+    if lab.stack == HOST and not EVERYTHING:
         pytest.skip("it runs on Debian 13, and here only with LAB=all")
     with lab.cluster(blank=True, pacemaker=True, wait=False, **plan) as cluster:
         if plan.get("full") and firewall == "iptables":

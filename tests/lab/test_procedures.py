@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from hadoctor.repair.procedures.on_nodes import fetch, on_each, send
-from tests.extent import further, only_with_all
+from tests.extent import only_with_all
 
 from .by_hand import follow
 from .cluster import Cluster
@@ -116,7 +116,8 @@ def test_one_node_does_not_start_with_its_file(cluster: Cluster) -> None:
     one_cluster(cluster)
 
 
-@pytest.mark.parametrize("number", [*further(1), 2])
+@only_with_all
+@pytest.mark.parametrize("number", [1, 2])
 def test_a_mistake_in_the_file_while_it_runs(cluster: Cluster, number: int) -> None:
     """If only one node has it, the others have the right file. If all have it, the running settings
     show what is right."""
@@ -127,11 +128,12 @@ def test_a_mistake_in_the_file_while_it_runs(cluster: Cluster, number: int) -> N
     assert "two_node: 1" in cluster.nodes[1].read(CONF)
 
 
+@only_with_all
 @pytest.mark.parametrize(
     ("change", "wanted"),
     [
         ("s/aes256/none/; s/sha256/none/", "crypto_cipher: aes256"),
-        *further(("s/transport: knet/transport: udpu/; /crypto/d", "transport: knet")),
+        ("s/transport: knet/transport: udpu/; /crypto/d", "transport: knet"),
     ],
 )
 def test_improvements(cluster: Cluster, change: str, wanted: str) -> None:

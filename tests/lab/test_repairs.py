@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from tests.extent import every_nth
+
 from .cluster import Cluster
 from .codes import one_of_each_family
 from .fixtures import cluster, lab
@@ -18,7 +20,7 @@ def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
 
 
-@pytest.mark.parametrize("mend", one_of_each_family(CONFIGURATION), ids=lambda m: m.name)
+@pytest.mark.parametrize("mend", every_nth(4, CONFIGURATION), ids=lambda m: m.name)
 def test_left_to_humans(cluster: Cluster, mend: Mend) -> None:
     left_to_humans(cluster, mend)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from .cluster import Cluster
-from .codes import one_of_each_family, only_with_all
+from .codes import named, only_with_all
 from .fixtures import cluster, lab
 from .mending import Fixed, mended
 from .polling import until
@@ -13,9 +13,11 @@ from .repairs import Mend
 from .repairs_cluster import LEFTOVERS
 
 __all__ = ["cluster", "lab"]
+USUAL = "banned-among-others node-maintenance group-stopped closed-to-a-node"
+"""A constraint, an attribute of a node, one of a resource, and a failure."""
 
 
-@pytest.mark.parametrize("mend", one_of_each_family(LEFTOVERS), ids=lambda m: m.name)
+@pytest.mark.parametrize("mend", named(LEFTOVERS, USUAL), ids=lambda m: m.name)
 def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
 

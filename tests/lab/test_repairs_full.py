@@ -7,7 +7,7 @@ import time
 import pytest
 
 from .cluster import Cluster
-from .codes import one_of_each_family
+from .codes import named
 from .fixtures import lab
 from .lab import Lab
 from .mending import Fixed, mended
@@ -15,6 +15,10 @@ from .repairs import FULL, HOST, Mend
 from .repairs_network import FULL_FIREWALL
 
 __all__ = ["lab"]
+USUAL = """
+    firewalld rule-not-in-the-file-of-nftables no-time-service service-of-the-cluster-at-boot
+    stale-unit pacemaker-is-down
+    """
 
 
 class TestFull:
@@ -25,9 +29,7 @@ class TestFull:
         return lab.shared(full=True, pacemaker=True, chrony=True)
 
     @pytest.mark.parametrize(
-        "mend",
-        one_of_each_family(FULL + FULL_FIREWALL + HOST, "firewalld", "firewalld-not-at-boot"),
-        ids=lambda m: m.name,
+        "mend", named(FULL + FULL_FIREWALL + HOST, USUAL), ids=lambda m: m.name
     )
     def test_mended(self, cluster: Cluster, mend: Mend) -> None:
         mended(cluster, mend)

@@ -11,6 +11,7 @@ from tests import required
 from tests.disks import disks, sbd, show
 
 from .cluster import Cluster
+from .codes import only_with_all
 from .fixtures import lab
 from .lab import Lab
 from .mending import mended
@@ -40,6 +41,7 @@ def cluster(lab: Lab, disk: str) -> Cluster:
     return cluster
 
 
+@only_with_all
 def test_the_power_key(cluster: Cluster) -> None:
     mended(cluster, POWER_KEY)
 
@@ -49,6 +51,7 @@ def test_sbd_is_started_with_corosync(cluster: Cluster) -> None:
     mended(cluster, SBD)
 
 
+@only_with_all
 def test_sbd_has_time_to_start(cluster: Cluster) -> None:
     mended(cluster, SBD_DELAY)
 

@@ -7,6 +7,8 @@ import os
 
 import pytest
 
+from tests.extent import EVERYTHING
+
 from .stack import DEBIAN_13, HOST, STACKS, Stack
 
 LAB_ON_DEBIAN_13 = {
@@ -15,17 +17,21 @@ LAB_ON_DEBIAN_13 = {
         test_afterwards_nothing_is_found
         """,
     "test_repairs_cluster.py": "banned-among-others test_afterwards_it_is_sound",
-    "test_repairs_full.py": "firewalld pacemaker-is-down test_afterwards_it_is_sound",
     "test_silent_failures.py": "restart-loop",
-    "test_history.py": """
-        test_an_orderly_start_is_no_incident test_from_all_nodes test_from_the_fenced_node_alone
-        test_from_a_bundle test_diagnose_points_to_the_fencing test_why_ends_with_the_incident
-        """,
     "test_generate.py": "knet-nftables-plan0",
     "test_drill.py": "test_there_and_back failure",
 }
 """Clusters take time, so by default only these tests of the lab are repeated on Debian 13: names
 of functions or cases, by file. They depend most on the output and the behaviour of the programs."""
+if EVERYTHING:
+    LAB_ON_DEBIAN_13 |= {
+        "test_repairs_full.py": "firewalld pacemaker-is-down test_afterwards_it_is_sound",
+        "test_history.py": """
+            test_an_orderly_start_is_no_incident test_from_all_nodes test_from_a_bundle
+            test_from_the_fenced_node_alone test_diagnose_points_to_the_fencing
+            test_why_ends_with_the_incident
+            """,
+    }
 
 
 def stacks() -> tuple[Stack, ...]:

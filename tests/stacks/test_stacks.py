@@ -29,7 +29,7 @@ def test_the_chosen_tests_exist() -> None:
     listed = subprocess.check_output(
         [sys.executable, "-m", "pytest", "--collect-only", "-k", DEBIAN_13.name, *files],
         cwd=CHECKOUT,
-        env=os.environ | {"STACK": "", "LAB": ""},
+        env=os.environ | {"STACK": ""},
         text=True,
     )
     missing = [
