@@ -61,6 +61,8 @@ def configuration(node: Node) -> str:
 def cluster(lab: Lab) -> Iterator[Cluster]:
     """Whatever a test does, no node is on standby in the end."""
     found = lab.shared(links=2, pacemaker=True)
+    # A drill is refused while the cluster still reacts to earlier changes.
+    found.nodes[0].run("crm_resource", "--wait", timeout=60)
     yield found
     found.wait_sound(LIMIT)
     assert not any(standby(node) for node in found.nodes)
@@ -182,8 +184,6 @@ def test_what_the_scheduler_cannot_know(cluster: Cluster) -> None:
 
 def test_the_limit(cluster: Cluster) -> None:
     one, _ = holder(cluster)
-    # A drill is refused while the cluster still reacts to earlier changes.
-    one.run("crm_resource", "--wait", timeout=60)
     one.sh(f"cp {DUMMY} /tmp/Dummy; sed -i 's/^dummy_stop() {{/&\\n    sleep 4/' {DUMMY}")
     try:
         done = Drilled(one, "--limit", "2")

@@ -98,7 +98,7 @@ def test_an_agent_of_ones_own_is_no_mistake(cluster: Cluster) -> None:
     for node in cluster.nodes:
         node.sh(f"cp {folder}/Dummy {folder}/dummy", check=True)
     crm = "crm -F configure primitive x ocf:heartbeat:dummy op monitor interval=10s timeout=20s"
-    cluster["n1"].sh(crm, timeout=30)
+    cluster["n1"].sh(f"{crm}; crm_resource --wait", timeout=60)
     try:
         said = Said(cluster["n1"])
     finally:
