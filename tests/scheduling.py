@@ -16,10 +16,13 @@ from tests.stacks.stack import STACKS
 
 LAB = "tests/lab/"
 LONGEST = """
-    lab/test_procedure lab/test_generate lab/test_faults.py lab/test_repairs lab/test_lab.py
-    lab/test_quorum_device lab/test_drill lab/test_answers lab/test_faults_ lab/test_history
-    lab/test_distribute lab/test_boot_firewall lab/test_silent_failures lab/test_plan
-    differential/ generate/ daemon/ test_packaging cli/ model/firewall/
+    lab/test_generate lab/test_drill lab/test_repairs_full lab/test_quorum_device lab/test_history
+    lab/test_answers lab/test_procedure lab/test_faults.py lab/test_manual lab/test_old_nodes
+    lab/test_faults_ lab/test_silent_failures lab/test_lab.py lab/test_plan.py lab/test_packages
+    lab/test_distribute lab/test_repairs lab/test_differences lab/test_cluster_causes
+    lab/test_saved_nodes lab/test_boot_firewall lab/test_playbook lab/test_all_clear lab/test_sbd
+    generate/test_workloads_real packages/ test_packaging differential/ remote/ test_hostile
+    test_readme docs/ generate/ daemon/ pcs/ cli/ model/firewall/
     """.split()
 """Prefixes of the files that take longest. They come first, so that none of them runs alone in the
 end."""
