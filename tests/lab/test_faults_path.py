@@ -9,6 +9,7 @@ import pytest
 
 from . import pasting
 from .cluster import Cluster
+from .codes import only_with_all
 from .fixtures import lab
 from .lab import Lab
 from .node import Node
@@ -100,6 +101,7 @@ class TestUdpu:
         assert large.first == "RUN013", large.text
         assert large.errors <= {"RUN004", "RUN006", "RUN013"}, large.text
 
+    @only_with_all
     def test_the_switch_takes_less(self, udpu: Cluster) -> None:
         for node in udpu.nodes:
             node.sh(": > /var/log/corosync/corosync.log", check=True)

@@ -7,15 +7,17 @@ import pytest
 from tests.extent import every_nth
 
 from .cluster import Cluster
-from .codes import one_of_each_family
+from .codes import named
 from .fixtures import cluster, lab
 from .mending import left_to_humans, mended
 from .repairs import CONFIGURATION, FILES, Mend
 
 __all__ = ["cluster", "lab"]
+USUAL = "token-differs key-readable dead-plugin"
+"""A reload, a change of permissions, and the removal of a file."""
 
 
-@pytest.mark.parametrize("mend", one_of_each_family(FILES), ids=lambda m: m.name)
+@pytest.mark.parametrize("mend", named(FILES, USUAL), ids=lambda m: m.name)
 def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
 

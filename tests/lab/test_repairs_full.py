@@ -16,8 +16,7 @@ from .repairs_network import FULL_FIREWALL
 
 __all__ = ["lab"]
 USUAL = """
-    firewalld rule-not-in-the-file-of-nftables no-time-service service-of-the-cluster-at-boot
-    stale-unit pacemaker-is-down
+    firewalld rule-not-in-the-file-of-nftables no-time-service stale-unit pacemaker-is-down
     """
 
 

@@ -42,8 +42,8 @@ UNENCRYPTED = {
     for manager in ("ufw", "nftables", "iptables", "firewalld")
 }
 EVERY = {**CLUSTERS, **UNENCRYPTED}
-USUAL = "knet knet-ipv6 udp-with-bindnetaddr encryption-off udpu-iptables firewalld".split()
-"""test_faults_firewall.py has healthy clusters with the other firewalls."""
+USUAL = ("knet", "udp-with-bindnetaddr", "udpu-iptables")
+"""One for each transport. test_faults_firewall.py has healthy clusters with other firewalls."""
 
 
 @pytest.mark.parametrize("name", EVERY if EVERYTHING else USUAL)

@@ -34,7 +34,7 @@ def test_afterwards_it_is_sound(cluster: Cluster) -> None:
 
 @pytest.mark.parametrize("mend", one_of_each_family(TRANSPORTS), ids=lambda m: m.name)
 @pytest.mark.parametrize(
-    ("transport", "ip"), [("udp", 4), ("udpu", 6), *further(("udpu", 4), ("knet", 6))]
+    ("transport", "ip"), [("udpu", 6), *further(("udp", 4), ("udpu", 4), ("knet", 6))]
 )
 def test_transports(lab: Lab, transport: str, ip: int, mend: Mend) -> None:
     nodes = lab.shared(nodes=3, transport=transport, ip=ip)

@@ -12,10 +12,7 @@ from tests.extent import EVERYTHING
 from .stack import DEBIAN_13, HOST, STACKS, Stack
 
 LAB_ON_DEBIAN_13 = {
-    "test_faults.py": """
-        token-differs standby program-missing unknown-property interface-down
-        test_afterwards_nothing_is_found
-        """,
+    "test_faults.py": "token-differs program-missing unknown-property test_afterwards_nothing_is_found",
     "test_repairs_cluster.py": "banned-among-others test_afterwards_it_is_sound",
     "test_silent_failures.py": "restart-loop",
     "test_generate.py": "knet-nftables-plan0",
@@ -24,6 +21,7 @@ LAB_ON_DEBIAN_13 = {
 """Clusters take time, so by default only these tests of the lab are repeated on Debian 13: names
 of functions or cases, by file. They depend most on the output and the behaviour of the programs."""
 if EVERYTHING:
+    LAB_ON_DEBIAN_13["test_faults.py"] += " standby interface-down"
     LAB_ON_DEBIAN_13 |= {
         "test_repairs_full.py": "firewalld pacemaker-is-down test_afterwards_it_is_sound",
         "test_history.py": """
