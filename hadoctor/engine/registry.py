@@ -13,7 +13,8 @@ import threading
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 from importlib import import_module
-from importlib.util import module_from_spec, spec_from_file_location
+from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.util import module_from_spec
 from types import ModuleType
 
 from hadoctor.facts.subject import COROSYNC, SCOPES, Input
@@ -140,12 +141,10 @@ def _module(file: RuleFile) -> ModuleType:
         return import_module(name)
     module = sys.modules.get(name)
     if module is None:
-        spec = spec_from_file_location(name, file.path)
-        if spec is None or spec.loader is None:
-            raise ImportError(f"{name} cannot be loaded")
-        module = module_from_spec(spec)
-        sys.modules[name] = module
-        spec.loader.exec_module(module)
+        loader = SourceFileLoader(name, file.path)
+        module = sys.modules[name] = module_from_spec(ModuleSpec(name, loader, origin=file.path))
+        module.__file__ = file.path
+        loader.exec_module(module)
     return module
 
 

@@ -37,7 +37,7 @@ def parser(language: str) -> Lark:
     # Lark needs these only for its cache, for grammars that import others, and for other parsers than LALR.
     others = (f"lark.parsers.{name}" for name in ("earley:Parser", "xearley", "cyk"))
     # Its imports of `logging` and `dataclasses` bring these along.
-    indirect = ("ast", "traceback")
+    indirect = ("ast", "linecache", "tokenize", "traceback")
     with postponed("getpass", "hashlib", "pickle", "pkgutil", "tempfile", *others, *indirect):
         from lark import Lark
 
