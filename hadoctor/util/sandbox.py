@@ -88,16 +88,16 @@ class Sandbox:
         for option, data in job.reads.items():
             with open(paths[option], "wb") as stream:
                 stream.write(data)
+        argv = [job.program, *(f"{one}={paths[one]}" for one in paths), *job.arguments]
         # Output goes to files, so that neither a pipe nor memory can fill up.
         with open(f"{folder}/stdout", "w+b") as out, open(f"{folder}/stderr", "w+b") as err:
             process = subprocess.Popen(
-                [job.program, *(f"{one}={paths[one]}" for one in paths), *job.arguments],
+                [*_limited(job.limit), *argv],
                 stdin=subprocess.PIPE,
                 stdout=out,
                 stderr=err,
                 env={**self._environment, **dict.fromkeys(self._variables, folder)},
                 cwd=folder,
-                preexec_fn=lambda: _limits(job.limit),
                 start_new_session=True,
             )
         self._running.add(process)
@@ -121,18 +121,21 @@ def _content(path: str) -> bytes:
         return stream.read(os.fstat(stream.fileno()).st_size)
 
 
-def _limits(seconds: float) -> None:
-    """Runs in the child process: disables core dumps, which could contain passwords, and never
-    raises an inherited limit. It must not import or lock anything, as the parent may have threads."""
-    for kind, most in (
-        (resource.RLIMIT_CORE, 0),
-        (resource.RLIMIT_AS, MEMORY_MAX),
-        (resource.RLIMIT_FSIZE, SIZE_MAX),
-        (resource.RLIMIT_CPU, int(seconds) + 2),  # in case that hadoctor is killed
+def _limited(seconds: float) -> list[str]:
+    """The prefix that runs a command within the limits, or not at all. It disables core dumps, which
+    could contain passwords, and never raises an inherited limit. A shell sets them, because Python
+    would have to copy its whole process for that."""
+    script = ""
+    for kind, option, unit, most in (
+        (resource.RLIMIT_CORE, "-c", 512, 0),
+        (resource.RLIMIT_AS, "-v", 1024, MEMORY_MAX),
+        (resource.RLIMIT_FSIZE, "-f", 512, SIZE_MAX),
+        (resource.RLIMIT_CPU, "-t", 1, int(seconds) + 2),  # in case that hadoctor is killed
     ):
         inherited, _ = resource.getrlimit(kind)
         limit = most if inherited == resource.RLIM_INFINITY else min(most, inherited)
-        resource.setrlimit(kind, (limit, limit))
+        script += f"ulimit {option} {limit // unit} && "
+    return ["/bin/sh", "-c", script + 'exec "$@"', "sh"]
 
 
 def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
