@@ -32,22 +32,21 @@ demo: $(BIN)/hadoctor
 
 # The tests start hadoctor thousands of times. If Python is configured not to write bytecode, compiling would take half
 # the time of each start.
-COMPILE := $(BIN)/python -m compileall -q hadoctor rules tests
+COMPILE := $(BIN)/python -m compileall -q -x '/test_[^/]*$$' hadoctor rules tests
 
 quick: $(VENV)/.dev
-	$(COMPILE)
-	$(BIN)/python -m pytest -n auto --dist loadfile -m "not real and not slow"
+	PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest -n auto --dist loadfile -m "not real and not slow"
 
 # Four workers mostly wait for clusters while the fifth computes: see tests/scheduling.py.
 WORKERS ?= 5
 PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist loadfile --durations 20
 
 test:
-	@$(MAKE) --no-print-directory -j 2 stack lint bytecode
+	@$(MAKE) --no-print-directory -j 3 lint stack bytecode
 	$(PYTEST)
 
 # pytest has its own bytecode for the tests. Without it, each worker would spend half of its start on compiling them.
-bytecode: stack
+bytecode: $(VENV)/.dev
 	$(COMPILE)
 	@# The workers report any error.
 	PYTHONDONTWRITEBYTECODE= $(BIN)/python -m pytest --collect-only >/dev/null || true
@@ -66,7 +65,7 @@ lint: $(VENV)/.dev
 
 # The tests with every repetition: all faults and repairs, and more generated input. `make test` tries one of each
 # kind. TESTS=tests/lab runs fewer; STACK=debian13 or STACK=debian11 runs the lab's tests on that release.
-lab: bytecode
+lab: stack bytecode
 	LAB=all $(PYTEST) $(or $(TESTS),$(if $(STACK),tests/lab))
 
 # The .deb, the .rpm, hadoctor.pyz and the web pages: see docs/install.md.
@@ -86,9 +85,11 @@ $(BIN)/hadoctor: $(BIN)/python pyproject.toml
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable .
 	@touch $(BIN)/hadoctor
 
-$(VENV)/.dev: $(BIN)/hadoctor
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable ".[dev,packages]"
-	@touch $(VENV)/.dev
+# pip would compile on one core, and also the large parts that never run as bytecode.
+$(VENV)/.dev: $(BIN)/python pyproject.toml
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile --editable ".[dev,packages]"
+	@$(BIN)/python -m compileall -qq -j 0 -x 'site-packages/(mypyc?|trio|selenium/.*/devtools)/' $(VENV)/lib || true
+	@touch $(BIN)/hadoctor $(VENV)/.dev
 
 # Installs the real programs on Debian and its derivatives, as root, without starting any service. sbd is
 # disabled again, as Pacemaker would not start without it at the next boot. On other systems, tests that need
@@ -114,7 +115,8 @@ programs:
 old-python: $(VENV)/.dev
 	@if $(BIN)/python -c 'import sys, tests.old_python as old; sys.exit(not old.found())'; then :; \
 	elif command -v micromamba >/dev/null; then \
-		micromamba create --quiet --yes --prefix $(CURDIR)/.venv/python3.6 --channel conda-forge python=3.6; \
+		micromamba create --quiet --yes --prefix $(CURDIR)/.venv/python3.6 --channel conda-forge python=3.6 || \
+		echo "Python 3.6 is not installed; its tests will be skipped"; \
 	else echo "Python 3.6 needs micromamba; its tests will be skipped"; fi
 
 # Installs the root file system of another Debian release into a cache outside the checkout.
