@@ -5,17 +5,18 @@ from __future__ import annotations
 import gc
 import os
 import signal
-import subprocess
+from collections import Counter
 from collections.abc import Iterator
+from inspect import signature
+from itertools import filterfalse
 from pathlib import Path
-from types import SimpleNamespace
-from typing import Any
 
 import pytest
 from hypothesis import settings
 from hypothesis.internal.conjecture import providers
 
-from hadoctor.util import sandbox
+from tests import quick
+from tests.extent import EVERYTHING, rounds
 from tests.pcs.fixtures import debian13_pcs, host_pcs, pcs  # noqa: F401 pytest finds fixtures by name
 from tests.required import require
 from tests.scheduling import Scheduling
@@ -26,15 +27,19 @@ from tests.stacks.stack import HOST, Stack
 pytest.register_assert_rewrite("tests.lab.mending", "tests.lab.procedures.case")
 
 # CI uses fixed examples, so that failures come from the change; elsewhere every run tries new ones.
-settings.register_profile("ci", derandomize=True, deadline=None)
+settings.register_profile("tests", max_examples=rounds(40, with_all=100), deadline=None)
+settings.register_profile("ci", settings.get_profile("tests"), derandomize=True)
+settings.load_profile("ci" if os.environ.get("CI") else "tests")
 if os.environ.get("CI"):
-    settings.load_profile("ci")
     # Hypothesis also draws the constants of all imported modules, which depend on the tests that
     # this worker happened to run before.
     providers.is_local_module_file = lambda _: False
 
 # Tests search reports for phrases, which must not be wrapped. tests/report/test_width.py is about that.
 os.environ["HADOCTOR_WIDTH"] = "0"
+
+# The cluster's programs are there, and ordinary users do not have these folders in their PATH.
+os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 # pip would compile thousands of files in each new environment, of which a test needs few.
 os.environ["PIP_COMPILE"] = "0"
@@ -48,36 +53,11 @@ for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
     if signal.getsignal(number) is signal.SIG_IGN:
         signal.signal(number, lambda *_: None)
 
-REAL = ("daemon", "differential", "lab", "shell", "stacks", "verdict")
-"""Folders whose tests need the real programs, root or namespaces. Other modules declare it
-themselves: `pytestmark = pytest.mark.real`."""
-
-SLOW = ("cli", "drill", "repair", "test_corpus.py", "test_corpus_crm.py", "test_fix.py")
-"""What starts many processes, plans many repairs, or judges whole collections of files."""
-
-QUICK = "not real and not slow"
-"""The tests of `make quick`."""
-
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Reading thousands of tests only to leave them out would take a tenth of that time."""
-    left_out = (
-        collection_path.parent == Path(__file__).parent and collection_path.name in REAL + SLOW
-    )
-    return True if left_out and config.getoption("markexpr") == QUICK else None
-
-
-@pytest.fixture(scope="session", autouse=True)
-def _scheduler_without_fork() -> Iterator[None]:
-    """To set the scheduler's limits, Python has to copy this large process, which takes longer than
-    the simulation. The limits stay in force in all tests that start hadoctor as a program."""
-
-    def start(argv: list[str], *, preexec_fn: object, **options: Any) -> subprocess.Popen[bytes]:
-        return subprocess.Popen(argv, **options)
-
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(sandbox, "subprocess", SimpleNamespace(**vars(subprocess) | {"Popen": start}))
-        yield
+    left_out = config.getoption("markexpr") == quick.MARKS and quick.marks(collection_path)
+    return True if left_out else None
 
 
 @pytest.fixture(scope="module")
@@ -104,13 +84,23 @@ def pytest_collection_finish() -> None:
     gc.freeze()
 
 
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    config.hook.pytest_deselected(items=[one for one in items if not selection.selected(one)])
-    items[:] = filter(selection.selected, items)
-    tests = Path(__file__).parent
+def _repetitions(items: list[pytest.Item]) -> Iterator[pytest.Item]:
+    """The tests that a further stack only repeats with LAB=all: three out of four in each file. A
+    test that has `each_stack` as a parameter always runs on each. The lab has a list of its own."""
+    seen: Counter[Path] = Counter()
     for item in items:
-        first = item.path.relative_to(tests).parts[0]
-        if first in REAL or "each_stack" in item.fixturenames:
-            item.add_marker(pytest.mark.real)
-        if first in SLOW:
-            item.add_marker(pytest.mark.slow)
+        if selection.stack_of(item) in (HOST, selection.stacks()[0]) or "lab" in item.fixturenames:
+            continue
+        if "each_stack" not in signature(item.function).parameters:
+            if seen[item.path] % 4 and not EVERYTHING:
+                yield item
+            seen[item.path] += 1
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    left_out = {*filterfalse(selection.selected, items), *_repetitions(items)}
+    config.hook.pytest_deselected(items=list(left_out))
+    items[:] = [one for one in items if one not in left_out]
+    for item in items:
+        for mark in quick.marks(item.path) + ["real"] * ("each_stack" in item.fixturenames):
+            item.add_marker(mark)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Callable, Hashable, Iterable
 from typing import TypeVar
 
 import pytest
@@ -11,6 +11,8 @@ import pytest
 One = TypeVar("One")
 
 EVERYTHING = os.environ.get("LAB") == "all"
+EXPLORE = int(os.environ.get("HADOCTOR_EXAMPLES", "0"))
+"""How many generated inputs to try in a search for new failures; 0 in an ordinary run."""
 
 only_with_all = pytest.mark.skipif(not EVERYTHING, reason="only with LAB=all")
 
@@ -28,3 +30,13 @@ def further(*cases: One) -> tuple[One, ...]:
 def every_nth(step: int, cases: Iterable[One]) -> list[One]:
     """A fixed sample of cases that are alike; all of them with LAB=all."""
     return list(cases)[:: 1 if EVERYTHING else step]
+
+
+def one_of_each(cases: Iterable[One], kind: Callable[[One], Hashable]) -> list[One]:
+    """The first case of each kind; all of them with LAB=all."""
+    if EVERYTHING:
+        return list(cases)
+    first: dict[Hashable, One] = {}
+    for one in cases:
+        first.setdefault(kind(one), one)
+    return list(first.values())

@@ -1,0 +1,56 @@
+"""What `make quick` leaves out, besides the tests that are marked `real` or `slow` themselves."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+HERE = Path(__file__).parent
+MARKS = "not real and not slow"
+"""How `make quick` selects its tests."""
+
+REAL = ("daemon", "differential", "lab", "shell", "stacks", "verdict")
+"""Folders whose tests need the real programs, root or namespaces."""
+
+SLOW = {
+    ".": "buffer corpus corpus_crm fix hostile postpone readme secrets sound_sbd",
+    "bundle": "diagnose large",
+    "cli": """
+        automation baseline check check_options completion counting doubts explain fix help
+        ineffective no_unearned_pass older overwrite pasted_logs repositories site_rules
+        stored_files text_stays_text upgrade watch
+        """,
+    "commands": "findings source",
+    "diagnosis": "agreement past",
+    "docs": "commands",
+    "facts": "folders forms language released repository saved template_truth templates",
+    "generate": "corosync_2 read released start_from workloads",
+    "history": "command corpus losses sources",
+    "model": "options timers votes",
+    "model/pacemaker": "agents options",
+    "page": "browser corpus incidents page",
+    "pasted": "cib folders text",
+    "pcs": "fixes parity reports usage",
+    "plan": "changes",
+    "probe": "local no_answer",
+    "remote": "secrets",
+    "repair": """
+        apply at_boot cib_commands cib_elements firewall guard procedure_cases procedures proxmox
+        released sed units
+        """,
+    "report": "json machine screens width wording",
+    "rules": "english",
+    "scheduler": "reasons",
+    "vendors": "platforms",
+}
+"""By folder, the files that start many processes or judge whole collections of input."""
+
+SLOW_FILES = frozenset(
+    HERE / folder / f"test_{name}.py" for folder, names in SLOW.items() for name in names.split()
+)
+_REAL_FOLDERS = tuple(f"{HERE / folder}/" for folder in REAL)
+
+
+def marks(path: Path) -> list[str]:
+    """The marks of all tests in this file or folder."""
+    real = f"{path}/".startswith(_REAL_FOLDERS)
+    return ["real"] * real + ["slow"] * (path in SLOW_FILES)
