@@ -19,7 +19,7 @@ from hadoctor.target import TARGETS
 from tests.daemon.fixtures import CORPUS
 from tests.differential.strategies import FILES, configurations
 from tests.examples import check
-from tests.extent import rounds
+from tests.extent import every_nth, rounds
 
 SAFE = frozenset({Applicability.SAFE})
 BOTH = SAFE | {Applicability.UNSAFE}
@@ -39,15 +39,16 @@ def comments(data: bytes) -> Counter[bytes]:
 
 
 @pytest.mark.parametrize("classes", [SAFE, BOTH], ids=["safe", "unsafe"])
-@pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf")), ids=lambda p: p.stem)
+@pytest.mark.parametrize("path", every_nth(4, sorted(CORPUS.glob("*.conf"))), ids=lambda p: p.stem)
 def test_corpus_comes_to_rest(path: Path, classes: frozenset[Applicability]) -> None:
+    """differential/test_fixes.py always does this for the whole corpus."""
     fixed = fix(path.read_bytes(), check, classes)
     assert names(usable(fixed.report, classes)) <= names(fixed.dropped)
     again = fix(fixed.data, check, classes)
     assert again.data == fixed.data
 
 
-@settings(deadline=None, max_examples=60)
+@settings(deadline=None, max_examples=rounds(30, with_all=60))
 @given(data=st.sampled_from(FILES), cut=st.integers(0, 3000))
 def test_comments_survive_safe_fixes(data: bytes, cut: int) -> None:
     text = data[: max(1, len(data) - cut)]
@@ -56,7 +57,7 @@ def test_comments_survive_safe_fixes(data: bytes, cut: int) -> None:
 
 MUTATED = configurations(TARGETS["3.1"])
 EXAMPLES = settings(
-    deadline=None, max_examples=rounds(40, with_all=100), suppress_health_check=list(HealthCheck)
+    deadline=None, max_examples=rounds(25, with_all=100), suppress_health_check=list(HealthCheck)
 )
 
 

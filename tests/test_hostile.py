@@ -45,7 +45,7 @@ def limited() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "target"),
-    [*((name, "3.1") for name in TEXTS), *((name, "2.4") for name in every_nth(5, TEXTS))],
+    [*((name, "3.1") for name in TEXTS), *((name, "2.4") for name in every_nth(9, TEXTS))],
 )
 def test_an_answer(name: str, target: str, tmp_path: Path) -> None:
     file = tmp_path / "corosync.conf"

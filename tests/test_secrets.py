@@ -1,7 +1,6 @@
 """No output contains a secret, wherever its line is damaged."""
 
 import io
-import os
 import random
 from pathlib import Path
 
@@ -15,11 +14,12 @@ from hadoctor.report.difference import difference
 from hadoctor.util.secret import is_secret_name, masked
 from tests.cli.conftest import cli
 from tests.examples import check
+from tests.extent import EXPLORE, rounds
 from tests.patience import ends
 
 __all__ = ["cli"]
 
-EXAMPLES = int(os.environ.get("HADOCTOR_EXAMPLES", "25"))
+EXAMPLES = EXPLORE or rounds(10, with_all=25)
 SECRET = "Zq7Xw9Kv4Jm8Hy"
 KEY = "".join(random.Random(1).choices("GHJKQVWXYZjqvwxz23456789", k=160))
 CRM = "node 1: n1\nnode 2: n2\nprimitive f stonith:fence_ipmilan {}\nproperty stonith-enabled=1\n"

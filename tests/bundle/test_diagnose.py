@@ -22,6 +22,7 @@ from hadoctor.cli.parsed import Options
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.facts.node.sbd_disks import SbdDisks
+from tests.extent import rounds
 
 FOLDER = Path(__file__).parents[2] / "fixtures/bundles"
 SPLIT = "CLU022 RUN029 RUN029 RUN002"
@@ -168,7 +169,7 @@ def test_bad_input(diagnose, tmp_path):
 @pytest.mark.parametrize("name", ["healthy-sos", "healthy-crmsh4"])
 def test_what_was_not_collected_is_no_finding(name, diagnose, monkeypatch):
     files, chance = load(str(bundle(name)))[0].files, random.Random(1)
-    for _ in range(12):
+    for _ in range(rounds(3, with_all=12)):
         some = {p: file for p, file in files.items() if chance.random() < 0.6 or "RUNNING" in p}
         monkeypatch.setattr("hadoctor.bundle.nodes.load", lambda _, some=some: (Tree(some), []))
         report = diagnose("bundle")[1]
@@ -187,7 +188,7 @@ def test_damaged_files_break_nothing(name):
             )
         return file._replace(data=b" ".join(words))
 
-    for _ in range(12):
+    for _ in range(rounds(3, with_all=12)):
         for node in layouts.collected(Tree({p: damaged(f) for p, f in files.items()}), name):
             assert "the probe failed" not in repr(snapshot(node, events(node)).facts)
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -17,11 +16,7 @@ from tests.daemon.oracle import Oracle
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
 from tests.differential.strategies import configurations
 from tests.examples import check, codes
-from tests.extent import rounds
-
-# The same files in every run, so that failures come from the change. To look for new disagreements,
-# set HADOCTOR_EXAMPLES to a number: it tries that many new ones in each run.
-EXPLORE = int(os.environ.get("HADOCTOR_EXAMPLES", "0"))
+from tests.extent import EXPLORE, rounds
 
 
 class Daemon(NamedTuple):
@@ -52,7 +47,7 @@ def daemon(request: pytest.FixtureRequest) -> Iterator[Daemon]:
         yield Daemon(TARGETS[request.param], oracle)
 
 
-@examples(EXPLORE or rounds(400, with_all=2000))
+@examples(EXPLORE or rounds(200, with_all=2000))
 @given(data=st.data())
 def test_loads_exactly_what_the_daemon_loads(daemon: Daemon, data: st.DataObject) -> None:
     text = data.draw(configurations(daemon.target))
@@ -63,7 +58,7 @@ def test_loads_exactly_what_the_daemon_loads(daemon: Daemon, data: st.DataObject
         assert needs_the_node(report, verdict.messages), (codes(report), verdict)
 
 
-@examples(EXPLORE // 10 or rounds(30, with_all=120))
+@examples(EXPLORE // 10 or rounds(20, with_all=120))
 @given(data=st.data())
 def test_starts_exactly_with_what_the_daemon_starts(daemon: Daemon, data: st.DataObject) -> None:
     text = data.draw(configurations(daemon.target))

@@ -4,7 +4,6 @@ If the program read the damaged text, it reads the same after the fixes. If only
 readable, the program reads what was there before the damage.
 """
 
-import os
 import random
 import re
 
@@ -14,11 +13,12 @@ from tests.daemon import available
 from tests.daemon.fixtures import HOSTS
 from tests.daemon.pool import Pool
 from tests.examples import check
+from tests.extent import EXPLORE
 from tests.shell.fixtures import shell
 
 __all__ = ["shell"]
 
-EXAMPLES = int(os.environ.get("HADOCTOR_EXAMPLES", "30"))
+EXAMPLES = EXPLORE or 30
 CONF = """\
 totem {
     version: 2

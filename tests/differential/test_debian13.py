@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 from pathlib import Path
 
@@ -18,14 +17,15 @@ from tests.daemon.oracle import Oracle
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
 from tests.differential.shell_cases import compare
 from tests.examples import check, codes
-from tests.extent import rounds
+from tests.extent import EXPLORE, every_nth, rounds
 from tests.generate.descriptions import sound
 from tests.required import require
 from tests.shell.fixtures import CORPUS as CRM_CORPUS
 from tests.shell.oracle import Shell
 from tests.stacks.stack import DEBIAN_13
 
-EXPLORE = int(os.environ.get("HADOCTOR_EXAMPLES", "0"))
+STARTED = frozenset(every_nth(4, CONFS))
+"""A start is expensive: these are started, and all files that we expect to fail."""
 
 
 @pytest.fixture(scope="module")
@@ -59,13 +59,15 @@ def test_corosync_agrees(path: Path, oracle, targets) -> None:
     verdict = oracle.test(data, [*first_local(data, HOSTS), *first_first(data)])
     if verdict.accepted != loads(report):
         assert needs_the_node(report, verdict.messages), (codes(report), verdict)
-    elif verdict.accepted:
+    elif verdict.accepted and (path in STARTED or not starts(report)):
         started = oracle.start(data, first_local(data, HOSTS))
         if started.started != starts(report):
             assert needs_the_node(report, started.messages), (codes(report), started.messages)
 
 
-@pytest.mark.parametrize("path", sorted(CRM_CORPUS.glob("*.crm")), ids=lambda path: path.stem)
+@pytest.mark.parametrize(
+    "path", every_nth(2, sorted(CRM_CORPUS.glob("*.crm"))), ids=lambda path: path.stem
+)
 def test_the_shell_agrees(path: Path, shell, targets) -> None:
     text = path.read_bytes()
     wrong = compare(text, shell.load(text), targets)

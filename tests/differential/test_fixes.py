@@ -28,6 +28,7 @@ from tests.daemon.oracle import Started
 from tests.daemon.pool import Pool
 from tests.differential.agreement import first_first, loads, needs_the_node, starts
 from tests.examples import check, codes
+from tests.extent import every_nth, one_of_each
 from tests.rules.cases import examples
 
 SAFE = frozenset({Applicability.SAFE})
@@ -129,7 +130,14 @@ def singles(daemon: Daemon) -> list[Single]:
             assert reported.finding.fix
             after = apply(data, list(reported.finding.fix.edits))
             found.append(Single(f"{name}: {reported.code}", reported, report, data, after))
-    return found
+    return one_of_each(found, _kind)
+
+
+def _kind(single: Single) -> tuple[str, str, bool]:
+    """The rule, what its fix does apart from names and numbers, and whether the file starts."""
+    assert single.reported.finding.fix
+    action = re.sub(r"'.*'|[\d.]+", "", single.reported.finding.fix.title)
+    return single.reported.code, action, starts(single.report)
 
 
 def test_a_safe_fix_changes_nothing_but_what_it_says(daemon: Daemon, singles: list[Single]) -> None:
@@ -235,6 +243,10 @@ class Together(NamedTuple):
     before: bytes
     fixed: Fixed
 
+    @property
+    def codes(self) -> frozenset[str]:
+        return frozenset(r.code for r in self.fixed.applied)
+
 
 @cache
 def _together(daemon: Daemon, classes: frozenset[Applicability]) -> list[Together]:
@@ -257,7 +269,7 @@ def test_all_fixes_together_come_to_rest(daemon: Daemon, classes: frozenset[Appl
 
 
 def test_all_safe_fixes_together_change_nothing(daemon: Daemon) -> None:
-    together = _together(daemon, SAFE)
+    together = one_of_each(_together(daemon, SAFE), lambda one: one.codes)
     befores = daemon.start([(t.before, t.fixed.data) for t in together])
     afters = daemon.start([(t.fixed.data, t.fixed.data) for t in together])
     wrong = []
@@ -272,13 +284,13 @@ def test_all_safe_fixes_together_change_nothing(daemon: Daemon) -> None:
 
 
 def test_with_unsafe_fixes_starts_what_we_take_for_startable(daemon: Daemon) -> None:
-    """One file per set of fixes. With all of them applied, the daemon at least accepts the files
-    that we accept."""
+    """With all fixes applied, the daemon accepts the files that we accept. Of the files with the
+    same set of fixes, at most one is started."""
     by_fixes: dict[frozenset[str], Together] = {}
     together = _together(daemon, UNSAFE)
     for one in together:
-        by_fixes.setdefault(frozenset(r.code for r in one.fixed.applied), one)
-    chosen = list(by_fixes.values())
+        by_fixes.setdefault(one.codes, one)
+    chosen = every_nth(3, by_fixes.values())
     afters = daemon.start([(t.fixed.data, t.fixed.data) for t in chosen])
     wrong = [
         f"{t.name}: {why}"

@@ -7,7 +7,7 @@ same effective properties. After any fix, the text still loads, and a second run
 from __future__ import annotations
 
 import re
-from functools import cache
+from functools import cache, lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
@@ -20,6 +20,7 @@ from hadoctor.finding import Applicability
 from hadoctor.target import DEFAULTS, Targets
 from tests.differential.scheduler import Text
 from tests.examples import check
+from tests.extent import EVERYTHING
 from tests.rules.cases import examples
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell
@@ -76,6 +77,7 @@ class Case(NamedTuple):
     data: bytes
     targets: Targets
 
+    @lru_cache(maxsize=16)  # noqa: B019 - the cases live as long as the module
     def judged(self, data: bytes) -> Report:
         return check(data, name=self.name, targets=self.targets)
 
@@ -155,19 +157,26 @@ def test_all_fixes_leave_what_loads(label: str) -> None:
 def test_the_real_shell_loads_what_was_fixed(
     shell: Shell, classes: frozenset[Applicability]
 ) -> None:
-    wrong, tried = [], 0
+    """By default, a text is left out if the shell has already loaded a fix of each of its rules."""
+    wrong, tried, covered = [], set(), 0
     for label, case in CASES.items():
         if case.name != "example.crm" or case.targets != DEFAULTS:
             continue
         fixed = case.fixed(classes)
-        if not fixed.applied or not shell.load(case.data).accepted:
+        codes = {one.code for one in fixed.applied}
+        if not codes:
+            continue
+        if codes <= tried and not EVERYTHING:
+            covered += 1
             continue
         verdict = shell.load(fixed.data)
-        tried += 1
-        if not verdict.accepted:
-            wrong.append((label, [r.code for r in fixed.applied], verdict.messages))
+        if verdict.accepted:
+            tried |= codes
+            covered += 1
+        elif shell.load(case.data).accepted:
+            wrong.append((label, codes, verdict.messages))
     assert not wrong
-    assert tried > (10 if classes is SAFE else 100)
+    assert covered > (10 if classes is SAFE else 100)
 
 
 def test_every_rule_with_a_safe_fix_was_tried() -> None:

@@ -14,15 +14,14 @@ import pytest
 from hadoctor.model.cib.schema import SCHEMAS, validate
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
-from tests.extent import rounds
+from tests.extent import EXPLORE, every_nth, rounds
 from tests.model.cib.full import full
 from tests.model.cib.mutations import mutated, stock
 
 SHIPPED = Path("/usr/share/pacemaker")
-# The same CIBs in every run; to look for new disagreements, set HADOCTOR_EXAMPLES to a number.
-EXPLORE = int(os.environ.get("HADOCTOR_EXAMPLES", "0"))
 # A file with many faults does not show which one matters, so a few lines are enough.
 SHOWN = 5
+SAMPLE = {"3.9", *every_nth(3, SCHEMAS)}
 
 
 def why_not(schema: str) -> str | None:
@@ -66,7 +65,7 @@ def examples(schema: str) -> list[bytes]:
     return [full(schema).encode(), *cibs]
 
 
-@pytest.mark.parametrize("schema", SCHEMAS)
+@pytest.mark.parametrize("schema", [one for one in SCHEMAS if one in SAMPLE])
 def test_the_same_cibs_are_refused(schema: str, tmp_path: Path) -> None:
     require(schema)
     cibs = examples(schema)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -11,13 +10,10 @@ import pytest
 
 from hadoctor.target import DEFAULTS, Targets
 from tests.differential.shell_cases import Disagreement, compare, shrunk, texts
-from tests.extent import rounds
+from tests.extent import EXPLORE, rounds
 from tests.shell import available
 from tests.shell.oracle import Shell
 
-# The same files in every run, so that failures come from the change. To look for new disagreements,
-# set HADOCTOR_EXAMPLES to a number: it tries that many new ones in each run.
-EXPLORE = int(os.environ.get("HADOCTOR_EXAMPLES", "0"))
 BATCH = 100
 SHOWN = 20
 
@@ -40,7 +36,7 @@ def release(request: pytest.FixtureRequest) -> Iterator[Release]:
         yield Release(DEFAULTS.with_("crmsh", request.param), shell)
 
 
-@pytest.mark.parametrize("batch", range((EXPLORE or rounds(200, with_all=1000)) // BATCH))
+@pytest.mark.parametrize("batch", range((EXPLORE or rounds(100, with_all=1000)) // BATCH))
 def test_does_with_a_file_what_the_shell_does(batch: int, release: Release) -> None:
     start = (time.time_ns() if EXPLORE else batch) * BATCH
     found = [wrong for text in texts(start, BATCH) if (wrong := release.wrong(text))]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import time
 from typing import NamedTuple
 
@@ -13,16 +12,14 @@ from hadoctor.model.crm.dump import dump
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 from hadoctor.target import CRMSHS
-from tests.extent import rounds
+from tests.extent import EXPLORE, rounds
 from tests.shell import cibs
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell
 
 __all__ = ["shell"]
 
-# As in test_shell.
-EXPLORE = int(os.environ.get("HADOCTOR_EXAMPLES", "0"))
-BATCH = 250
+BATCH = 125
 SHOWN = 5
 
 
@@ -38,7 +35,7 @@ def judged(text: str) -> Ours:
     return Ours(faults, dump(document.root, CRMSHS["4.4"]))
 
 
-@pytest.mark.parametrize("batch", range((EXPLORE or rounds(250, with_all=1000)) // BATCH))
+@pytest.mark.parametrize("batch", range((EXPLORE or rounds(125, with_all=1000)) // BATCH))
 def test_a_cib_is_valid_and_shown_as_the_shell_does(batch: int, shell: Shell) -> None:
     start = (time.time_ns() if EXPLORE else batch) * BATCH
     found = []

@@ -13,6 +13,7 @@ import pytest
 
 from hadoctor.inputs.archive import Budget, entries, is_archive
 from hadoctor.inputs.compression import MIB, TruncatedError, UnpackError, decompress
+from tests.extent import rounds
 
 COMPRESSORS = [gzip.compress, bz2.compress, lzma.compress]
 END = bytes(1024)
@@ -87,7 +88,7 @@ def test_damage_raises_nothing_else():
     tar = entry("a" * 200, b"one") + entry("b", b"two") + END
     samples = [tar, zipped({"a": "one", "b": "two"}), *(pack(tar) for pack in COMPRESSORS)]
     chance = random.Random(1)
-    for _ in range(3000):
+    for _ in range(rounds(1000, with_all=3000)):
         data = bytearray(chance.choice(samples))
         data[chance.randrange(len(data))] = chance.randrange(256)
         with suppress(UnpackError):

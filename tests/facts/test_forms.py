@@ -20,6 +20,7 @@ from hadoctor.finding import Applicability
 from hadoctor.inputs.saved import dump
 from hadoctor.inputs.snapshot import NodeSnapshot, Text
 from hadoctor.target import DEFAULTS
+from tests.extent import rounds
 from tests.test_wild import framed
 
 TEXTS = {
@@ -245,7 +246,7 @@ def test_fix_leaves_packed_files_alone(tmp_path):
 
 def test_damaged_forms_get_an_answer():
     dice = random.Random(20)
-    for _ in range(300):
+    for _ in range(rounds(75, with_all=300)):
         data = bytearray(dice.choice(list(FORMS.values()))[0](dice.choice(list(TEXTS.values()))))
         at = dice.randrange(len(data))
         data[at : at + dice.choice((0, 1, 9, 999))] = dice.randbytes(dice.randrange(3))

@@ -11,6 +11,7 @@ from hadoctor.inputs.embedded import script
 from hadoctor.source import Source
 from hadoctor.syntax.derived import origin
 from hadoctor.syntax.pcs import commands
+from tests.extent import rounds
 
 A = "pcs resource create a Dummy"
 B = "pcs resource create b Dummy"
@@ -149,7 +150,7 @@ def test_any_text_is_read_and_has_its_places():
     bits += """if then else fi for in do done case esac ;; <<E E $( ${ $V V=a "$@" {1..2} {{ }}""".split()
     bits += [*"\n\n\n   ;|&(){}<>'\"`\\#$\r\u201c", "totem {", "local ", "shift"]
     chance = random.Random(1)
-    for _ in range(1500):
+    for _ in range(rounds(400, with_all=1500)):
         source = Source("x", " ".join(chance.choices(bits, k=25)).replace("  ", "").encode())
         for part in script.parts(source):
             place = origin(part.source.whole)

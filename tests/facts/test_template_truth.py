@@ -1,6 +1,5 @@
 """The definition of right for a template: it has no finding that a text rendered from it lacks."""
 
-import os
 import random
 import re
 from pathlib import Path
@@ -11,6 +10,7 @@ import hadoctor
 from hadoctor.convert import configurations, convert
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
+from tests.extent import EXPLORE, rounds
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 FILES = sorted(
@@ -26,7 +26,7 @@ FILES = sorted(
     if path.stat().st_size < 6000
     and not re.search(rb"[^\t\n -~]|\{\{|\{%|\$[{A-Z]", path.read_bytes())
 )
-EXAMPLES = int(os.environ.get("HADOCTOR_EXAMPLES", "60"))
+EXAMPLES = EXPLORE or rounds(18, with_all=60)
 VALUES = {
     ".conf": r"(?m)^[ \t]*\w+: *([\w./:-]+)$",
     ".crm": r"""(?m)(?<= )[\w-]+="?([\w./:-]+)(?=["\s])|^(?:primitive|group|node) ([\w.-]+)(?=\s)""",

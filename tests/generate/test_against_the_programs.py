@@ -17,6 +17,8 @@ from tests.daemon import available as daemon_available
 from tests.daemon.fixtures import oracle
 from tests.daemon.oracle import Oracle
 from tests.extent import further, rounds
+from tests.pcs.oracle import CIB, Pcs
+from tests.pcs.round_trip import commands_of
 from tests.shell import available as shell_available
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell
@@ -26,7 +28,7 @@ from .descriptions import sound
 pytestmark = pytest.mark.real
 
 __all__ = ["oracle", "shell"]
-MANY = rounds(40, with_all=200)
+MANY = rounds(20, with_all=200)
 BATCH = 20
 EMPTY = (
     '<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0"'
@@ -66,24 +68,16 @@ def test_taken(batch: int, oracle: Oracle, shell: Shell, tmp_path: Path, program
 
 
 @pytest.mark.parametrize("seed", [*further(3), 6])
-def test_pcs_makes_the_same(seed: int, shell: Shell, tmp_path: Path, programs: None) -> None:
+def test_pcs_makes_the_same(seed: int, shell: Shell, host_pcs: Pcs) -> None:
     """The same resources, parameters and properties; ids, e.g. of operations, may differ."""
     _, generated = made(seed)
-    cib = tmp_path / "cib.xml"
-    cib.write_text(
-        EMPTY.format(
-            "<configuration><crm_config/><nodes/><resources/><constraints/></configuration>"
-        )
-    )
-    script = tmp_path / "cluster.pcs.sh"
+    commands = commands_of(generated.files["cluster.pcs.sh"].decode(), "-f", CIB)
     # Not all agents are installed here.
-    lines = generated.files["cluster.pcs.sh"].decode().splitlines()
-    script.write_text("\n".join(f"{one} --force" if " create " in one else one for one in lines))
-    done = subprocess.run(["sh", script, "-f", cib], capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stderr
+    ran = host_pcs.run([*one, "--force"] if "create" in one else one for one in commands)
+    assert ran.accepted, ran.errors
     loaded = shell.load(generated.files["cluster.crm"])
     assert loaded.cib is not None
-    ours, theirs = ET.fromstring(loaded.cib), ET.fromstring(cib.read_text())
+    ours, theirs = ET.fromstring(loaded.cib), ET.fromstring(ran.cib)
 
     def pairs(root: ET.Element) -> set[tuple[str, str]]:
         return {

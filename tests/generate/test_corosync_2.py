@@ -17,6 +17,7 @@ from hadoctor.target import DEFAULTS
 from tests.daemon import available
 from tests.daemon.oracle import Oracle
 from tests.distributions import Constructed, differences
+from tests.extent import rounds
 from tests.probe.worlds import world
 
 from .descriptions import sound
@@ -24,7 +25,7 @@ from .test_workloads import files
 from .workloads import PLATFORMS, described, text
 
 SLES_15 = {"distribution": "sles15"}
-SEEDS = range(24)
+SEEDS = range(rounds(8, with_all=24))
 
 
 def for_corosync_2(seed):

@@ -61,7 +61,7 @@ def test_the_tutorial() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(0, rounds(45, with_all=200), 3))
+@pytest.mark.parametrize("seed", range(0, rounds(21, with_all=200), 3))
 def test_what_was_generated_comes_back(seed: int, tmp_path: Path) -> None:
     """A generated folder contains its whole description, except for host settings and deliberate
     choices."""

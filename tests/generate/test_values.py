@@ -15,6 +15,7 @@ from hadoctor.generate.crm_script import crm_script
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.write_toml import toml
+from tests.extent import EVERYTHING
 from tests.shell import available
 from tests.shell.fixtures import shell
 from tests.shell.oracle import Shell
@@ -76,7 +77,8 @@ def given_values(root: ET.Element, *names: str) -> list[str | None]:
 
 @pytest.mark.parametrize("value", [*ODD, *KEYWORDS], ids=ascii)
 def test_odd_values(value: str, shell: Shell) -> None:
-    root = stored(shell, described(value), real=True)
+    """cibadmin can only change odd characters, so it stores the keywords only with LAB=all."""
+    root = stored(shell, described(value), real=value in ODD or EVERYTHING)
     assert given_values(root, "username", "options") == [value] * 3
 
 

@@ -2,6 +2,7 @@
 
 import random
 import re
+from itertools import product
 
 import pytest
 
@@ -11,7 +12,7 @@ from hadoctor.generate.read import read
 from hadoctor.generate.values import DescriptionError
 from hadoctor.generate.write_toml import toml
 from hadoctor.util.compat import tomllib
-from tests.extent import rounds
+from tests.extent import every_nth, rounds
 
 from .descriptions import FIREWALLS
 from .workloads import KINDS, PLATFORMS, described, text
@@ -30,9 +31,10 @@ def files(cluster, *allow):
     return {name: data.decode() for name, data in made.files.items()}
 
 
-@pytest.mark.parametrize("tables", VARIANTS)
-@pytest.mark.parametrize("platform", PLATFORMS)
-@pytest.mark.parametrize("kind", KINDS)
+# Every fifth case still has each kind, and each platform with each variant.
+@pytest.mark.parametrize(
+    ("kind", "platform", "tables"), every_nth(5, product(KINDS, PLATFORMS, VARIANTS))
+)
 def test_no_rule_finds_anything(kind, platform, tables):
     if kind == "hana-classic" and "quorum" in tables:
         # No release has both these agents and Pacemaker 3.

@@ -11,6 +11,8 @@ from hadoctor.generate.crm_script import crm_script
 from hadoctor.generate.pcs_commands import pcs_commands
 from hadoctor.model.pacemaker.agents import agent
 from tests.extent import every_nth, further
+from tests.pcs.oracle import CIB, Pcs
+from tests.pcs.round_trip import commands_of
 from tests.required import require
 from tests.shell import available
 from tests.shell.oracle import Shell
@@ -21,14 +23,13 @@ from .workloads import KINDS, PLATFORMS, described
 
 pytestmark = pytest.mark.real
 OCF = "/usr/lib/ocf/resource.d"
-EMPTY = "<configuration><crm_config/><nodes/><resources/><constraints/></configuration>"
 WITH_PCS = [
     ("hana-classic", "azure"),
     *further(
         ("hana", "none"), ("s4hana", "gcp"), ("sqlserver", "aws"), ("drbd_postgresql", "none")
     ),
 ]
-"""pcs needs about ten seconds for each."""
+"""pcs needs several seconds for each."""
 SIMULATED = ("azure", *further("none", "aws", "gcp"))
 """The platform only adds resources to the group of the address."""
 
@@ -103,18 +104,28 @@ def write_metadata(cluster, folder):
     return folder
 
 
+def with_agents(stack, folder):
+    """The stack, with the agents in this folder besides its own."""
+    script = f'cp -a {OCF}/. {folder} && mount --bind {folder} {OCF} && exec "$@"'
+
+    class WithAgents(Offline):
+        def enter(self):
+            return [*super().enter(), "unshare", "--mount", "sh", "-c", script, "sh"]
+
+    return WithAgents(*stack)
+
+
 @pytest.mark.parametrize(("kind", "platform"), WITH_PCS)
-def test_pcs_makes_the_same(kind, platform, shell, tmp_path):
+def test_pcs_makes_the_same(kind, platform, shell, tmp_path, each_stack):
     cluster = described(kind, platform)
-    script, cib = tmp_path / "cluster.pcs.sh", write_cib(tmp_path, shell.stack, EMPTY)
     # Not every stack has the fence agents of the clouds.
-    script.write_text(pcs_commands(cluster).replace("stonith create", "--force stonith create"))
+    script = pcs_commands(cluster).replace("stonith create", "--force stonith create")
     agents = write_metadata(cluster, tmp_path / "agents")
-    command = f"cp -a {OCF}/. {agents} && mount --bind {agents} {OCF} && sh {script} -f {cib}"
-    done = shell.stack.run("unshare", "--mount", "sh", "-c", command, timeout=600)
-    assert done.returncode == 0, done.stderr
+    with Pcs(with_agents(each_stack, agents)) as pcs:
+        ran = pcs.run(commands_of(script, "-f", CIB))
+    assert ran.accepted, ran.errors
     facts, operations = meaning(shell.load(crm_script(cluster).encode()).cib)
-    pcs_facts, pcs_operations = meaning(cib.read_text())
+    pcs_facts, pcs_operations = meaning(ran.cib)
     assert facts == pcs_facts
     assert operations <= pcs_operations
     assert [one for one in pcs_operations - operations if one[1] == "monitor"] == []

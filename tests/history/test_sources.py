@@ -20,6 +20,7 @@ from hadoctor.history.sources.selection import selected
 from hadoctor.inputs import saved
 from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.logs import scan
+from tests.extent import rounds
 
 FIXTURES = Path(__file__).parents[2] / "fixtures"
 CUT = FIXTURES / "incidents/network-cut"
@@ -261,7 +262,7 @@ def test_damaged_logs(tmp_path):
         "٣月".encode(),
         b'"',
     ]
-    for _ in range(150):
+    for _ in range(rounds(40, with_all=150)):
         data = bytearray(chance.choice(samples))
         for _ in range(40):
             place = chance.randrange(len(data))

@@ -6,6 +6,7 @@ import pytest
 
 from hadoctor.lsp.assistance import completions, hover
 from hadoctor.lsp.document import Document
+from tests.extent import rounds
 from tests.lsp.client import edited
 
 CONF, CRM, CIB, PCS = "corosync.conf", "a.crm", "cib.xml", "a.pcs"
@@ -126,7 +127,7 @@ def test_nothing_in_comments_and_other_files(name, text):
 
 def test_in_damaged_text_a_completion_stays_at_the_cursor():
     chance = random.Random(1)
-    for name, text, _, _ in OFFERS * 30:
+    for name, text, _, _ in OFFERS * rounds(5, with_all=30):
         letters = list(text.replace("|", ""))
         for extra in (*chance.choices("\"'\\\n\r\0 <>/{}:=@#😀", k=2), "|"):
             letters.insert(chance.randint(0, len(letters)), extra)

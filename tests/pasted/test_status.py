@@ -14,6 +14,7 @@ from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.pasted.part import Part
 from hadoctor.pasted.readers import hana, status
 from hadoctor.pasted.status.failures import failure
+from tests.extent import rounds
 
 NODES = Path(__file__).parents[2] / "fixtures/nodes"
 OLD = """\
@@ -171,7 +172,7 @@ def test_table_of_hana():
 
 def test_damaged_text_never_crashes():
     chance, pieces = random.Random(1), re.split(r"(\W)", OLD)
-    for _ in range(300):
+    for _ in range(rounds(100, with_all=300)):
         kept = (one if chance.random() < 0.9 else chance.choice(pieces) for one in pieces)
         state = facts("".join(kept)).get(ClusterState, ClusterState(""))
         assert all(one.id for one in state.resources)

@@ -11,6 +11,7 @@ _RECORD = r"""
 record() { printf '%s\0' "$@"; printf '\1'; }
 pcs() { record pcs "$@"; }
 cibadmin() { record "CIB_file=$CIB_file" cibadmin "$@"; }
+env() { record "$@"; }
 cp() { record pcs cluster cib "$2"; }
 """
 _SYNONYMS = {
@@ -32,10 +33,14 @@ _MAY_BE_EMPTY = (*_SETS, "cluster_property_set", "operations", "storage", "netwo
 _IN_ORDER = (*_SETS, "primitive", "group", "clone", "bundle", "resource_set", "resource_ref")
 
 
-def commands_of(script):
+def commands_of(script, *arguments):
     """What a real shell makes of the script."""
     done = subprocess.run(
-        ["sh"], input=_RECORD + script, capture_output=True, text=True, check=True
+        ["sh", "-s", "--", *arguments],
+        input=_RECORD + script,
+        capture_output=True,
+        text=True,
+        check=True,
     )
     return [line.split("\0")[:-1] for line in done.stdout.split("\1")[:-1]]
 

@@ -13,6 +13,7 @@ import pytest
 from hadoctor import check_text
 from hadoctor.inputs.language import recognise
 from hadoctor.util.secret import masked
+from tests.extent import rounds
 from tests.pcs.printed import findings, model, read, statements
 
 FOLDER = Path(__file__).parents[2] / "fixtures/pcs-config"
@@ -220,7 +221,7 @@ def test_passwords_are_masked(release, paste):
 def test_damaged_outputs_never_crash():
     chance = random.Random(30)
     rows = [row for text in OUTPUTS.values() for row in text.splitlines()]
-    for number in range(150):
+    for number in range(rounds(50, with_all=150)):
         start = chance.randrange(len(rows))
         some = rows[start : start + 40]
         for _ in range(6):

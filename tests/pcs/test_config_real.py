@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+from tests.extent import one_of_each
 from tests.pcs.printed import findings, model, read, statements
 
 pytestmark = pytest.mark.real
@@ -90,7 +91,7 @@ def findings_of(name):
     return findings(cibs()[name], "cib.xml")
 
 
-@pytest.mark.parametrize("name", cibs())
+@pytest.mark.parametrize("name", one_of_each(cibs(), lambda name: name.partition("-")[0]))
 def test_same_model_and_findings(pcs, name):
     cib, new = cibs()[name], pcs.release == "0.12"
     printed = pcs.config(cib)

@@ -205,7 +205,7 @@ def test_any_words_can_be_read():
         "a b a,b , '' = addr= addr=[ transport knet udp link linknumber=9 linknumber= model".split()
     )
     words += "net 1 options totem heuristics a=\udcff x={ --name --addr0 --transport".split()
-    for _ in range(300):
+    for _ in range(rounds(100, with_all=300)):
         lines = (
             " ".join([rng.choice(names), *rng.choices(words, k=rng.randrange(7))]) for _ in "abc"
         )

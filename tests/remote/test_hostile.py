@@ -15,6 +15,7 @@ from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.route import READY, Route
 from hadoctor.remote.survey import survey
 from hadoctor.remote.world import Remote
+from tests.extent import EXPLORE, rounds
 from tests.remote.standin import RUN, conf
 
 pytestmark = pytest.mark.real
@@ -104,7 +105,7 @@ def _garbled(value, dice):
     )
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("HADOCTOR_EXAMPLES", "3"))))
+@pytest.mark.parametrize("seed", range(EXPLORE or rounds(1, with_all=3)))
 def test_lies_of_the_right_type(ssh, monkeypatch, capsys, seed):
     ask = connection.Connection.ask
 

@@ -17,6 +17,7 @@ from hadoctor.facts.node.routes import Route
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import CLOSED, Flow, Refusal
 from hadoctor.facts.node.trails import Trail, Trails
+from tests.extent import rounds
 
 RULE = rule_of("RUN029")
 assert RULE is not None
@@ -63,7 +64,7 @@ def excluded(found):
     return " ".join(one.text for one in found.notes if one.at.source.name == "ruled out")
 
 
-@settings(max_examples=600, deadline=None, derandomize=True)
+@settings(max_examples=rounds(200, with_all=600), deadline=None, derandomize=True)
 @given(GONE, st.none() | TRAILS, st.none() | PINGS, st.sampled_from(({}, MULTICAST)))
 def test_no_guess_contradicts_the_evidence(gone, trail, ping, keys):
     found = reason(gone, trail, ping, keys)

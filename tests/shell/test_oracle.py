@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.extent import every_nth, rounds
+
 from . import available
 from .fixtures import CORPUS, recorded, shell
 from .oracle import SYSTEM_PATH, Shell, Verdict, program
@@ -32,7 +34,7 @@ STORED = {
 }
 
 
-@pytest.mark.parametrize("name", RECORDED)
+@pytest.mark.parametrize("name", every_nth(3, RECORDED))
 def test_repeats_recorded_verdict(name: str, shell: Shell) -> None:
     record = RECORDED[name]
     answer = shell.load((CORPUS / name).read_bytes())
@@ -71,7 +73,7 @@ def test_stores_what_cibadmin_stores(name: str, shell: Shell) -> None:
     assert ours[:4] == theirs[:4]
 
 
-@pytest.mark.parametrize("name", SOME[:4])
+@pytest.mark.parametrize("name", SOME[: rounds(2, with_all=4)])
 def test_says_what_the_program_says(name: str, shell: Shell, tmp_path: Path) -> None:
     ours, theirs = shell.load((CORPUS / name).read_bytes()), run(CORPUS / name, tmp_path)
     assert (ours.accepted, ours.show) == (theirs.accepted, theirs.show)

@@ -1,7 +1,6 @@
 """The commands that `why` prints do what it promises: in the real scheduler, after the real shells
 or hadoctor's models of them have changed the CIB."""
 
-import os
 import random
 import re
 from itertools import pairwise
@@ -10,12 +9,13 @@ from xml.etree import ElementTree
 import pytest
 
 from hadoctor.facts.node.shell import Shell
+from tests.extent import EXPLORE, rounds
 from tests.plan.planning import plan  # noqa: F401 a fixture
 from tests.stacks.stack import HOST
 from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.why.clusters import ask, cib, commands, places, typed
 
-EXAMPLES = int(os.environ.get("HADOCTOR_EXAMPLES", "3"))
+EXAMPLES = EXPLORE or 3
 META = ("target-role=Stopped", "is-managed=false", "maintenance=true")
 
 
@@ -111,7 +111,7 @@ def test_with_the_real_shells(seed, tmp_path, each_stack):
     assert places(path).get("r0"), commands(answer)
 
 
-@pytest.mark.parametrize("seed", range(EXAMPLES, 2 * EXAMPLES))
+@pytest.mark.parametrize("seed", range(EXAMPLES, EXAMPLES + (EXPLORE or rounds(2, with_all=3))))
 def test_with_the_models_of_the_shells(seed, tmp_path, plan):  # noqa: F811 pytest passes fixtures by name
     """`hadoctor plan` applies the commands, and asks the scheduler."""
     path = stopped(seed, tmp_path)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
@@ -15,16 +14,13 @@ from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, untracked, verdict
 from hadoctor.model.firewall.packet import reverse
 from hadoctor.model.firewall.ruleset import RuleSet, combined
-from tests.extent import rounds
+from tests.extent import EXPLORE, rounds
 
 from . import available, drawn_iptables, drawn_nft
 from .lab import Answer, Lab, datagrams
 
 pytestmark = pytest.mark.real
 
-# The same rulesets in every run. To look for new disagreements, set HADOCTOR_EXAMPLES to a number:
-# it tries that many new ones in each run.
-EXPLORE = int(os.environ.get("HADOCTOR_EXAMPLES", "0"))
 EXAMPLES = EXPLORE or rounds(20, with_all=60)
 START = time.time_ns() if EXPLORE else 0
 NFT = ["nft", "-j", "list", "ruleset"]
