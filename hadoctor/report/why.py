@@ -49,7 +49,10 @@ def past_lines(past: Past, *, alone: bool) -> Iterator[Line]:
 
     history, incident, _ = past
     yield from [[]] * (not alone)
-    if incident is None:
+    if incident is None and not history.last:
+        # Saved facts have a few events, but do not cover any period.
+        yield _line(0, "past incidents were not checked: they need the logs of the nodes", "dim")
+    elif incident is None:
         yield _line(0, f"no incident concerned it in {words.what_was_read(history)}", "dim")
     elif alone:
         yield from terminal.in_full(incident, history)
