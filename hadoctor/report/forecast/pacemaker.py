@@ -119,7 +119,7 @@ def _losses(one: Prediction, most: int) -> Iterator[tuple[str, str]]:
     if one.verdict.unchecked:
         yield "warning", f"loss of a node: not checked: {one.verdict.unchecked}"
     elif losses and all(loss.survived for loss in losses):
-        yield "good", "afterwards, the cluster survives the loss of each node"
+        yield "good", "afterwards, the cluster survives the loss of each node (if all are online)"
     for loss in (loss for loss in losses if not loss.survived):
         was = "" if loss.node in (one.survived or ()) else " (as before)"
         if loss.unchecked:
