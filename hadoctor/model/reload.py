@@ -180,7 +180,7 @@ class _Comparison:
             return Needs.NOTHING, "this is the default"
         if link is not None and link not in self.links:
             if self.knet and self.links:
-                return Needs.RELOAD, f"link {link} is added or removed as a whole"
+                return Needs.RELOAD, f"knet can add or remove link {link} while it runs"
             return Needs.FULL_STOP, "only knet changes links while it runs, and one must stay"
         if link is not None and (key.startswith(NODE) or not option.reloadable):
             return self._of_link(option.key, link)
