@@ -28,7 +28,7 @@ def used(found: Diagnosis) -> list[Origin]:
 
 
 def collected(found: Diagnosis) -> str:
-    return f"collected {_date(max(one.taken for one in used(found)), used(found)[0].zone)}"
+    return f"collected {date(max(one.taken for one in used(found)), used(found)[0].zone)}"
 
 
 def background(found: Diagnosis, *, verbose: bool) -> Lines:
@@ -38,7 +38,7 @@ def background(found: Diagnosis, *, verbose: bool) -> Lines:
         label, tool = "from" if one.used else "not used:", "cleaned " * one.cleaned + one.tool
         bundles.setdefault(f"{label} {one.path}: {tool}", []).append(one)
     for bundle, some in bundles.items():
-        names, when = listed(one.node for one in some), _date(some[0].taken, zone)
+        names, when = listed(one.node for one in some), date(some[0].taken, zone)
         yield [HANG, ("dim", printable(f"{bundle} of {names}, {when}"))]
     if any(one.tool == "supportconfig" for one in used(found)):
         yield [HANG, ("dim", "supportconfig drops comments, so line numbers differ on the node")]
@@ -71,5 +71,5 @@ def stamp(seconds: float, zone: int) -> str:
     return dated(seconds, zone).isoformat()
 
 
-def _date(seconds: float, zone: int) -> str:
+def date(seconds: float, zone: int) -> str:
     return f"{dated(seconds, zone):%Y-%m-%d %H:%M:%S %Z}" if seconds else "at an unknown time"

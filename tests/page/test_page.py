@@ -110,6 +110,11 @@ def test_a_bundle():
     assert any("runs" in row.values() for row in views(page)["now"].values())
 
 
+def test_the_time_of_collection_is_written_for_people():
+    header = parsed(html("diagnose", FIXTURES / "demo" / "facts")).find(".//header")
+    assert "collected 2026-12-26 16:31:52 UTC" in words(header)
+
+
 @pytest.mark.parametrize(
     ("command", "browser"), [("check", "echo"), ("diagnose", "echo"), ("check", "false")]
 )

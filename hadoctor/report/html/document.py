@@ -8,7 +8,7 @@ from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.engine.outcome import Report
 from hadoctor.finding import Severity
 from hadoctor.report.baseline import baseline_lines
-from hadoctor.report.bundles import caveats, stamp, used
+from hadoctor.report.bundles import caveats, collected, date, used
 from hadoctor.report.html import findings
 from hadoctor.report.html.clusters import Cluster
 from hadoctor.report.html.headline import statements
@@ -49,9 +49,7 @@ def document(
                 ("warning", ONLY_PAST.capitalize()) if past else (tone, NORMAL.capitalize())
             )
         others = [("plain", recognised(pasted)), *(("warning", one) for one in wanted(pasted))]
-    origins = used(diagnosis) if diagnosis else []
-    collected = max((stamp(one.taken, one.zone) for one in origins), default="")
-    when = f"collected {collected}" if collected else f"page written {written}"
+    when = collected(diagnosis) if diagnosis and used(diagnosis) else f"page written {written}"
     about = (f"hadoctor {report.version}", judged_for(report), when)
     header = tag(
         "header",
@@ -103,7 +101,7 @@ def _background(report: Report, diagnosis: Diagnosis | None) -> Iterator[Html]:
     inputs = [one.path for one in report.inputs if not one.error]
     if diagnosis and used(diagnosis):
         inputs = [
-            f"{one.path}: {one.tool} of {one.node}, collected {stamp(one.taken, one.zone)}"
+            f"{one.path}: {one.tool} of {one.node}, collected {date(one.taken, one.zone)}"
             for one in used(diagnosis)
         ]
     if total(report):
