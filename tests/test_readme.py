@@ -1,35 +1,55 @@
-"""The first commands of the README work. tests/docs checks the rest of it."""
+"""`make demo` gives the README's answers. tests/docs checks the rest of the README."""
 
 from __future__ import annotations
 
-import os
-import re
 import subprocess
+import sys
 from pathlib import Path
-from shutil import copy, copytree, ignore_patterns
 
 import pytest
 
-ROOT = Path(__file__).parent.parent
-README = (ROOT / "README.md").read_text(encoding="utf-8")
+from hadoctor.scheduler import simulate
+from tests.cli.here import hadoctor
+from tests.docs.pages import ROOT, blocks, shows
+
+SHOWN = {
+    one.text: one.shown
+    for block in blocks("README.md")
+    if block.kind == "transcript"
+    for one in block.commands
+}
+WHY = "hadoctor why web facts/"
+WITHOUT_SCHEDULER = """
+    'web' is stopped: location 'cli-ban-web-on-n1' bans it from n1
+    the scheduler was not asked, so reasons may be missing: crm_simulate … is not installed
+    …
+    past incidents were not checked: they need the logs of the nodes
+"""
+
+
+def answers(*, scheduler: bool) -> dict[str, str]:
+    return SHOWN if scheduler else SHOWN | {WHY: WITHOUT_SCHEDULER}
+
+
+def test_the_readme_asks_the_five_questions() -> None:
+    assert [line.split()[1] for line in SHOWN] == ["check", "diagnose", "history", "why", "plan"]
 
 
 @pytest.mark.slow
-def test_the_first_commands_work(tmp_path: Path) -> None:
-    """In a fresh environment, word for word."""
-    for folder in ("hadoctor", "rules", "grammars", "fixtures/readme"):
-        copytree(ROOT / folder, tmp_path / folder, ignore=ignore_patterns("__pycache__"))
-    for file in ("pyproject.toml", "README.md", "LICENSE"):
-        copy(ROOT / file, tmp_path)
-    commands = README.split("```sh\n")[1].split("```")[0]
-    env = {name: text for name, text in os.environ.items() if not name.startswith("PYTHON")}
-    done = subprocess.run(
-        ["bash", "-e"], input=commands, cwd=tmp_path, env=env, capture_output=True, text=True
-    )
-    assert done.returncode == 1, done.stderr
-    assert "corosync will not start with this file: line 4\n" in done.stdout
+def test_the_demo() -> None:
+    """With the environment of this run, as `make test` has installed it by the same recipe."""
+    programs = Path(sys.executable).parent
+    make = ["make", "demo", f"BIN={programs}", f"--assume-old={programs}/hadoctor"]
+    done = subprocess.run(make, cwd=ROOT, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    expected = answers(scheduler=bool(simulate.program()))
+    screens = "…".join(f"$ {line}\n{shown}" for line, shown in expected.items())
+    assert shows(f"…{screens}…", done.stdout), done.stdout
 
 
-@pytest.mark.parametrize("target", ["demo", "test", "bench"])
-def test_make_knows_the_target(target: str) -> None:
-    assert re.search(rf"^{target}:", (ROOT / "Makefile").read_text(), re.MULTILINE)
+@pytest.mark.parametrize("line", SHOWN)
+def test_without_pacemaker(line: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(simulate, "FOLDERS", ())
+    done = hadoctor(*line.split()[1:], cwd=ROOT / "fixtures" / "demo")
+    assert done.returncode in (0, 1), done.stderr
+    assert shows(answers(scheduler=False)[line], done.stdout), done.stdout

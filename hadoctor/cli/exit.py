@@ -7,7 +7,7 @@ from typing import NoReturn
 
 
 class Exit:
-    """Exit codes; the README has the same table, and a test compares them."""
+    """Exit codes; docs/commands.md has the same table, and a test compares them."""
 
     CLEAN = 0
     FINDINGS = 1

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 TESTED = {
-    r"python3 -m venv|\. \.venv/|pip install \.": "test_readme.py::test_the_first_commands_work",
+    r"make demo|\. \.venv/": "test_readme.py::test_the_demo",
     r"\./hadoctor\.pyz ": "lab/test_packages.py::test_from_installation_to_removal",
     r"make packages": "packages/test_install.py::test_install_upgrade_remove",
     r"ansible-playbook |cat hadoctor-reports/": (
@@ -15,7 +15,7 @@ TESTED = {
 }
 """How a command begins, and the test that runs it."""
 
-CANNOT_RUN: dict[str, str] = {}
+CANNOT_RUN = {r"make test$": "it is the command that runs the tests"}
 """How a command begins, and why no test can run it."""
 
 
