@@ -1,4 +1,4 @@
-# make demo   install hadoctor into .venv and check a sample deployment
+# make demo   install hadoctor into .venv and answer the five questions of the README
 # make quick  run the tests that need neither root nor the real programs, in less than a minute
 # make test   install what the tests need and run them all
 
@@ -24,11 +24,7 @@ ASIDE := iptables-persistent netfilter-persistent
 .PHONY: demo quick test test-python lint lab packages bench programs old-python stack bytecode clean
 
 demo: $(BIN)/hadoctor
-	@echo "\$$ $(BIN)/hadoctor check fixtures/readme/corosync.conf"
-	@$(BIN)/hadoctor check --exit-zero fixtures/readme/corosync.conf
-	@echo
-	@echo "Now check your own files:  $(BIN)/hadoctor check PATH..."
-	@echo "On a cluster node:         sudo $(BIN)/hadoctor diagnose"
+	@PATH="$(abspath $(BIN)):$$PATH" fixtures/demo/demo.sh
 
 # The tests start hadoctor thousands of times. If Python is configured not to write bytecode, compiling would take half
 # the time of each start.
@@ -78,8 +74,9 @@ packages: $(BIN)/hadoctor
 bench: programs $(VENV)/.dev
 	$(BIN)/python -m bench
 
+# Without Debian's python3-venv this fails halfway, and the next run would take the remains for an environment.
 $(BIN)/python:
-	$(PYTHON) -m venv $(VENV)
+	@$(PYTHON) -m venv $(VENV) || { rm -f $@; exit 1; }
 
 $(BIN)/hadoctor: $(BIN)/python pyproject.toml
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --editable .
