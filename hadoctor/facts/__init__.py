@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from enum import Enum
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from hadoctor.util.record import NamedTuple
 
@@ -69,7 +69,7 @@ class Facts:
                 self._derived[kind] = derived(self)
             made: T | Unknown = self._derived[kind]
             return made
-        return _absent(kind)
+        return _absent(cast(type, kind))
 
     def applies_to(self, kind: type) -> bool:
         """Whether this kind of input can have such a fact at all. If not, rules that need it do not
