@@ -15,7 +15,7 @@ import pytest
 
 from tests.docs.examples import provide
 from tests.docs.failures import failures
-from tests.docs.pages import PAGES, ROOT, Block, Command, shows
+from tests.docs.pages import PAGES, Block, Command, shows
 from tests.docs.sorting import for_the_lab, runnable
 from tests.docs.words import calls, needs_cluster, parsed, parts
 from tests.extent import EVERYTHING
@@ -27,15 +27,17 @@ from .fixtures import lab
 from .inside import ENVIRONMENT
 from .lab import Lab
 from .node import Node
+from .plan import FLOATING
 
 __all__ = ["lab"]
 FOLDER = "/root/manual"
+CHANGED = "/root/cluster.crm"
+"""A new configuration for this cluster, also as new.crm."""
 USUAL = "docs/on-call.md"
 """Without LAB=all, only the first block of this page is typed."""
 SITE = f"""
 useradd -m -p '*' admin && cp -r /root/.ssh ~admin && chown -R admin ~admin/.ssh &&
-echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin &&
-cp {ROOT}/fixtures/manual/cluster.crm /root && cp -p {KEY} /root/key
+echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin && cp -p {KEY} /root/key
 """
 """What the examples take for granted, and a spare key."""
 ANSWERS = {r"\[y/N\] ": "y\n", r"type its name \(lab\): ": "lab\n", r"Ctrl-C": "\x03"}
@@ -62,6 +64,9 @@ def cluster(lab: Lab) -> Cluster:
         install(node)
     for node in found.nodes:
         node.sh(SITE, check=True)
+    shown = found["n1"].sh("crm configure show", check=True, timeout=LIMIT).out
+    for node in (*found.nodes, found.desk):
+        node.write(CHANGED, shown.replace(FLOATING, "10.10.0.101"))
     return found
 
 
@@ -69,7 +74,7 @@ def on_a_terminal(node: Node, command: Command) -> str:
     """What it prints. Fails unless the command works."""
     text = command.text if command.stdin is None else f"{command.text} <<'END'\n{command.stdin}END"
     program, *words = [*node.enter(), "bash", "-o", "pipefail", "-c", f"cd {FOLDER} && {text}"]
-    env = ENVIRONMENT | {"BROWSER": "true", "NO_COLOR": "1"}
+    env = ENVIRONMENT | {"BROWSER": "true", "NO_COLOR": "1", "TERM": "xterm"}
     screen, code = pexpect.run(
         shlex.join([program, *words]), LIMIT, True, ANSWERS, env=env, encoding="utf-8"
     )
@@ -129,7 +134,9 @@ def test_it_works_as_written(cluster: Cluster, block: Block, tmp_path: Path) -> 
     )
     node = cluster.desk if outside else cluster["n1"]
     provide(" ".join(lines), tmp_path)
-    node.sh(f"rm -rf {FOLDER} && cp -r {tmp_path} {FOLDER}", check=True)
+    node.sh(
+        f"rm -rf {FOLDER} && cp -r {tmp_path} {FOLDER} && cp {CHANGED} {FOLDER}/new.crm", check=True
+    )
     with failures() as noting:
         for command in block.commands:
             with noting(block, command):
