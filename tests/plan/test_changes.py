@@ -63,6 +63,12 @@ def test_a_file_without_nodes_and_fencing_still_runs(plan):
     assert plan(old.replace("10", "11"), old).actions == ["restart ip node1"]
 
 
+@pytest.mark.parametrize("agent", ["systemd:apache2", "ocf:heartbeat:nginx"])
+def test_another_agent_restarts_a_resource_once(plan, agent):
+    done = plan(CLUSTER.replace("systemd:nginx", agent))
+    assert (done.code, done.actions) == (1, ["restart app n2", "restart web n1"])
+
+
 def test_the_same_configuration_has_no_edits(plan):
     done = plan(CLUSTER.replace("site-home", "another-id"))
     assert (done.code, done.pacemaker["commits"]) == (0, [])

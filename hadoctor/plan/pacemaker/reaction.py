@@ -50,6 +50,8 @@ def react(
             status = status.after(scheduler.run(cib).cib)
             for resource, node in found.cleared:
                 status.clean_up({plain(resource)}, node)
+            started = {plain(one.resource) for one in found.actions if one.kind in _STARTS}
+            status.record_agents(one for one in new.primitives if one.id in started)
             assumed += _as_agents(status, found.actions, old, new)
     return Reaction(actions, status, False, tuple(assumed))
 

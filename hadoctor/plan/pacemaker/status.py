@@ -118,6 +118,15 @@ class Status:
                     values = {one.name: one.value or "" for one in settings}
                     op.attrib |= {"op-force-restart": names, "op-restart-digest": digest(values)}
 
+    def record_agents(self, resources: Iterable[Resource]) -> None:
+        """crm_simulate leaves a former agent in the history, and would restart the resource for ever."""
+        agents = {one.id: one.agent for one in resources if one.agent}
+        for history in self._histories(agents):
+            agent = agents[plain(history.get("id", ""))]
+            named = {"class": agent.class_, "provider": agent.provider, "type": agent.type}
+            history.attrib.pop("provider", None)
+            history.attrib |= {key: value for key, value in named.items() if value}
+
     def clean_up(self, names: Collection[str], node: str = "") -> bool:
         """Forgets failures. False if one was the last operation, so that only a probe can tell the
         state of the resource."""
