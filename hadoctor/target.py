@@ -133,7 +133,7 @@ class Shipped(NamedTuple):
 
     title: str
     programs: str
-    """Its releases, as for `--target`. A series stands for a release that is not certain."""
+    """Its releases, as for `--target`. Only the series is given if the release is not certain."""
     follows: str = ""
 
 

@@ -189,7 +189,7 @@ def may_have_placeholders(data: bytes, kind: str) -> bool:
 
 
 def by_name(base: str) -> str:
-    """The notation that a file name stands for, if any."""
+    """The notation that a file name suggests, if any."""
     kinds = (kind for kind, notation in NOTATIONS.items() if base.endswith(notation.names))
     return CONF if base.startswith(CONF) else next(kinds, "")
 

@@ -25,7 +25,7 @@ _STAMP = re.compile(
 _UNIX = re.compile(r"([12]\d{9}\.\d{6}) ")
 _HOURS = {"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3}
 _HOURS.update(MSK=3, JST=9, KST=9, HKT=8, EST=-5, EDT=-4, MST=-7, MDT=-6, PDT=-7, AEST=10, AEDT=11)
-"""The abbreviations that stand for only one zone."""
+"""The abbreviations that belong to only one zone."""
 DAY = 86400
 QUARTER = 900
 

@@ -15,7 +15,7 @@ FENCE = "```"
 GAP = re.compile(
     r"(?i)[\s#(\[<!*-]{0,80}(?:\.{3}|…|(?:snip|cut|truncated|omitted)\b(?![ \t]*\w))[^{}=:]{0,80}\Z"
 )
-"""A line that stands for others that were left out."""
+"""A line that marks where others were left out."""
 
 PROSE = re.compile(r"[A-Z][\w']{0,20},?(?: [^\s=#{}]{1,40}){3,80}\Z")
 """No line of a configuration looks like this."""

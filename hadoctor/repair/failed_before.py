@@ -64,7 +64,7 @@ def _procedure(repair: Repair, entry: Entry) -> Procedure:
 
 
 def unchanged_since_failed_start(world: World, name: str) -> bool:
-    """Whether the last start of a service failed, whoever tried it, and nothing has changed since."""
+    """Whether the last start of a service failed, no matter who started it, and nothing has changed since."""
     unit = f"{name}.service"
     shown = show(world, [unit], _START)
     if isinstance(shown, Unknown) or unit not in shown:

@@ -23,7 +23,7 @@ STYLES = {
 }
 """The parameters of the escape sequence SGR for each style of a piece."""
 WITHOUT_LINKS = ("dumb", "linux", "screen")
-"""Values of TERM that begin like this stand for terminals that could print a link as garbage."""
+"""Values of TERM that begin like this belong to terminals that could print a link as garbage."""
 
 
 def write(lines: Iterable[list[Piece]], stream: TextIO) -> None:

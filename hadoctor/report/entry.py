@@ -112,7 +112,7 @@ def severity(reported: Reported) -> Piece:
 
 
 def marks_of(reported: Reported) -> Iterator[Mark]:
-    """The place of a finding and those of its notes. If a note is repeated, one place stands for all."""
+    """The place of a finding and those of its notes. If a note is repeated, only one place is shown."""
     found = reported.finding
     yield Mark(found.at, "", True)
     alike: dict[tuple[str, str], list[Span]] = {}

@@ -61,7 +61,7 @@ def fold(findings: Iterable[Reported]) -> tuple[Shown, ...]:
 
 def once_for_all_files(shown: Iterable[Shown]) -> tuple[Shown, ...]:
     """The files of several nodes, and the translations of a guide, repeat each other's findings. The
-    first one stands for those in other files."""
+    first one represents those in other files."""
     from hadoctor.report.older import older
 
     result: list[Shown] = []

@@ -46,7 +46,7 @@ class Store:
         self._keep(identity, f"{number:d}.after", data)
 
     def put(self, identity: str, number: int, path: str, mode: int) -> None:
-        """Saves the present file, and replaces it. Only its owner can read a secret, whoever could before."""
+        """Saves the current file and replaces it. A secret gets `mode`; other files keep their access."""
         new, found = self.new(identity, number), disk.look(path)
         if new is None:
             raise RefusedError(f"{path}: the new version is missing")

@@ -1,6 +1,6 @@
 """Whether the site rules of a settings file may run.
 
-Ownership alone cannot tell: whoever unpacks a stranger's archive owns the hadoctor.toml in it. So the
+Ownership alone cannot tell: a user who unpacks a stranger's archive owns the hadoctor.toml in it. So the
 user also has to name the file, on the command line or once in the list of trusted files.
 """
 

@@ -21,7 +21,7 @@ from hadoctor.syntax.remarks import Remark
 
 
 class Piece(NamedTuple):
-    """`text`, with one character per byte, stands for the bytes from `start` to `end` of the base."""
+    """`text`, with one character per byte, replaces the bytes from `start` to `end` of the base."""
 
     text: str
     start: int
@@ -115,7 +115,7 @@ def changes_words(edit: Edit) -> bool:
 
 
 def _edits_of_file(edits: Iterable[Edit]) -> tuple[Edit, ...]:
-    """Empty if one is impossible. A word that stands for several must change in all of them."""
+    """Empty if one is impossible. A word that is used several times must change in each place."""
     made: Counter[Edit] = Counter()
     needed: dict[Edit, int] = {}
     for edit in edits:

@@ -18,8 +18,8 @@ def free_to_start(cluster: ClusterState) -> bool:
 
 
 def down(cluster: ClusterState) -> dict[str, Instances]:
-    """The primitives that run nowhere, without fence devices. A bundle without a container stands for
-    all its parts."""
+    """The primitives that run nowhere, without fence devices. A bundle without a container is listed
+    instead of its parts."""
     return {one.id: one for one in _wholes(cluster) if not (one.nodes or one.is_fencing)}
 
 

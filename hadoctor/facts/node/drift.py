@@ -97,8 +97,8 @@ def in_use(
     sockets: Sockets | Unknown,
     quorum: QuorumState | Unknown,
 ) -> Corosync:
-    """The configuration that the daemon runs with. `corosync` is its file, which also stands for
-    what the daemon does not show."""
+    """The configuration that the daemon runs with. `corosync` is its file, which supplies
+    the values that the daemon does not show."""
     found = _compared(corosync, running, sockets)
     stored = _running(corosync, found) if found else corosync
     if isinstance(quorum, Unknown) or not quorum.flags or not stored.votes.counted:

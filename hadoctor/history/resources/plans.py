@@ -53,7 +53,7 @@ class Plan:
 
     time: float
     seen: Seen | None
-    """None if the DC's log is missing: then one operation stands for the plan."""
+    """None if the DC's log is missing: then one operation represents the plan."""
     actions: list[Action] = field(default_factory=list)
     notes: list[Seen] = field(default_factory=list)
     """What the scheduler said about failures."""

@@ -67,7 +67,7 @@ def _of_host(last: dict[str, Seen], resource: str) -> Iterator[Testimony]:
         yield Testimony(one.step(text, decisive=True), f"the node {text}")
     if one := last.get("unit-died"):
         text = f"the main process of {one.get('unit')}.service ended ({one.get('code')}, {one.get('status')})"
-        # The logs do not say which unit a resource stands for.
+        # The logs do not say which unit a resource manages.
         is_its = one.get("unit").partition("@")[0].lower() in resource.lower()
         yield Testimony(one.step(text, decisive=is_its), text if is_its else "")
     if one := last.get("nic-down"):

@@ -70,7 +70,7 @@ def own_release(pacemaker: Pacemaker) -> Release | None:
 
 
 def judged(pacemaker: Pacemaker) -> Target:
-    """The target. It stands for a whole series, e.g. 2.1 for 2.1.5. If the configuration is from a later
+    """The target. It names a whole series, e.g. 2.1 for 2.1.5. If the configuration is from a later
     release of that series, that release."""
     target, own = pacemaker.target, own_release(pacemaker)
     if own and not target.pinned and own[:2] == target.release[:2] and own > target.release:

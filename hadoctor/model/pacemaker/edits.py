@@ -133,7 +133,7 @@ def add_pair(around: Element, name: str, value: str) -> Edit | None:
         return None
     last = pairs[-1]
     if last.end <= last.start:
-        return None  # It stands for a keyword or option of pcs.
+        return None  # It comes from a keyword or option of pcs.
     source, text = last.source, last.source.text
     if is_xml(last):
         if not is_xml_file(source) or not around.id:

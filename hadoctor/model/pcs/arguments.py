@@ -57,7 +57,7 @@ def in_order(given: Iterable[Pair]) -> list[Pair]:
 
 
 def implied(name: str, value: str, at: Span) -> Pair:
-    """The setting that a keyword or option stands for, as `--disabled` does for `target-role`."""
+    """The setting that a keyword or option implies, e.g. `target-role` for `--disabled`."""
     return Pair(Word(name, at, MADE_UP), Word(value, at, MADE_UP), at)
 
 

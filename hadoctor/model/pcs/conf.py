@@ -17,7 +17,7 @@ LINKS = range(8)
 MOST_NODES = 400
 """Corosync allows 384."""
 UNKNOWN = "unknown"
-"""In an excerpt, it stands for a value that the cluster must already have."""
+"""In an excerpt, a placeholder for a value that the cluster must already have."""
 _INSIDE = {
     "totem": ("interface",),
     "interface": ("member",),
@@ -54,7 +54,7 @@ def named(name: str, value: Word) -> Pair:
 
 
 class Section:
-    """`at` is the part of a command that the section stands for."""
+    """`at` is the part of a command that the section comes from."""
 
     def __init__(self, name: str, at: Span, settings: Iterable[Pair] = ()) -> None:
         self.name = name

@@ -164,7 +164,7 @@ def target(cib: Cib, given: Invocation, name: Word, *tags: str) -> Element | Non
 
 
 def set_meta(cib: Cib, resource: Element, name: str, value: str, at: Span) -> None:
-    """For what a command such as `disable` stands for."""
+    """Sets the meta attribute that a command such as `disable` implies."""
     cib.set_list(resource, META, [implied(name, value, at)], first=True)
 
 

@@ -83,7 +83,7 @@ class Script:
 
     @staticmethod
     def left_out(commands: Commands, old: Source) -> Iterator[Note]:
-        """If a script stands for the configuration that it builds: its new commands that do something
+        """If a script is read as the configuration that it builds: its new commands that do something
         else."""
         for one in commands.steps:
             if isinstance(one, Call) and not _is_idle(one):

@@ -66,7 +66,7 @@ def _down(
         if one.kind in failing or (one.kind == "unit-failed" and one.values["unit"] == unit)
     ]
     stopped = [one.time for one in later if one.kind == stopping]
-    # Later exits say nothing: whoever runs `corosync -t` leaves "exiting normally" in the log.
+    # Only the first exit counts, because `corosync -t` also logs "exiting normally".
     stopped = [one for one in stopped if one >= worked > 0][:1] or stopped
     if failed or stopped:
         text = f"{daemon.value} {'failed' if failed else 'stopped'}"

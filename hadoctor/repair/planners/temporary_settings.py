@@ -153,7 +153,7 @@ def other_meaning(context: Context, cluster: ClusterState, site: Site) -> Repair
                 yield _by_hand(context, one, site, BEHAVIOUR, (expected,) if expected else ())
                 continue
             procedure = _by_hand(context, one, site, BEHAVIOUR, expected.lines or (SAME,))
-            # Advice about the configuration is no reason to stop a service.
+            # A service must not stop just to follow advice about the configuration.
             risky = expected.disruption > Disruption.RESTART or one.within(_FENCING)
             held = deliberate(one) or wrong(context, one, expected.touched)
             if not (risky or held or busy(context.world, cluster)):

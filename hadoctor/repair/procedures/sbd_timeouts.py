@@ -1,4 +1,4 @@
-"""Raises SBD's timeouts on all nodes. Whoever waits for a timeout gets more time before it grows,
+"""Raises SBD's timeouts on all nodes. The waits that depend on a timeout are raised first,
 so the cluster is safe after each step. Nothing is ever lowered."""
 
 from collections.abc import Iterator, Mapping

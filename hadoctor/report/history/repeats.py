@@ -36,7 +36,7 @@ class Series(NamedTuple):
 
 
 def series(history: History) -> list[Series]:
-    """In the order of their latest incidents. One sentence stands for a whole series, so its
+    """In the order of their latest incidents. One sentence describes a whole series, so its
     causes may differ only in measurements."""
     alike: dict[Hashable, list[int]] = {}
     for number, one in enumerate(history.incidents, 1):

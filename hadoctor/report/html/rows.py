@@ -22,7 +22,7 @@ class Row(NamedTuple):
     kind: str
     """The agent, or `group`, with the clone around it."""
     names: tuple[str, ...] = ()
-    """The ids of the clones that this row also stands for."""
+    """The ids of the clones that this row also represents."""
     heading: bool = False
     """A group: only its members have cells."""
     inner: bool = False

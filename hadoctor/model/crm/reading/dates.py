@@ -69,7 +69,7 @@ def _set(cursor: Cursor, made: Element, tag: str, names: tuple[str, ...], least:
 
 
 def _pair(cursor: Cursor, names: tuple[str, ...]) -> tuple[str, Value] | None:
-    """`name=value`, or the name alone, which stands for an empty value."""
+    """`name=value`, or the name alone, which means an empty value."""
     name, equals, value = cursor.text.partition("=")
     if name not in names or (equals and not value):
         return None

@@ -42,7 +42,7 @@ def set_score(element: Element, value: Value) -> None:
 
 
 def set_kind(cursor: Cursor, element: Element, value: Value) -> None:
-    """The kind of an order. A score stands for one: 0 is Optional, any other is Mandatory."""
+    """The kind of an order. A score implies one: 0 is Optional, any other is Mandatory."""
     score = number(value.text)
     if score is not None:
         kind: str | None = "Optional" if score == "0" else "Mandatory"

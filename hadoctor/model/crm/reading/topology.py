@@ -12,7 +12,7 @@ _ATTRIBUTE = re.compile(r"attr:([\w-]+)=([\w-]+)", re.IGNORECASE)
 _PATTERN = re.compile(r"pattern:(.+)", re.IGNORECASE)
 _NODE = re.compile(r"([^:]+):")
 _NO_TARGET = "@@"
-"""Stands for a target that is not written; whoever writes it gets the same."""
+"""Replaces an omitted target. Writing it out has the same effect."""
 
 
 class _Target(NamedTuple):

@@ -51,7 +51,7 @@ def _table(place: Place, pacemaker: Target) -> Mapping[str, Option]:
 
 
 def option(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> Option | None:
-    """The option that a name stands for, its own or an older one that still works. None: the release
+    """The option with this name, or with this older name if that still works. None: the release
     stores the name and ignores it."""
     found = _table(place, pacemaker).get(name)
     if found is None and place is Place.NODE and name.startswith("#health"):

@@ -70,7 +70,7 @@ def set_for_node(cib: Cib, name: Word, tag: str, new: Sequence[Pair]) -> None:
 
 
 def node(cib: Cib, name: Word) -> Element:
-    """Only the cluster knows the id of a node, so its name stands for it, as in crm text."""
+    """Only the cluster knows the id of a node, so its name is used instead, as in crm text."""
     nodes = cib.section("nodes")
     found = next((one for one in cib.scanned(nodes) if one.get("uname") == name.text), None)
     return found or cib.add(nodes, "node", name.at, {"id": name.text, "uname": name})
