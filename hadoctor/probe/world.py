@@ -174,6 +174,10 @@ class World(Protocol):
     def instant(self) -> bool:
         """Whether no answer has to be waited for. Threads then gain nothing, but cost memory."""
 
+    @property
+    def route(self) -> Any:
+        """The `Route` to a remote node, otherwise None. That type belongs to a later package."""
+
     def reads(self, paths: Sequence[str], size: int) -> tuple[bytes | Unknown, ...]:
         """Many small files in one request."""
 
@@ -193,6 +197,7 @@ class Direct:
     """The last methods of `World`, for all worlds without a network in between."""
 
     instant = False
+    route = None
 
     def listen(self, peers: list[str], ports: list[int], seconds: float) -> Capture | Unknown:
         return Unknown("packets can only be followed on a live node", Missing.NOT_GIVEN)

@@ -48,6 +48,7 @@ class Remote:
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
+        self.route = connection.route
         self._common: dict[str, Any] = {}
         words = {"corosync", "pacemaker", *vocabulary()}
         started = self._ask(tuple[bool, tuple[int, int]], "start", " ".join(words).encode())

@@ -26,11 +26,8 @@ class Outlook(NamedTuple):
 def outlook(before: bytes, after: bytes, world: World | None = None) -> Outlook | str:
     """The actions after the change; or why they are unknown. `world`: where the CIB is from, as only
     that node has its passwords."""
-    # Not `isinstance(world, Remote)`: a local diagnosis must not load the code that connects.
-    connection = getattr(world, "connection", None)
-    route = connection.route if connection else None
     try:
-        with Scheduler(LIMIT, route) as scheduler:
+        with Scheduler(LIMIT, world.route if world else None) as scheduler:
             _, transition = preview(scheduler, before, after, steps=1)
     except SchedulerError as error:
         return str(error)
