@@ -17,14 +17,15 @@ from hadoctor.probe.world import World
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.failed_before import unchanged_since_failed_start
 from hadoctor.repair.planners.access import executable
-from hadoctor.repair.planners.systemd import UnitState, forget_failure
+from hadoctor.repair.planners.systemd import RELOAD, UnitState, forget_failure
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.procedures.actions import unmask
 from hadoctor.repair.procedures.conf import started_with_a_copy
 from hadoctor.repair.procedures.script import rollout
+from hadoctor.repair.procedures.shell_commands import Writer
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.quiet_check import verdict
-from hadoctor.repair.rollout import Need, Require, Start
+from hadoctor.repair.rollout import Action, Execute, Need, Require, Start
 from hadoctor.repair.step import Disruption, Run, Step
 from hadoctor.thing import daemon
 
@@ -68,10 +69,12 @@ def start(
     cures = tuple(r for r in down if any(daemon(name) in r.finding.about for name in names))
     why = _against(context, stack, services, units) if services.systemd else _UNKNOWN
     if len(units) < len(names) or why:
-        procedure = _by_hand(context, names, units, cures, why or _UNKNOWN)
+        actions = tuple(_starting(site, names, units)) if why not in ("", _UNKNOWN) else ()
+        commands = (*_before_start(names, units, why), *Writer(site).all_of(actions))
+        procedure = _by_hand(context, names, commands, cures, why or _UNKNOWN)
         able = services.systemd and len(units) == len(names)
         safe = able and _safe_with_company(context, stack, services, units)
-        yield _with_company(procedure, units, site) if safe else procedure
+        yield _with_company(procedure, names, actions, site) if safe else procedure
         return
     if stack.corosync is None and site.peers and _outdated(log):
         yield context.procedure(
@@ -107,15 +110,19 @@ def _safe_with_company(
     return _against(rest, stack, services, free) in ("", _ARMS) and not _findings(rest, stack)
 
 
-def _with_company(procedure: Procedure, units: list[Service], site: Site) -> Procedure:
+def _starting(site: Site, names: list[str], units: list[Service]) -> Iterator[Action]:
+    if any(unit.drop_ins or unit.refused for unit in units):
+        yield Execute((site.own,), RELOAD, RELOAD)
+    yield from (unmask(site, unit.name) for unit in units if unit.state.startswith("masked"))
+    yield Start((site.own,), tuple(names))
+
+
+def _with_company(
+    procedure: Procedure, names: list[str], actions: tuple[Action, ...], site: Site
+) -> Procedure:
     """A rollout can see what the procedure leaves to a human: whether the other nodes run."""
-    names = tuple(one.name for one in units)
-    start = rollout(
-        site,
-        Require(Need.MEMBERS, tuple(sorted(site.peers)) if "corosync" in names else site.nodes),
-        *(unmask(site, one.name) for one in units if one.state == "masked"),
-        Start((site.own,), names),
-    )
+    members = tuple(sorted(site.peers)) if "corosync" in names else site.nodes
+    start = rollout(site, Require(Need.MEMBERS, members), *actions)
     return procedure._replace(rollouts=(start,) if start and site.peers else ())
 
 
@@ -198,19 +205,24 @@ def _findings(context: Context, stack: Stack) -> str:
     return ""
 
 
+def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[str]:
+    """Only for a human. hadoctor has checked the file, leaves a foreign corosync alone, and resets
+    every unit that it starts."""
+    if "corosync" in names:
+        yield "corosync -t"
+    if why == _FOREIGN:
+        yield "corosync-cfgtool -H"
+    failed = (unit.name for unit in units if unit.result == "start-limit-hit")
+    yield from (sh("systemctl reset-failed -- {}", name) for name in failed)
+
+
 def _by_hand(
-    context: Context, names: list[str], units: list[Service], cures: tuple[Reported, ...], why: str
+    context: Context,
+    names: list[str],
+    commands: tuple[str, ...],
+    cures: tuple[Reported, ...],
+    why: str,
 ) -> Procedure:
-    masked = [unit.name for unit in units if unit.state.startswith("masked")]
-    failed = [unit.name for unit in units if unit.result == "start-limit-hit"]
-    commands = [
-        *(["corosync -t"] if "corosync" in names else []),
-        *(["corosync-cfgtool -H"] if why == _FOREIGN else []),
-        *(["systemctl daemon-reload"] if any(u.drop_ins or u.refused for u in units) else []),
-        *(sh("systemctl unmask -- {}", name) for name in masked),
-        *(sh("systemctl reset-failed -- {}", name) for name in failed),
-        *([sh("systemctl start -- {}", names)] if why != _UNKNOWN else []),
-    ]
     status = "crm_mon --one-shot" if "pacemaker" in names else "corosync-quorumtool -s"
     # A node that starts alone may fence the others, so no line here is safe to paste unread.
     return context.procedure(
