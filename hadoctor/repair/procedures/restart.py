@@ -7,11 +7,11 @@ from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
 from hadoctor.repair.context import Context, Repairs, Script, repairs
-from hadoctor.repair.procedures.actions import emptied
+from hadoctor.repair.procedures.actions import all_stopped, emptied, in_turn
 from hadoctor.repair.procedures.on_nodes import remote
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Execute, Need, Require, WhileStopped
+from hadoctor.repair.rollout import Action, Execute, Need, Require, WhileStopped
 from hadoctor.repair.step import Argv
 
 
@@ -74,13 +74,18 @@ def _spared(running: RunningMap | Unknown, quorum: QuorumState | Unknown) -> boo
 
 @repairs("RUN016")
 def cut_off(context: Context, stack: Stack, site: Site) -> Repairs:
-    """No other node reaches this one, so a restart affects none of them."""
-    pacemaker = stack.pacemaker is not None
-    own = (site.own,)
+    """If no other node reaches this one, a restart affects none of them. But it may still be a
+    member through another link."""
+    own, member = (site.own,), site.complete and bool(site.peers)
+    actions: tuple[Action, ...] = Require(Need.OUTSIDE, own), WhileStopped(own, site.units)
+    if member:
+        restart = in_turn(site, own) if site.can_spare_a_node else all_stopped(site)
+        actions = Require(Need.MEMBERS, site.nodes), *restart
+    stops = stack.pacemaker is not None and not member
     yield context.procedure(
         "restart corosync on this node",
-        "it stops the services on this node" if pacemaker else "it stops corosync",
+        "it stops the services on this node" if stops else "it stops corosync",
         "First correct the addresses of this node in /etc/hosts or corosync.conf. Then:",
-        script(site, Require(Need.OUTSIDE, own), WhileStopped(own, site.units)).after_a_check(),
+        script(site, *actions).after_a_check(),
         "$ corosync-cfgtool -s",
     )
