@@ -36,4 +36,4 @@ def plan_on(
         found = plan_there(visit.route, report, alone.facts, targets, lambda one: one.code in codes)
     except LostError:
         return None
-    return by_urgency(found, alone.report, selected=selected)
+    return by_urgency(found, report, selected=selected)

@@ -25,10 +25,13 @@ def by_urgency(planned: Plan, report: Report, *, selected: bool = False) -> Plan
     asked for these, so none is postponed."""
     groups = [cause.findings for cause in report.causes]
     groups += ((one,) for one in report.findings if one.severity is Severity.INFO)
+    # The user has asked for an upgrade, so a choice that it outdates is no longer wanted.
+    outdated = {one.code for one in report.upgrade.preparations} if report.upgrade else set()
     ranks: dict[object, _Rank] = {}
     for place, group in enumerate(groups):
         waits = group[0].severity is Severity.INFO or not current(group)
         chosen = deliberate(group[0]) and (place > 0 or group[0].severity < Severity.ERROR)
+        chosen = chosen and group[0].code not in outdated
         for one in group:
             ranks.setdefault((one.code, one.finding.about), _Rank(waits, place, chosen))
     broken = any(not rank.waits for rank in ranks.values())
