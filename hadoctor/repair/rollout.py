@@ -67,10 +67,13 @@ class Install(NamedTuple):
     """For a new file."""
 
     @property
+    def keeps_text(self) -> bool:
+        return isinstance(self.content, Edited) and self.content.before == self.content.after
+
+    @property
     def only_compares(self) -> bool:
         """Whether it only requires that the nodes have this text."""
-        same = isinstance(self.content, Edited) and self.content.before == self.content.after
-        return same and not self.check
+        return self.keeps_text and not self.check
 
 
 class Reload(NamedTuple):

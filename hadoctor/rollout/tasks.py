@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from hadoctor.repair.rollout import (
     Action,
-    Edited,
     Execute,
     InMaintenance,
     Install,
@@ -62,7 +61,7 @@ def undoing(
         action = task.action
         waiting = files is not None and not files.activations
         if isinstance(action, Install):
-            if isinstance(action.content, Edited) and action.content.before == action.content.after:
+            if action.keeps_text:
                 continue
             if files is None or not waiting:
                 files = _Group([], [])

@@ -125,7 +125,7 @@ class Walk:
             files.put_back(*given)
         else:
             files.check(*given)
-            verb = "comparing" if action.only_compares else "installing"
+            verb = "comparing" if action.keeps_text else "installing"
             self._begin(task, f"{verb} {action.path} on {listed(action.nodes)}")
             files.put(*given)
 
