@@ -125,13 +125,18 @@ def levelled(site: Site, pacemaker: Pacemaker, files: Mapping[str, Sbd]) -> Iter
     """Gives all nodes the longest SBD_WATCHDOG_TIMEOUT that one of them has."""
     time = max(one.watchdog_timeout for one in files.values()) // 1000
     installs = (
-        Install((node,), one.source.name, Edited(one.source.data, _with(one, _WATCHDOG, time)))
+        Install((node,), _path(one), Edited(one.source.data, _with(one, _WATCHDOG, time)))
         for node, one in sorted(files.items())
         if one.watchdog_timeout != 1000 * time
     )
     yield Require(Need.MEMBERS, site.nodes)
     yield from _waiting_for(pacemaker, time, 0)
     yield from _restarted(site, pacemaker, *installs)
+
+
+def _path(sbd: Sbd) -> str:
+    """In the diagnosis of several nodes, the name of a file begins with that of its node."""
+    return sbd.source.name.rpartition(":")[2]
 
 
 def _restarted(site: Site, pacemaker: Pacemaker, *files: Install) -> tuple[Action, ...]:
