@@ -8,7 +8,7 @@ from typing import NamedTuple
 from hadoctor.distribute.plan import Proposal
 from hadoctor.distribute.transfer import Transfer
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.procedure import Procedure, Turn
+from hadoctor.repair.procedure import Procedure, Turn, conditional
 from hadoctor.repair.rollout import Rollout
 from hadoctor.repair.step import Disruption, Repair, Run, Symptom
 from hadoctor.rollout.preview import Preview
@@ -103,8 +103,15 @@ def _job(
             title = procedure.deed or procedure.title
             return Job(title, rollout, "", procedure.cures, seen.lines, seen.stops_cluster)
         if seen.applies or not procedure.lines:
-            return procedure._replace(why="; ".join(seen.objections), rollouts=())
+            return _unsafe(procedure, seen.objections)
     return procedure._replace(rollouts=())
+
+
+def _unsafe(procedure: Procedure, objections: Sequence[str]) -> Procedure:
+    """What stops hadoctor is as dangerous for a human who pastes the commands."""
+    first = ["First resolve the reason above. Only then:"] if procedure.lines else []
+    lines = (*first, *conditional(procedure.lines))
+    return procedure._replace(why="; ".join(objections), lines=lines, rollouts=())
 
 
 def _covered(procedure: Procedure, jobs: Sequence[Job]) -> bool:
