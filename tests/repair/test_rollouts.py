@@ -19,12 +19,12 @@ from hadoctor.repair.procedures.new_conf import PATH, Change
 from hadoctor.repair.procedures.sbd_timeouts import levelled
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Copied, Edited, Execute, Install, SetProperty, flattened
+from hadoctor.repair.rollout import Copied, Edited, Execute, Install, Need, SetProperty, flattened
 from hadoctor.repair.step import Disruption
 from hadoctor.report.rollout import steps
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT, DEFAULTS
-from tests.probe.worlds import CONF, world
+from tests.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import planned
 from .planning import planned as recorded
@@ -167,11 +167,12 @@ def test_not_on_a_disk_that_may_belong_to_others(disk) -> None:
 
 def test_the_shorter_watchdog_timeout_is_raised() -> None:
     texts = {"n1": b"SBD_WATCHDOG_TIMEOUT='20'\n", "n2": b"", "n3": b"SBD_WATCHDOG_TIMEOUT=20\n"}
-    files = {node: read(Source(SBD, text)) for node, text in texts.items()}
+    files = {node: read(Source(f"{node}:{SBD}", text)) for node, text in texts.items()}
     cib = b"<cib><configuration><crm_config/></configuration></cib>"
     pacemaker = cib_subject(Source("cib.xml", cib), "cib", DEFAULTS).facts.get(Pacemaker)
     _, file, restart = levelled(SITE._replace(tied=True), pacemaker, files)
     assert (file.nodes, file.content.after, restart.node) == (("n2",), texts["n3"], "n2")
+    assert file.path == SBD
 
 
 @pytest.mark.parametrize(
@@ -184,6 +185,15 @@ def test_a_file_that_is_not_in_effect(old, new, content) -> None:
     ((rollout,),) = (one.rollouts for one in made.procedures if one.title.startswith("decide"))
     (file,) = (one for one in rollout.actions if isinstance(one, Install))
     assert isinstance(file.content, content)
+
+
+@pytest.mark.parametrize(("other", "need"), [("joined", Need.MEMBERS), ("left", Need.OUTSIDE)])
+def test_a_node_with_a_dead_address_may_be_a_member_through_another_link(other, need) -> None:
+    keys = {"runtime.members.1.ip": "r(0) ip(127.0.1.1)", "runtime.members.2.status": other}
+    facts = RunningMap(RUNNING | keys), Stack((Process("corosync", 7),))
+    found = planned(world(), *facts, addresses=ADDRESSES)
+    (restart,) = (one for one in found.procedures if one.title == "restart corosync on this node")
+    assert restart.rollouts[0].actions[0].need is need
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.finding import Finding, Reported, Severity
+from hadoctor.engine.outcome import Change, Upgrade
+from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair import urgency
 from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.plan import Plan
@@ -76,6 +77,16 @@ def test_a_choice_comes_after_an_oversight() -> None:
     made = Plan((), (procedure(choice),))
     assert "$ true" not in text(by_urgency(made, (oversight, choice)))
     assert "$ true" in text(by_urgency(made, (choice,)))
+
+
+def test_a_choice_does_not_wait_if_it_must_change_for_an_upgrade() -> None:
+    old = reported("TOT001", Severity.WARNING)
+    fix = Fix("switch", (Edit(old.finding.at, "knet"),), Applicability.UNSAFE)
+    change = Change(old._replace(finding=old.finding._replace(fix=fix)), before=True)
+    made, today = Plan((), (procedure(old),)), with_causes(old)
+    target = today._replace(upgrade=Upgrade("debian13", (change,), (), (), False, 0))
+    turns = [urgency.by_urgency(made, one).procedures[0].turn for one in (today, target)]
+    assert turns == [Turn.LATER, Turn.AFTER]
 
 
 def test_a_cluster_without_encryption_gets_no_steps() -> None:
