@@ -11,6 +11,7 @@ from . import persistent
 from .codes import group, only_with_all
 from .fingerprint import changes
 from .fixtures import lab
+from .mending import Fixed
 from .node import CHECKOUT
 from .polling import until
 from .repairs import FILES, FULL
@@ -42,6 +43,8 @@ def same(node, code, notes=()):
         faulty.update(node.fingerprint())
         return both_ways(node, code)
 
+    # A fault may take a while to appear, like the rules of firewalld after its start.
+    until(lambda: Fixed(node, "--dry-run", "-v").planned, lambda planned: group(code) in planned)
     found = until(attempt, lambda one: one["results"])
     assert found["remote"] == found["direct"]
     assert (found["bypassed"], found["broken"]) == ([], [])
