@@ -53,6 +53,8 @@ def _edit(change: str) -> str:
 
 _RELOAD = "corosync-cfgtool -R"
 _PORT = "s/^totem {/&\\n interface {\\n  linknumber: 0\\n  mcastport: 5600\\n }/"
+OTHER_PORT = _edit(_PORT)
+"""With two links, one node after the other can restart for it."""
 CASES = (
     *_on_n1(
         faults.FILES,
@@ -86,7 +88,7 @@ CASES = (
     _started_with("starts-with-another-cipher", "n2", _edit("s/aes256/aes128/")),
     _started_with("starts-with-another-key", "n2", "corosync-keygen"),
     _started_with("third-starts-with-another-key", "n3", "corosync-keygen", nodes=3),
-    _started_with("third-starts-with-another-port", "n3", _edit(_PORT), nodes=3),
+    _started_with("third-starts-with-another-port", "n3", OTHER_PORT, nodes=3),
     _started_with("masked", "n2", "systemctl mask pacemaker"),
     _started_with("none-starts-with-the-file", "n1 n2", _edit("s/: knet/: udpu/"), links=1),
     _started_with("none-has-a-key", "n1 n2", f"rm {KEY}"),
@@ -95,7 +97,7 @@ CASES = (
     _everywhere("misspelt-everywhere", _edit("s/two_node:/two_nodes:/")),
     _everywhere("weak-key", f"head -c 256 /dev/zero > {KEY}", _RELOAD),
     _everywhere("not-reloaded", _edit("s/token: 1000/token: 3000/")),
-    _everywhere("port-needs-a-restart", _edit(_PORT), _RELOAD),
+    _everywhere("port-needs-a-restart", OTHER_PORT, _RELOAD),
 )
 
 
@@ -122,6 +124,10 @@ class Repaired(NamedTuple):
         steps = self.report["cluster_repair"]["steps"]
         return any(one["preview"] or one["disruption"] == "failover" for one in steps)
 
+    @property
+    def states(self) -> list[str]:
+        return [one["state"] for one in self.report["cluster_repair"]["results"]]
+
 
 def repair(cluster: Cluster, *options: str) -> Repaired:
     booted = {node.name: node.pid for node in cluster.nodes}
@@ -129,11 +135,21 @@ def repair(cluster: Cluster, *options: str) -> Repaired:
         ran = cluster.desk.hadoctor(
             "diagnose", "--on", "n1", "--fix-cluster", "--format", "json", *options, timeout=LIMIT
         )
+    print(ran.err)
     assert ran.out, ran
     report = json.loads(ran.out)
+    print(*(f"{one['code']} {one['message']}" for one in report["findings"]), sep="\n")
+    print(report["cluster_repair"]["by_hand"])
     VALIDATOR.validate(report)
     fenced = [node.name for node in cluster.nodes if node.pid != booted[node.name]]
     return Repaired(ran, report, fenced, outages)
+
+
+def undo(cluster: Cluster, *options: str) -> Result:
+    """Of the latest repair."""
+    ran = cluster.desk.hadoctor("undo", "--on", "n1", "--yes", *options, timeout=LIMIT)
+    print(ran.out, ran.err)
+    return ran
 
 
 @contextmanager

@@ -5,7 +5,7 @@ from __future__ import annotations
 from tests.extent import only_with_all
 
 from .fixtures import lab
-from .from_outside import harmless, repair
+from .from_outside import EVERYTHING_ALLOWED, PLAN, harmless, repair
 from .lab import Lab
 
 __all__ = ["lab"]
@@ -27,7 +27,17 @@ def test_a_dropped_agent_is_replaced_only_if_it_may_restart(lab: Lab) -> None:
 
         done = repair(cluster, *FOR_SLES_16, "failover")
         harmless(done)
-        states = [one["state"] for one in done.report["cluster_repair"]["results"]]
-        assert (states, done.report["upgrade"]["changes"]) == (["kept"], []), done.ran.err
+        assert (done.states, done.report["upgrade"]["changes"]) == (["kept"], []), done.ran.err
         assert 'type="IPaddr2"' in n1.run("crm_resource", "-r", "vip", "--query-xml").out
         cluster.wait_sound(60)
+
+
+@only_with_all
+def test_the_transport_is_changed_on_all_nodes(lab: Lab) -> None:
+    with lab.cluster(**{**PLAN, "transport": "udpu", "links": 1}) as cluster:
+        done = repair(cluster, "--target", "debian13", *EVERYTHING_ALLOWED)
+        harmless(done)
+        assert (done.states[:1], done.report["upgrade"]["changes"]) == (["done"], [])
+        cluster.wait_sound(60)
+        for node in cluster.nodes:
+            assert "transport knet" in node.run("corosync-cfgtool", "-s").out

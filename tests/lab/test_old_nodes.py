@@ -12,6 +12,7 @@ from tests.stacks.stack import HOST
 from .codes import only_with_all
 from .faults import CONF, KEY
 from .fixtures import lab
+from .from_outside import OTHER_PORT, PLAN, harmless, healthy, repair, undo
 from .node import CHECKOUT
 from .polling import until
 
@@ -140,6 +141,32 @@ def test_an_unfinished_rollout_is_mentioned_listed_and_undone(cluster):
     undone = desk.hadoctor("undo", "--on", "n1", "--yes", timeout=180)
     assert (undone.code, undone.out.splitlines()[-1]) == (0, "undone: raise the token"), undone
     assert [node.read(CONF) for node in cluster.nodes] == [before, before]
+
+
+@only_with_all
+def test_procedures_and_their_undo(lab):
+    if lab.stack != HOST:
+        pytest.skip("Python 3.6 is built for the machine's libraries")
+    with lab.cluster(**PLAN) as cluster:
+        for node in cluster.nodes:
+            # The fence agent is not written for 3.6.
+            node.sh('sed -i "1s/python3/$(readlink /usr/bin/python3)/" /usr/sbin/fence_lab')
+            node.run("ln", "-sf", old_python.needed(), "/usr/bin/python3", check=True)
+            node.sh(f"head -c 256 /dev/zero > {KEY}", check=True)
+        cluster["n1"].run("corosync-cfgtool", "-R", check=True)
+        weak = cluster["n1"].read(KEY)
+        for node in cluster.nodes:
+            node.sh(OTHER_PORT, check=True)
+
+        done = repair(cluster, "--yes", "--allow", "restart")
+        harmless(done)
+        healthy(cluster, done)
+        assert done.states == ["done", "done"]
+        assert "stopping pacemaker and corosync on n2" in done.ran.err
+        (key,) = (one for one in done.report["cluster_repair"]["results"] if "key" in one["title"])
+        assert undo(cluster, key["id"]).code == 0
+        assert [node.read(KEY) for node in cluster.nodes] == [weak, weak]
+        cluster.wait_sound(60)
 
 
 @only_with_all
