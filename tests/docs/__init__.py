@@ -1,8 +1,8 @@
 """Keeps the README and the manual true.
 
-`pages` finds their commands, and `words` asks the real parser about them. `session` runs them among
-the files of `examples`; those that need a cluster are typed by tests/lab/test_manual.py, and
-`elsewhere` lists the rest.
+`pages` finds their commands, `words` asks the real parser about them, and `sorting` says where they
+run. `session` runs most among the files of `examples`. Those that need a cluster are typed by
+tests/lab/test_manual.py, which ignores the numbers in their output. `elsewhere` lists the rest.
 
 Commands are the lines of `sh` blocks, lines after a `$ ` prompt, `hadoctor …` in the text or in YAML,
 and Python that begins with `import hadoctor`. Output after a prompt must be the real one; … stands

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import glob
 import re
 from collections.abc import Iterator
+from fnmatch import fnmatchcase
 from functools import cache
 from pathlib import Path
 from typing import NamedTuple
@@ -130,5 +132,5 @@ def _command(match: re.Match[str]) -> Command:
 
 def shows(shown: str, printed: str) -> bool:
     """Whether a page shows this output. Spaces and line breaks do not count."""
-    parts = (re.escape("".join(part.split())) for part in shown.split("…"))
-    return re.fullmatch(".*?".join(parts), "".join(printed.split())) is not None
+    pattern = glob.escape("".join(shown.split())).replace("…", "*")
+    return fnmatchcase("".join(printed.split()), pattern)

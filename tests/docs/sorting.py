@@ -30,6 +30,6 @@ def is_incomplete(line: str) -> bool:
 
 def for_the_lab(block: Block) -> bool:
     """People copy from sh blocks, so those must say it themselves."""
-    if block.marked or block.kind in ("sh", "hidden"):
+    if block.marked or block.kind == "sh":
         return block.marked
     return any(needs_cluster(one.text) for one in block.commands)

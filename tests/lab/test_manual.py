@@ -1,6 +1,6 @@
 """The commands of the manual that need a cluster, typed on a terminal; see tests/docs.
 
-A block is typed on n1, or at the desk if it names nodes with --on. Each question gets a yes. Before
+A block is typed on n1, or at the desk if all its commands have --on. Each question gets a yes. Before
 a repair something is broken, and before an undo something is repaired.
 """
 
@@ -17,7 +17,7 @@ from tests.docs.examples import provide
 from tests.docs.failures import failures
 from tests.docs.pages import PAGES, Block, Command, shows
 from tests.docs.sorting import for_the_lab, runnable
-from tests.docs.words import calls, needs_cluster, parsed, parts
+from tests.docs.words import calls, parsed, parts
 from tests.extent import EVERYTHING
 
 from .by_hand import LIMIT, install
@@ -28,6 +28,7 @@ from .inside import ENVIRONMENT
 from .lab import Lab
 from .node import Node
 from .plan import FLOATING
+from .test_remote import wait_for_sshd
 
 __all__ = ["lab"]
 FOLDER = "/root/manual"
@@ -67,6 +68,7 @@ def cluster(lab: Lab) -> Cluster:
     shown = found["n1"].sh("crm configure show", check=True, timeout=LIMIT).out
     for node in (*found.nodes, found.desk):
         node.write(CHANGED, shown.replace(FLOATING, "10.10.0.101"))
+    wait_for_sshd(found.nodes)
     return found
 
 
@@ -84,14 +86,14 @@ def on_a_terminal(node: Node, command: Command) -> str:
     return screen
 
 
-def is_sound(cluster: Cluster) -> bool:
+def keys_are_right(cluster: Cluster) -> bool:
     return all(node.run("stat", "-c", "%a", KEY).out == "400\n" for node in cluster.nodes)
 
 
 def type_in(cluster: Cluster, node: Node, command: Command) -> None:
     arguments = next(calls(command.text), [])
     given = parsed(arguments) if arguments else {}
-    everywhere = given.keys() & {"all_", "on"}
+    everywhere = bool(given.keys() & {"all_", "on"})
     repairs = arguments[:1] == ["diagnose"] and given.keys() & {"fix", "fix_cluster"}
     undoes = arguments[:1] == ["undo"]
     if repairs and everywhere:
@@ -100,14 +102,13 @@ def type_in(cluster: Cluster, node: Node, command: Command) -> None:
         cluster["n1"].run("chmod", "644", KEY, check=True)
     try:
         if undoes:
-            command = command._replace(
-                text=re.sub(r"\S*\bID\b", repaired(cluster, everywhere), command.text)
-            )
+            identity = "n1:" * everywhere + repaired(cluster)
+            command = command._replace(text=re.sub(r"\S*\bID\b", identity, command.text))
         screen = on_a_terminal(node, command)
         if undoes:
-            assert is_sound(cluster) == ("list_" in given), screen
+            assert keys_are_right(cluster) == ("list_" in given), screen
         elif repairs and "select" not in given:
-            assert is_sound(cluster) != ("dry_run" in given), screen
+            assert keys_are_right(cluster) != ("dry_run" in given), screen
     finally:
         if repairs or undoes:
             for one in cluster.nodes:
@@ -116,22 +117,18 @@ def type_in(cluster: Cluster, node: Node, command: Command) -> None:
         assert shows(re.sub(r"\d[\d.]*", "…", command.shown), screen), f"it prints:\n{screen}"
 
 
-def repaired(cluster: Cluster, everywhere: object) -> str:
+def repaired(cluster: Cluster) -> str:
     """The ID of a new repair."""
     one = cluster["n1"]
     one.hadoctor("diagnose", "--fix", "--yes", "--select", "SEC003", timeout=LIMIT)
-    assert is_sound(cluster)
-    identity = one.hadoctor("undo", "--list").out.splitlines()[-1].split()[0]
-    return f"n1:{identity}" if everywhere else identity
+    assert keys_are_right(cluster)
+    return one.hadoctor("undo", "--list").out.splitlines()[-1].split()[0]
 
 
 @pytest.mark.parametrize("block", chosen(), ids=str)
 def test_it_works_as_written(cluster: Cluster, block: Block, tmp_path: Path) -> None:
     lines = [command.text for command in block.commands]
-    asked = [parsed(arguments) for line in lines for arguments in calls(line)]
-    outside = any("on" in one for one in asked) and not any(
-        needs_cluster(line) and "--on" not in line for line in lines
-    )
+    outside = all("--on " in line for line in lines)
     node = cluster.desk if outside else cluster["n1"]
     provide(" ".join(lines), tmp_path)
     node.sh(
