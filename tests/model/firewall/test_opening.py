@@ -159,6 +159,7 @@ CLOSED = {
 }
 
 
+@pytest.mark.real
 @pytest.mark.parametrize("tool", sorted(CLOSED))
 @pytest.mark.parametrize(
     "sent",
