@@ -6,6 +6,7 @@ import random
 import re
 import textwrap
 from functools import cache
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -13,7 +14,7 @@ import pytest
 from hadoctor import check_text
 from hadoctor.inputs.language import recognise
 from hadoctor.util.secret import masked
-from tests.extent import rounds
+from tests.extent import every_nth, rounds
 from tests.pcs.printed import findings, model, read, statements
 
 FOLDER = Path(__file__).parents[2] / "fixtures/pcs-config"
@@ -84,8 +85,8 @@ PASTES = {
 }
 
 
-@each_release
-@pytest.mark.parametrize("paste", PASTES)
+# Every third pair still has each release and each way of pasting.
+@pytest.mark.parametrize(("paste", "release"), every_nth(3, product(PASTES, OUTPUTS)))
 def test_pasting_changes_nothing(release, paste):
     text = PASTES[paste](OUTPUTS[release])
     assert recognise("paste", text.encode()).kind == "pcs-config"

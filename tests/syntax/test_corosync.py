@@ -16,6 +16,7 @@ from hadoctor.syntax.grammar import parser
 from hadoctor.syntax.grammar import tokens as tokenize
 from hadoctor.syntax.tree import Comment, Document, Junk, Kind, Node, Pair, Section
 from hadoctor.target import DEFAULT, TARGETS, Target
+from tests.extent import rounds
 
 GRAMMAR = parser("corosync")
 PARTS = [b"totem", b"node", b"{", b"}", b":", b"#", b" ", b"\t", b"\n", b"\r", b"\0", b"\xa0", b"a"]
@@ -210,19 +211,22 @@ def test_name_on_the_line_above_the_brace() -> None:
     assert document.root.children[1].name == "totem"
 
 
+MANY = rounds(50_000, with_all=200_000)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "data",
     [
         b"{" * 1_000_000,
-        b"{\n" * 200_000,
-        b"}\n" * 200_000,
-        b"a {\n" * 200_000 + b"}\n" * 200_000,
+        b"{\n" * MANY,
+        b"}\n" * MANY,
+        b"a {\n" * MANY + b"}\n" * MANY,
         b"#" * 1_000_000,
         b"k: v " * 200_000,
         b"\0" * 1_000_000,
         b"\r" * 1_000_000,
-        b"k: v\n" * 200_000,
+        b"k: v\n" * MANY,
     ],
     ids=range(9),
 )
