@@ -52,11 +52,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path)
     parser.add_argument("--release", type=int, default=1, help="the number after the version")
+    parser.add_argument("--stage", type=Path, help="a new folder to keep the packages' contents in")
     options = parser.parse_args()
     os.umask(0o022)
     options.folder.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory() as stage:
-        build(options.folder.resolve(), Path(stage), options.release)
+    with tempfile.TemporaryDirectory() as temporary:
+        build(options.folder.resolve(), options.stage or Path(temporary), options.release)
 
 
 main()

@@ -1,7 +1,8 @@
-"""The wheel contains grammars and rules, and works outside the checkout."""
+"""What pip installs from the wheel and from a git URL is complete, and works outside the checkout."""
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 import sys
 import venv
@@ -9,6 +10,12 @@ import zipfile
 from pathlib import Path
 
 import pytest
+
+from tests.cli import here
+from tests.packages.built import origin
+from tests.packages.questions import assert_answered, script
+
+__all__ = ["origin"]
 
 pytestmark = pytest.mark.real
 
@@ -19,7 +26,7 @@ def run(*command: str | Path, cwd: Path) -> str:
     done = subprocess.run(
         list(map(str, command)), cwd=cwd, capture_output=True, text=True, timeout=600
     )
-    assert done.returncode in (0, 1), done.stderr
+    assert done.returncode == 0, done.stderr
     return done.stdout
 
 
@@ -27,7 +34,8 @@ def run(*command: str | Path, cwd: Path) -> str:
 def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("dist")
     # Built from the sdist: a file missing there would be missing from the wheel, too.
-    run(sys.executable, "-m", "build", "--outdir", folder, ROOT, cwd=folder)
+    # The git URL shows that it also builds in isolation.
+    run(sys.executable, "-m", "build", "--no-isolation", "--outdir", folder, ROOT, cwd=folder)
     (built,) = folder.glob("*.whl")
     return built
 
@@ -44,12 +52,34 @@ def test_wheel_has_grammars_and_rules(wheel: Path) -> None:
     assert not any(name.startswith(("tests", "rules/", "grammars/")) for name in names)
 
 
-def test_wheel_runs_in_a_clean_environment(wheel: Path, tmp_path: Path) -> None:
-    venv.create(tmp_path / "env", with_pip=True)
-    python = tmp_path / "env" / "bin" / "python"
-    run(python, "-m", "pip", "install", "--quiet", wheel, cwd=tmp_path)
-    hadoctor = tmp_path / "env" / "bin" / "hadoctor"
-    here = run(sys.executable, "-m", "hadoctor", "rule", "--all", cwd=ROOT)
-    assert run(hadoctor, "rule", "--all", cwd=tmp_path) == here
-    found = run(hadoctor, "check", ROOT / "fixtures" / "tutorial", cwd=tmp_path)
-    assert "TOT001" in found
+@pytest.fixture(scope="module")
+def environment(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Empty at first. The libraries that one form has installed stay for the other."""
+    folder = tmp_path_factory.mktemp("environment")
+    venv.create(folder, symlinks=True)
+    return folder
+
+
+@pytest.mark.parametrize("form", ["wheel", "git URL"])
+def test_pip_installs_it(
+    form: str,
+    environment: Path,
+    tmp_path: Path,
+    request: pytest.FixtureRequest,
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    # Otherwise each command would compile hadoctor again.
+    monkeypatch.delenv("PYTHONDONTWRITEBYTECODE", raising=False)
+    monkeypatch.delenv("PYTHONPATH", raising=False)
+    get, hadoctor = request.getfixturevalue, environment / "bin/hadoctor"
+    source = get("wheel") if form == "wheel" else f"git+{get('origin').as_uri()}"
+    # Removes the other form, much faster than pip would.
+    hadoctor.unlink(missing_ok=True)
+    for folder in list(environment.glob("lib/*/site-packages/hadoctor*")):
+        shutil.rmtree(folder)
+    pip = (sys.executable, "-m", "pip", "--python", environment / "bin/python")
+    run(*pip, "install", "--quiet", source, cwd=tmp_path)
+    listed = here.hadoctor("rule", "--all", cwd=tmp_path).stdout
+    assert run(hadoctor, "rule", "--all", cwd=tmp_path) == listed
+    run("sh", "-c", script(hadoctor, tmp_path), cwd=tmp_path)
+    assert_answered(tmp_path)

@@ -11,7 +11,11 @@ from pathlib import Path
 import pytest
 
 from tests.daemon.fixtures import CORPUS
+from tests.extent import EVERYTHING, further
+from tests.packages.built import origin
 from tests.rules.fleets import conf
+
+__all__ = ["origin"]
 
 pytestmark = pytest.mark.real
 
@@ -54,31 +58,6 @@ def git(*command: str, cwd: Path, code: int = 0) -> str:
     return run("git", *identity, *command, cwd=cwd, code=code)
 
 
-@pytest.fixture(scope="module")
-def hooks(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The checkout as a separate repository, including uncommitted changes."""
-    copy = tmp_path_factory.mktemp("hadoctor")
-    names = run(
-        "git", "ls-files", "--cached", "--others", "--exclude-standard", "-z", cwd=ROOT
-    ).split("\0")
-    for name in filter(None, names):
-        if (ROOT / name).is_file() and name.split("/")[0] in (
-            "hadoctor",
-            "rules",
-            "grammars",
-            "pyproject.toml",
-            "README.md",
-            "LICENSE",
-            ".pre-commit-hooks.yaml",
-        ):
-            (copy / name).parent.mkdir(parents=True, exist_ok=True)
-            (copy / name).write_bytes((ROOT / name).read_bytes())
-    git("init", "--quiet", cwd=copy)
-    git("add", "--all", cwd=copy)
-    git("commit", "--quiet", "--message", "x", cwd=copy)
-    return copy
-
-
 def repository(folder: Path, configuration: str) -> None:
     """Three correct clusters and files that only look like configurations, committed with the hook."""
     files = {".pre-commit-config.yaml": configuration, **OTHER_FILES}
@@ -118,7 +97,7 @@ def test_every_commit_checks_all_clusters(tmp_path: Path) -> None:
     change(tmp_path / ".pre-commit-config.yaml", "--pre-commit", "--pre-commit --full")
     git("commit", "--all", "--no-verify", "--message", "x", cwd=tmp_path)
     (tmp_path / "untracked.crm").write_text("primitive\n")
-    for name in ("db/cluster.crm", "web/corosync.conf", "README.md"):
+    for name in ("README.md", *further("db/cluster.crm", "web/corosync.conf")):
         (tmp_path / name).write_text((tmp_path / name).read_text() + "# reviewed\n")
         assert findings(git("commit", "--message", "x", name, cwd=tmp_path, code=1)) == expected
 
@@ -131,8 +110,12 @@ def test_nothing_to_check_passes(tmp_path: Path) -> None:
     assert "a template" in run("hadoctor", "check", "--pre-commit", cwd=tmp_path)
 
 
-def test_hooks_from_the_repository(hooks: Path, tmp_path: Path) -> None:
-    repository(tmp_path, FROM_REPOSITORY.replace("/path/to/hadoctor", str(hooks)))
+def test_hooks_from_the_repository(origin: Path, tmp_path: Path) -> None:
+    configuration = FROM_REPOSITORY.replace("/path/to/hadoctor", str(origin))
+    if not EVERYTHING:
+        # pre-commit would let pip install a clone, which tests/test_packaging.py does too.
+        configuration = re.sub(r"(?m)^( +)- id: .*", r"\g<0>\n\1  language: system", configuration)
+    repository(tmp_path, configuration)
     for name in ("db/cluster.crm", "web/corosync.conf"):
         change(tmp_path / name, "\n", "\n\n")
     git("commit", "--all", "--message", "halves of two clusters", cwd=tmp_path)
@@ -154,5 +137,5 @@ def test_hooks_from_the_repository(hooks: Path, tmp_path: Path) -> None:
     assert "'nicc'" not in run("hadoctor", "check", "--pre-commit", cwd=tmp_path, code=1)
 
     run(*PRE_COMMIT, "autoupdate", cwd=tmp_path)
-    pinned = git("rev-parse", "HEAD", cwd=hooks).strip()
+    pinned = git("rev-parse", "HEAD", cwd=origin).strip()
     assert f"rev: {pinned}" in (tmp_path / ".pre-commit-config.yaml").read_text()

@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 
+from tests.extent import further
 from tests.packages.built import dist
 
 from .faults import KEY
@@ -34,7 +35,8 @@ TIMER_EXPIRES = r"""set -e; cd /; timer=$(pgrep -f 'repair[.]unattended')
 """Runs the timer's own command without its two minutes of waiting."""
 
 
-@pytest.mark.parametrize("form", FORMS)
+# tests/packages installs the .deb too. The zip is the harder case, as the timer must run from it.
+@pytest.mark.parametrize("form", ["pyz", *further("deb")])
 def test_from_installation_to_removal(form, lab, dist):
     install, program, remove = FORMS[form]
     with lab.cluster(ssh=True) as cluster:

@@ -5,14 +5,17 @@ import os
 import shutil
 import subprocess
 import sys
+import sysconfig
 
 import pytest
 
+from tests.cli import here
 from tests.cli.test_site_rules import FILE, RULE
+from tests.extent import EVERYTHING
 from tests.required import require
 from tests.stacks.stack import CHECKOUT
 
-from .built import build
+from .questions import assert_answered, script
 
 pytestmark = pytest.mark.real
 
@@ -35,35 +38,52 @@ MANAGERS = {
 }
 
 
-def isolated(script, folder):
+def isolated(commands, folder):
     require(None if os.geteuid() == 0 else "needs root")
-    command = ["unshare", "--mount", "--net", "sh", "-exc", script]
+    command = ["unshare", "--mount", "--net", "sh", "-exc", commands]
     done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
 
-@pytest.fixture(scope="module")
-def newer(tmp_path_factory):
-    return build(tmp_path_factory.mktemp("newer"), "--release", "2")
+def older(kind, stage, folder):
+    """A package to upgrade from, with the same scripts, and a module that has since been removed.
+    Only with LAB=all does it have all other files too, which then are compiled twice."""
+    trees = ("lib", "html", "doc")
+    left_out = shutil.ignore_patterns("downloads", *(() if EVERYTHING else trees))
+    shutil.copytree(stage, folder, ignore=left_out)
+    for tree in trees:
+        (folder / tree / "removed").mkdir(parents=True)
+        (folder / tree / "removed/module.py").touch()
+    nfpm = f"{sysconfig.get_path('scripts')}/nfpm"
+    subprocess.run(
+        [nfpm, "package", "--config", CHECKOUT / "packaging/nfpm.yaml", "--packager", kind],
+        cwd=folder,
+        env={"VERSION": "0.1.0", "RELEASE": "1", "PACKAGER": "hadoctor"},
+        check=True,
+    )
+    return folder
 
 
 @pytest.mark.parametrize("kind", MANAGERS)
-def test_install_upgrade_remove(kind, dist, newer, tmp_path):
+def test_install_upgrade_remove(kind, dist, tmp_path):
     install, remove = MANAGERS[kind]
     require(None if shutil.which(install.split()[0]) else f"no package manager for .{kind}")
     isolated(
         f"""{OVERLAYS}
-        {install} {dist}/*.{kind}
+        {install} {older(kind, dist.parent / "stage", tmp_path / "older")}/*.{kind}
+        test -d /usr/lib/hadoctor/removed/__pycache__
         mkdir /var/lib/hadoctor; cp -r {JOURNAL} {REPAIRS}
         sed -i 's/"kept"/"undone"/' {REPAIRS}/*/entry.json
-        {install} {newer}/*.{kind}
+        {install} {dist}/*.{kind}
+        test ! -e /usr/lib/hadoctor/removed
         test -d {REPAIRS}
         test $(find /usr/lib/hadoctor -name '*.py' | wc -l) = $(find /usr/lib/hadoctor -name '*.pyc' | wc -l)
         test -z "$(find /usr/lib/hadoctor ! -user root -o -perm /022 -o ! -perm -004)"
         echo 'raise SystemExit(9)' > json.py
         PYTHONPATH=. /usr/bin/hadoctor check --exit-zero --format sarif {EXAMPLE} > sarif
         test -s /usr/share/hadoctor/rules/TOT001.html
+        {script("/usr/bin/hadoctor", tmp_path)}
         {remove} hadoctor
         find layers -path 'layers/usr/*' -type f -o -name '*hadoctor*' ! -type c > left
         """,
@@ -72,6 +92,7 @@ def test_install_upgrade_remove(kind, dist, newer, tmp_path):
     rules = json.loads((tmp_path / "sarif").read_text())["runs"][0]["tool"]["driver"]["rules"]
     assert "file:///usr/share/hadoctor/rules/TOT001.html" in [one["helpUri"] for one in rules]
     assert (tmp_path / "left").read_text() == ""
+    assert_answered(tmp_path)
 
 
 def test_removal_keeps_what_can_still_be_undone(tmp_path):
@@ -107,9 +128,13 @@ def test_the_zip_answers_like_the_checkout_without_a_writable_disk(arguments, di
         {sys.executable} -I -S ./hadoctor.pyz {arguments}""",
         dist,
     )
-    assert zipped == isolated(
-        f"PYTHONPATH={CHECKOUT} {sys.executable} -m hadoctor {arguments}", dist
-    )
+    expected = here.hadoctor(*arguments.split(), cwd=dist)
+    assert (0, zipped) == (expected.returncode, expected.stdout)
+
+
+def test_the_zip_answers_the_five_questions(dist, tmp_path):
+    isolated(script(f"{sys.executable} -I -S {dist}/hadoctor.pyz", tmp_path), tmp_path)
+    assert_answered(tmp_path)
 
 
 def test_the_zip_shows_a_page_on_a_terminal(dist):

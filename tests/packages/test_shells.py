@@ -4,13 +4,16 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 
 import pexpect
 import pytest
 
 from hadoctor.cli import COMMANDS
 from hadoctor.cli.guide import GUIDES
+from tests.extent import only_with_all
 from tests.required import require
+from tests.stacks.stack import CHECKOUT
 
 pytestmark = pytest.mark.real
 
@@ -80,3 +83,26 @@ def test_man_page(share):
         groups, examples = GUIDES[name]
         for words in (*groups, *" ".join(groups.values()).split(), *examples.values()):
             assert words in " ".join(page.split()), name
+
+
+@only_with_all
+@pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
+def test_install_completion(shell, tmp_path):
+    """A new shell completes the words. tests/cli/test_help.py asks the same without a shell."""
+    need(shell)
+    path = f"{os.path.dirname(sys.executable)}:{os.environ['PATH']}"
+    env = {"PATH": path, "HOME": str(tmp_path), "TERM": "xterm", "PYTHONPATH": str(CHECKOUT)}
+    # hadoctor looks at its parent, so the shell must not replace itself.
+    subprocess.run([shell, "-c", "hadoctor --install-completion && true"], env=env, check=True)
+    with pexpect.spawn(shell, cwd=tmp_path, env=env, encoding="utf-8", timeout=60) as terminal:
+        terminal.sendline(
+            "hadoctor --version \t"
+        )  # In zsh, the first Tab only loads typer's script.
+        for typed, added in {
+            "hist": "ory",
+            "diagnose --fix-cl": "uster",
+            "plan --ag": "ainst",
+        }.items():
+            # Ctrl-A goes to the start of the line.
+            terminal.sendline(f"hadoctor {typed}\t\x01printf '<%s>' ")
+            terminal.expect(f"<{typed.split()[-1]}{added}>")

@@ -1,0 +1,52 @@
+"""The five commands that hadoctor must answer outside the checkout, however it was installed."""
+
+import shutil
+from typing import NamedTuple
+
+from hadoctor import __version__
+from tests.stacks.stack import CHECKOUT
+from tests.verdict import available
+
+INPUTS = {
+    "tutorial": "tutorial",
+    "paste": "pasted/lab-loopback",
+    "logs": "incidents/power-loss",
+    "why": "why",
+}
+"""Folders of fixtures/, by the names of their copies."""
+
+
+class Question(NamedTuple):
+    arguments: str
+    code: int
+    answer: str
+
+
+QUESTIONS = (
+    Question("--version", 0, f"hadoctor {__version__}\n"),
+    Question("check --format brief tutorial", 1, " TOT001 "),
+    Question("diagnose paste/paste.txt", 1, "probable cause:\nerror RUN294 "),
+    Question("history logs", 1, "node1 was fenced because it stopped responding"),
+    Question("why web why/ban-and-standby.xml", 1, "resource clear web\n  → 'web' runs on alpha"),
+    Question("plan standby.sh --against why/ban-and-standby.xml", 1, "stop     fence  on alpha"),
+)
+
+
+def script(program, folder):
+    """Copies the inputs to `folder`. Returns shell commands that save the answers there."""
+    available.require()
+    for name, source in INPUTS.items():
+        shutil.copytree(CHECKOUT / "fixtures" / source, folder / name)
+    (folder / "standby.sh").write_text("pcs node standby alpha\n")
+    return "\n".join(
+        f"(cd {folder}; set +ex; LC_ALL=C.UTF-8 {program} {one.arguments}; echo exit $?)"
+        f" > {folder}/answer{number} 2>&1"
+        for number, one in enumerate(QUESTIONS)
+    )
+
+
+def assert_answered(folder):
+    for number, one in enumerate(QUESTIONS):
+        said = (folder / f"answer{number}").read_text("utf-8")
+        assert one.answer in said, said
+        assert said.endswith(f"exit {one.code}\n"), said
