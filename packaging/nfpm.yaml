@@ -31,13 +31,15 @@ contents:
   - {dst: /usr/share/zsh/site-functions, type: dir, packager: rpm}
 scripts:
   preinstall: clean.sh
-  postinstall: compile.sh
   preremove: clean.sh
 rpm:
   buildhost: localhost
+  # Not postinstall: the old version's files are still there by then, and their bytecode would stay.
+  scripts: {posttrans: compile.sh}
 overrides:
   deb:
     depends: [python3 (>= 3.10)]
+    scripts: {postinstall: compile.sh}
   rpm:
     depends:
       - findutils
