@@ -33,14 +33,13 @@ QUESTIONS = (
 
 
 def script(program, folder):
-    """Copies the inputs to `folder`. Returns shell commands that save the answers there."""
+    """Copies the inputs to `folder`. Returns shell commands to run there, which save the answers."""
     available.require()
     for name, source in INPUTS.items():
         shutil.copytree(CHECKOUT / "fixtures" / source, folder / name)
     (folder / "standby.sh").write_text("pcs node standby alpha\n")
     return "\n".join(
-        f"(cd {folder}; set +ex; LC_ALL=C.UTF-8 {program} {one.arguments}; echo exit $?)"
-        f" > {folder}/answer{number} 2>&1"
+        f"(set +ex; LC_ALL=C.UTF-8 {program} {one.arguments}; echo exit $?) > answer{number} 2>&1"
         for number, one in enumerate(QUESTIONS)
     )
 
