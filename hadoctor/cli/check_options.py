@@ -117,7 +117,7 @@ OPTIONS = (
         " do not count, and pass if there is nothing to check.",
     ),
     COLOR,
-    Option("full", ("--full",), "Show all findings separately, with their source lines."),
+    Option("full", ("--full",), "Show every finding, also info ones, with its source lines."),
     Option("verbose", ("-v", "--verbose"), "Also show info findings and skipped checks."),
 )
 _BY_NAME = {name: option for option in OPTIONS for name in option.names}

@@ -101,7 +101,8 @@ def diagnose(
             "--allow",
             metavar="|".join(ALLOWED),
             autocompletion=one_of(ALLOWED),
-            help="With --fix: the highest disruption allowed.",
+            help="With --fix --yes: the highest disruption to apply. A repair that may move a resource"
+            " always needs failover, also without --yes.",
         ),
     ] = None,
     watch: Annotated[
