@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import time
 from pathlib import Path
@@ -149,9 +150,14 @@ def hostile(folder: Path, _rounds: int) -> list[Aim]:
 def failover(folder: Path, _rounds: int) -> list[Aim]:
     if not shutil.which("crm_simulate"):
         return []
-    text = folder / "verdict.crm"
+    text, report = folder / "verdict.crm", folder / "verdict.json"
     text.write_text(verdict.cluster(300, 8))
-    found = cpu_and_memory([*beside("hadoctor"), "check", "--verdict", str(text)])
+    check = [*beside("hadoctor"), "check", "--verdict", "--output", f"json={report}"]
+    found = cpu_and_memory([*check, str(text)])
+    (answer,) = json.loads(report.read_text())["verdict"]["clusters"]
+    for one in (answer, *answer["losses"]):
+        if one["unchecked"]:
+            raise RuntimeError(f"the verdict is incomplete: {one['unchecked']}")
     _with_memory("the loss of each of 8 nodes, with 300 resources", {"hadoctor check": found})
     return []
 
