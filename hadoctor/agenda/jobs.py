@@ -109,8 +109,8 @@ def _job(
 
 def _unsafe(procedure: Procedure, objections: Sequence[str]) -> Procedure:
     """What stops hadoctor is as dangerous for a human who pastes the commands."""
-    first = ["First resolve the reason above. Only then:"] if procedure.lines else []
-    lines = (*first, *conditional(procedure.lines))
+    warning = "Do not follow these steps until the reason above is resolved."
+    lines = (warning, *conditional(procedure.lines)) if procedure.lines else ()
     return procedure._replace(why="; ".join(objections), lines=lines, rollouts=())
 
 
