@@ -107,6 +107,10 @@ def inject(cluster: Cluster, case: Case) -> None:
             cluster[name].sh(script, timeout=90)
 
 
+def on_all(cluster: Cluster, *scripts: str) -> None:
+    inject(cluster, Case("", tuple((" ".join(cluster.plan.names), one) for one in scripts)))
+
+
 class Repaired(NamedTuple):
     ran: Result
     report: dict[str, Any]

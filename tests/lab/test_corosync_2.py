@@ -12,7 +12,7 @@ from tests.extent import only_with_all
 from .cluster import Cluster
 from .faults import CONF
 from .fixtures import lab
-from .from_outside import EVERYTHING_ALLOWED, Case, inject, repair, undo
+from .from_outside import EVERYTHING_ALLOWED, on_all, repair, undo
 from .lab import Lab
 from .polling import until
 from .test_generate import described, files
@@ -44,13 +44,9 @@ def cluster(lab: Lab) -> Iterator[Cluster]:
             )
             node.write("/etc/systemd/system/corosync.service.d/2.conf", UNIT)
             node.write(CONF, conf)
-        on_both(cluster, "systemctl daemon-reload; systemctl start corosync")
+        on_all(cluster, "systemctl daemon-reload; systemctl start corosync")
         is_whole(cluster)
         yield cluster
-
-
-def on_both(cluster: Cluster, *scripts: str) -> None:
-    inject(cluster, Case("", tuple(("n1 n2", one) for one in scripts)))
 
 
 def is_whole(cluster: Cluster) -> None:
@@ -67,7 +63,7 @@ def is_whole(cluster: Cluster) -> None:
 def test_a_mistake_is_corrected_on_all_nodes(cluster: Cluster) -> None:
     generated = cluster["n1"].read(CONF)
     assert repair(cluster, "--dry-run").problems == [OLD]
-    on_both(cluster, f"sed -i s/two_node:/two_nodes:/ {CONF}", "systemctl restart corosync")
+    on_all(cluster, f"sed -i s/two_node:/two_nodes:/ {CONF}", "systemctl restart corosync")
     is_whole(cluster)
     done = repair(cluster, *EVERYTHING_ALLOWED)
     assert (done.states, done.problems) == (["done"], [OLD])
@@ -80,7 +76,7 @@ def test_a_mistake_is_corrected_on_all_nodes(cluster: Cluster) -> None:
 
 def test_only_what_corosync_2_can_run_is_changed_before_an_upgrade(cluster: Cluster) -> None:
     names = f"sed -i -E '/^\\s*name:/d; s/10.10.0.([12])$/n\\1/' {CONF}"
-    on_both(cluster, names, "systemctl restart corosync")
+    on_all(cluster, names, "systemctl restart corosync")
     is_whole(cluster)
     done = repair(cluster, "--target", "sles16", *EVERYTHING_ALLOWED)
     assert (done.states, done.report["upgrade"]["ready"]) == (["done"], False)

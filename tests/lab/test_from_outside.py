@@ -22,6 +22,7 @@ from .from_outside import (
     harmless,
     healthy,
     inject,
+    on_all,
     repair,
 )
 from .lab import Lab
@@ -124,8 +125,7 @@ def test_the_timeouts_of_a_running_sbd(lab: Lab) -> None:
         for node in cluster.nodes:
             show((node.pid,), disk, SBD_DISK)
             node.write("/etc/default/sbd", f"{node.read('/etc/default/sbd')}\n{SETTINGS}")
-        scripts = ("systemctl enable sbd", STOP, START)
-        inject(cluster, Case("sbd", tuple(("n1 n2", one) for one in scripts)))
+        on_all(cluster, "systemctl enable sbd", STOP, START)
         cluster.wait_sound(120)
         done = repair(cluster, *EVERYTHING_ALLOWED, "--select", "FEN018")
         print(done.ran.err, done.outages)

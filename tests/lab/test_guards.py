@@ -20,10 +20,9 @@ from .from_outside import (
     PLAN,
     START,
     STOP,
-    Case,
     Repaired,
     harmless,
-    inject,
+    on_all,
     repair,
     undo,
 )
@@ -66,10 +65,6 @@ def daemons(cluster: Cluster, name: str) -> list[str]:
 
 def all_new(before: list[str], after: list[str]) -> bool:
     return all(old and new and old != new for old, new in zip(before, after, strict=True))
-
-
-def on_all(cluster: Cluster, *scripts: str) -> None:
-    inject(cluster, Case("", tuple((" ".join(cluster.plan.names), one) for one in scripts)))
 
 
 def has_votes(cluster: Cluster, votes: int) -> None:
