@@ -76,10 +76,11 @@ def on_a_terminal(node: Node, command: Command) -> str:
     """What it prints. Fails unless the command works."""
     text = command.text if command.stdin is None else f"{command.text} <<'END'\n{command.stdin}END"
     program, *words = [*node.enter(), "bash", "-o", "pipefail", "-c", f"cd {FOLDER} && {text}"]
-    env = ENVIRONMENT | {"BROWSER": "true", "NO_COLOR": "1", "TERM": "xterm"}
-    screen, code = pexpect.run(
+    env = ENVIRONMENT | {"BROWSER": "true", "TERM": "xterm"}
+    sent, code = pexpect.run(
         shlex.join([program, *words]), LIMIT, True, ANSWERS, env=env, encoding="utf-8"
     )
+    screen = re.sub(r"\x1b\[[\d;]*[a-zA-Z]|\x1b\]8;.*?\x1b\\", "", sent)
     print(f"{node.name}$ {command.text}\n{screen}")
     may_find = any(one.may_find for one in parts(command.text))
     assert code == 0 or (code == 1 and may_find), f"exit code {code}: {screen}"
