@@ -30,7 +30,6 @@ FILES = {
     "sosreport-node1.tar.xz": "bundles/fenced-sos1.tar.xz",
     "sosreport-node2.tar.xz": "bundles/fenced-sos2.tar.xz",
     "logs": "incidents/corosync-paused",
-    "node2.log": "logs/clean-stop-and-start.journal",
     "ticket.txt": "pasted/lab-node-cut-off/paste.txt",
     "web.toml": "descriptions/drbd_postgresql.toml",
 }
@@ -50,13 +49,10 @@ VALUES = {
     "BUNDLE": "report.tar.bz2",
     "CHANGE": "change.sh",
     "CODE": "TOT001",
-    "FACTS": "facts",
     "FILE": "corosync.conf",
     "FILE.toml": "web.toml",
     "FOLDER": "facts",
     "FORMAT": "json",
-    "INPUT": "cib.xml",
-    "LOGS": "logs",
     "NAME": "web",
     "NODE": "n1",
     "OPTION": "totem.token",
@@ -72,9 +68,8 @@ def filled(line: str) -> str:
     """A synopsis as a command, with all its optional parts."""
 
     def value(match: re.Match[str]) -> str:
-        return VALUES.get(f"{line[: match.start()].split()[-1]} {match[0]}") or VALUES.get(
-            match[0], match[0]
-        )
+        before = line[: match.start()].split()[-1]
+        return VALUES.get(f"{before} {match[0]}", VALUES.get(match[0], match[0]))
 
     line = re.sub(r"(?<=[A-Z\]])(…|\.\.\.)", "", line).replace("[", "").replace("]", "")
     return re.sub(r"(?<=[ =])[A-Z]{2,}(\.toml)?\b", value, line)
@@ -82,8 +77,9 @@ def filled(line: str) -> str:
 
 def provide(line: str, folder: Path) -> None:
     """Puts the examples that a line names into the folder, unless they are there or it writes them."""
+    # A search of the folder must find something.
     line = re.sub(r"check \.(?!\S)", "check corosync.conf", line)
-    written = re.findall(r"(?:>|-o) ?([\w.-]+)", line)
+    written = re.findall(r"(?:> ?| -o )([\w.-]+)", line)
     for word in re.findall(r"[\w./-]+", line):
         first, _, rest = word.partition("/")
         name, source = first, FILES.get(first)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .elsewhere import elsewhere
 from .examples import filled
-from .pages import Block, blocks
+from .pages import Block, Command, blocks
 from .words import needs_cluster
 
 _NEED_ARGUMENTS = ("plan", "why", "generate", "show", "convert", "explain")
@@ -16,9 +16,9 @@ def runnable(page: str) -> list[Block]:
     for block in blocks(page):
         typed = (one for one in block.commands if not elsewhere(one.text))
         if block.kind == "inline":
-            typed = (one for one in typed if not is_incomplete(filled(one.text)))
-        commands = tuple(one._replace(text=filled(one.text)) for one in typed)
-        if commands:
+            lines = (filled(one.text) for one in typed)
+            typed = (Command(line) for line in lines if not is_incomplete(line))
+        if commands := tuple(typed):
             found.append(block._replace(commands=commands))
     return found
 
