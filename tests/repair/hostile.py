@@ -1,12 +1,16 @@
-"""Plans each procedure of these tests again with hostile names, and lets bash read the commands."""
+"""Plans each kind of procedure again with hostile names, and lets bash read the commands."""
 
 from __future__ import annotations
+
+import re
 
 from hadoctor.facts import Facts
 from hadoctor.repair.plan import plan
 from hadoctor.repair.procedures.site import Site
+from hadoctor.report.programs import PROGRAM
 from hadoctor.rollout.allowed import forbidden
-from tests.commands.renamed import check_names
+from tests.commands.renamed import check_names, commands_in
+from tests.extent import EVERYTHING
 
 _SEEN = set()
 
@@ -15,11 +19,22 @@ def check_plan(made, report, facts, world, targets):
     for procedure in made.procedures:
         assert [why for one in procedure.rollouts for why in forbidden(one)] == []
         shape = (procedure.title, len(procedure.lines))
-        if shape not in _SEEN:
-            _SEEN.add(shape)
+        if _is_new(shape) and (EVERYTHING or _is_new(_outline(procedure))):
             codes = {one.code for one in procedure.cures}
             found = tuple(one for one in report.findings if one.code in codes)
             _check(report._replace(findings=found), facts, world, targets)
+
+
+def _is_new(shape):
+    new = shape not in _SEEN
+    _SEEN.add(shape)
+    return new
+
+
+def _outline(procedure):
+    """Its programs and their options. Many procedures only differ in what they write to a file."""
+    commands = "\n".join(one for line in procedure.lines for one in commands_in(line))
+    return tuple(one[0] for one in re.finditer(rf"{PROGRAM}| --?[a-z][\w-]*", commands))
 
 
 def _check(report, facts, world, targets):
