@@ -54,9 +54,10 @@ def test_a_template_in_a_finding_stays_text(tmp_path) -> None:
     program.write_text("#!/bin/sh\necho 'HADOCTOR WARNING - {{ 6 * 7 }} | errors=0'; exit 1\n")
     program.chmod(0o755)
     options = {"hadoctor_command": str(program), "hadoctor_reports": str(tmp_path), "cluster": "c"}
+    folders = dict.fromkeys(("HOME", "ANSIBLE_REMOTE_TEMP"), str(tmp_path))
     subprocess.run(
         ["ansible-playbook", "-i", "n1,", "-e", json.dumps(options), PLAYBOOK],
-        env={"PATH": os.environ["PATH"], "HOME": str(tmp_path), "LC_ALL": "C.UTF-8"},
+        env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", **folders},
         stdin=subprocess.DEVNULL,
         capture_output=True,
         check=True,
