@@ -14,6 +14,7 @@ import pytest
 
 from hadoctor.facts.node.log import Log
 from hadoctor.history.logged import NodeLog
+from hadoctor.history.run import history
 from hadoctor.history.sources.files import in_files
 from hadoctor.history.sources.period import Period, moment
 from hadoctor.history.sources.selection import selected
@@ -107,6 +108,9 @@ def test_saved_facts(tmp_path):
     data = saved.dump(NodeSnapshot("n1", NOW, {}, {Log: Log(events=log.events)}))
     (found,) = read(tmp_path / "facts", {"n1.json": data}).nodes
     assert found == NodeLog("n1", log.events)
+    (whole,), (selection,) = (history([one]).incidents for one in (log, found))
+    assert whole.cause.endswith("no node was lost")
+    assert selection.cause.endswith("the logs do not show what followed")
 
 
 def test_new_year_inside_a_log(tmp_path):

@@ -89,7 +89,9 @@ def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
     times = sum(s.node == first.node and s.event.values == first.event.values for s in signs)
     text += f" ({times} times)" if times > 1 and first.kind != "qdevice-lost" else ""
     outcome = "no node was lost"
-    if first.kind == "token" and not index.find("ring", since=first.time, until=end + DETECTION):
+    silent = not index.find("ring", since=first.time, until=end + DETECTION)
+    # Saved facts and pasted text have only some of the lines, so their silence proves nothing.
+    if silent and (first.kind == "token" or not index.logs[first.node].covered):
         outcome = "the logs do not show what followed"
     if minority := next((one for one in signs if one.kind == "minority"), None):
         outcome = f"{minority.node} lost quorum"
