@@ -49,6 +49,7 @@ class Agenda(NamedTuple):
     jobs: tuple[Job, ...]
     by_hand: dict[str, Plan]
     """The procedures that are left, by node."""
+    postponed: tuple[Procedure, ...] = ()
 
 
 def agenda(
@@ -83,7 +84,8 @@ def agenda(
         )
         for name in dict.fromkeys((*plans, *left))
     }
-    return Agenda(tuple(proposals), jobs, by_hand)
+    postponed = tuple(one for _, one in owned if one.turn is Turn.LATER)
+    return Agenda(tuple(proposals), jobs, by_hand, postponed)
 
 
 def _on(node: str, repair: Repair) -> Job:

@@ -184,6 +184,7 @@ class _Session(ClusterConsole):
         job = Job(title, run.rollout, preview=lines, stops_cluster=stops_cluster(run.rollout))
         self.shown.append(job)
         self.show(agenda_report.document([job], len(self.shown)))
+        self.say("these are all steps of that run; hadoctor goes on from where it stopped")
         return job
 
     def _say_undo(self, run: Run) -> None:
@@ -280,7 +281,7 @@ class _Session(ClusterConsole):
         problems = any(one.severity > Severity.INFO for one in self.looked.report.findings)
         advice = self.shown or self.agenda.proposals or any(one.procedures for one in left.values())
         if problems and not advice:
-            self.say("--fix-cluster has no repair for this: follow the 'fix' lines above")
+            self.say(agenda_report.nothing_planned(self.agenda))
         if not self.human:
             found = {
                 "files": [distribution.machine(one) for one in self.agenda.proposals],

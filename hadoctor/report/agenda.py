@@ -39,6 +39,14 @@ def document(jobs: Sequence[Job], first: int = 1) -> Lines:
         yield []
 
 
+def nothing_planned(agenda: Agenda) -> str:
+    """For a cluster that has problems. Procedures that can wait are only planned on request."""
+    codes = ",".join(dict.fromkeys(one.code for each in agenda.postponed for one in each.cures))
+    if codes:
+        return f"nothing is planned: follow the 'fix' lines above, or add --select {codes}"
+    return "--fix-cluster has no repair for this: follow the 'fix' lines above"
+
+
 def _rollout(job: Job, work: Rollout) -> Lines:
     codes = ", ".join(dict.fromkeys(one.code for one in job.cures))
     yield _line("dim", f"for {codes}; " * bool(codes) + f"disruption: {work.disruption.word}")

@@ -89,6 +89,7 @@ def test_a_stop_of_all_nodes_has_its_own_confirmation(lab: Lab) -> None:
         desk, to_knet = cluster.desk, ("--select", "TOT001")
         before = [node.fingerprint() for node in cluster.nodes]
         assert desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--stop-cluster", "other").code == 2
+        assert "--select TOT001" in desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--dry-run").out
         refused = repair(cluster, "--yes", "--allow", "failover", *to_knet)
         assert "needs --stop-cluster lab" in refused.ran.err
         assert refused.report["cluster_repair"]["results"] == []
