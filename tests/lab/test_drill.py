@@ -134,7 +134,7 @@ REFUSED = {
 }
 
 
-@pytest.mark.parametrize("name", ["standby", *further("maintenance"), "failure", "down", "drill"])
+@pytest.mark.parametrize("name", [*further("standby", "maintenance"), "failure", "down", "drill"])
 def test_refused(cluster: Cluster, name: str) -> None:
     inject, clear, said = REFUSED[name]
     one, two = holder(cluster)

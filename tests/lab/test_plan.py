@@ -9,10 +9,12 @@ from collections import Counter
 import pytest
 
 from .changes import AGENT, AGENT_PATH, BASE, CHANGES, JOURNAL
-from .codes import one_of_each
+from .codes import named
 from .fixtures import lab  # noqa: F401 a fixture
 from .polling import until
 
+USUAL = "first-in-group with-crm over-ssh ban standby promoted-elsewhere"
+"""A restart, a reload, a secret, a constraint, a node, and a promotion."""
 CALLS = {
     "restart": lambda one: [("stop", one["node"]), ("start", one["node"])],
     "move": lambda one: [("stop", one["node"]), ("start", one["to"])],
@@ -57,7 +59,7 @@ def predicted(plan):
     )
 
 
-@pytest.mark.parametrize("change", one_of_each(CHANGES), ids=lambda one: f"{one.code}-{one.name}")
+@pytest.mark.parametrize("change", named(CHANGES, USUAL), ids=lambda one: f"{one.code}-{one.name}")
 def test_the_cluster_does_what_was_predicted(prepared, change):
     one = prepared.nodes[0]
     if one.plan.stack == "debian13" and re.search(

@@ -7,7 +7,7 @@ import pytest
 from tests.extent import further
 
 from .cluster import Cluster
-from .codes import one_of_each_family
+from .codes import named
 from .fixtures import lab
 from .lab import Lab
 from .mending import mended
@@ -23,7 +23,9 @@ def cluster(lab: Lab) -> Cluster:
     return lab.shared(links=2)
 
 
-@pytest.mark.parametrize("mend", one_of_each_family(FIREWALL + HOSTS), ids=lambda m: m.name)
+@pytest.mark.parametrize(
+    "mend", named(FIREWALL + HOSTS, "nft-drops own-name-is-loopback"), ids=lambda m: m.name
+)
 def test_mended(cluster: Cluster, mend: Mend) -> None:
     mended(cluster, mend)
 
@@ -32,7 +34,7 @@ def test_afterwards_it_is_sound(cluster: Cluster) -> None:
     cluster.wait_sound(60)
 
 
-@pytest.mark.parametrize("mend", one_of_each_family(TRANSPORTS), ids=lambda m: m.name)
+@pytest.mark.parametrize("mend", named(TRANSPORTS, "all-dropped"), ids=lambda m: m.name)
 @pytest.mark.parametrize(
     ("transport", "ip"), [("udpu", 6), *further(("udp", 4), ("udpu", 4), ("knet", 6))]
 )

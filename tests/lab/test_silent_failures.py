@@ -7,7 +7,7 @@ import re
 import pytest
 
 from . import pasting
-from .codes import EVERYTHING
+from .codes import named
 from .fixtures import lab
 from .lab import Lab
 from .polling import until
@@ -16,20 +16,20 @@ from .silent_resources import RESOURCES
 from .test_faults import Said
 
 __all__ = ["lab"]
+USUAL = "nothing-promoted no-carrier stale-hosts multicast-filtered restart-loop"
+"""A constraint, a cable, a name, the switch, and a resource."""
 
 
-@pytest.mark.parametrize(
-    "fault", KINDS + MORE + RESOURCES if EVERYTHING else KINDS, ids=lambda one: one.name
-)
+@pytest.mark.parametrize("fault", named(KINDS + MORE + RESOURCES, USUAL), ids=lambda one: one.name)
 def test_the_cause_is_named_first(lab: Lab, fault: Silent) -> None:
-    def named(said: Said) -> bool:
+    def is_named(said: Said) -> bool:
         return said.shown == fault.code and fault.words in said.text.split("\n\n")[1]
 
     with lab.cluster(**fault.plan) as cluster:
         cluster.switch.run("sh", "-c", fault.switch, check=True)
         cluster["n1"].sh(fault.script, timeout=30)
-        said = until(lambda: Said(cluster["n1"]), named)
+        said = until(lambda: Said(cluster["n1"]), is_named)
         pasting.current.check(cluster["n1"], said.codes)
-    assert named(said), said.text
+    assert is_named(said), said.text
     assert re.search(fault.further, said.text, re.DOTALL), said.text
     assert not said.broken

@@ -16,12 +16,13 @@ LAB_ON_DEBIAN_13 = {
     "test_repairs_cluster.py": "banned-among-others test_afterwards_it_is_sound",
     "test_silent_failures.py": "restart-loop",
     "test_generate.py": "knet-nftables-plan0",
-    "test_drill.py": "test_there_and_back failure",
+    "test_drill.py": "test_there_and_back",
 }
 """Clusters take time, so by default only these tests of the lab are repeated on Debian 13: names
 of functions or cases, by file. They depend most on the output and the behaviour of the programs."""
 if EVERYTHING:
     LAB_ON_DEBIAN_13["test_faults.py"] += " standby interface-down"
+    LAB_ON_DEBIAN_13["test_drill.py"] += " failure"
     LAB_ON_DEBIAN_13 |= {
         "test_repairs_full.py": "firewalld pacemaker-is-down test_afterwards_it_is_sound",
         "test_history.py": """
