@@ -29,13 +29,13 @@ SLOW = {
     "model/pacemaker": "agents options",
     "page": "browser corpus incidents page",
     "pasted": "cib folders text",
-    "pcs": "fixes parity reports usage",
+    "pcs": "config fixes parity reports usage",
     "plan": "changes",
     "probe": "local no_answer",
     "remote": "secrets",
     "repair": """
-        apply at_boot cib_commands cib_elements firewall guard procedure_cases procedures proxmox
-        released sed units
+        apply at_boot before_upgrade cib_commands cib_elements conf firewall guard hosts membership
+        network procedure_cases procedures proxmox released rollouts sbd sed stack units
         """,
     "report": "json machine screens width wording",
     "rules": "english",
