@@ -12,7 +12,10 @@ REAL = ("daemon", "differential", "lab", "shell", "stacks", "verdict")
 """Folders whose tests need the real programs, root or namespaces."""
 
 SLOW = {
-    ".": "buffer corpus corpus_crm fix hostile postpone readme secrets sound_sbd",
+    ".": """
+        architecture buffer corpus corpus_crm distributions fix hostile postpone readme secrets
+        sound_sbd tutorial
+        """,
     "bundle": "diagnose large",
     "cli": """
         automation baseline check check_options completion counting doubts explain fix help
@@ -22,20 +25,22 @@ SLOW = {
     "commands": "findings source",
     "diagnosis": "agreement past",
     "docs": "commands",
-    "facts": "folders forms language released repository saved template_truth templates",
+    "facts": "folders forms language released repository saved scripts template_truth templates",
     "generate": "corosync_2 read released start_from workloads",
-    "history": "command corpus losses sources",
+    "history": "command corpus losses lost_nodes sources",
     "model": "options timers votes",
+    "model/crm": "session",
     "model/pacemaker": "agents options",
     "page": "browser corpus incidents page",
-    "pasted": "cib folders text",
+    "pasted": "cib folders text tools",
     "pcs": "config fixes parity reports usage",
     "plan": "changes",
-    "probe": "local no_answer",
+    "probe": "cluster_worlds local no_answer",
     "remote": "secrets",
     "repair": """
-        apply at_boot before_upgrade cib_commands cib_elements conf firewall guard hosts membership
-        network procedure_cases procedures proxmox released rollouts sbd sed stack units
+        apply at_boot before_upgrade cib_commands cib_elements conf failures firewall guard host
+        hosts leftovers membership network procedure_cases procedures proxmox released rollouts
+        sbd sed stack units
         """,
     "report": "json machine screens width wording",
     "rules": "english",

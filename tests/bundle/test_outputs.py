@@ -57,6 +57,7 @@ def meaning(found):
     }
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     "name", ["nft-maps.txt", "nft-peers.txt", "nft-only-ssh.json", "firewalld-service.json"]
 )
@@ -65,6 +66,7 @@ def test_nft(name):
     assert meaning(firewall(node({"nft_-a_list_ruleset": text}))) == meaning(Firewall(real)) != {}
 
 
+@pytest.mark.real
 @pytest.mark.parametrize(
     ("tool", "name"), [("iptables", "ufw-denied"), ("ip6tables", "ufw6-closed")]
 )
@@ -77,6 +79,7 @@ def test_iptables(tool, name):
     )
 
 
+@pytest.mark.real
 def test_ip():
     peers = ("10.0.0.2", "10.1.0.2", "10.2.0.2")
     addresses, routes, rules, real, *answers = isolated(
