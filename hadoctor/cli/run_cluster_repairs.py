@@ -184,7 +184,7 @@ class _Session(ClusterConsole):
         job = Job(title, run.rollout, preview=lines, stops_cluster=stops_cluster(run.rollout))
         self.shown.append(job)
         self.show(agenda_report.document([job], len(self.shown)))
-        self.say("these are all steps of that run; hadoctor goes on from where it stopped")
+        self.say("these are all steps of that run; hadoctor continues where it stopped")
         return job
 
     def _say_undo(self, run: Run) -> None:
