@@ -75,11 +75,11 @@ def cluster(lab: Lab) -> Cluster:
 def on_a_terminal(node: Node, command: Command) -> str:
     """What it prints. Fails unless the command works."""
     text = command.text if command.stdin is None else f"{command.text} <<'END'\n{command.stdin}END"
-    program, *words = [*node.enter(), "bash", "-o", "pipefail", "-c", f"cd {FOLDER} && {text}"]
+    # Ctrl-C is for the command, and must not end nsenter.
+    enter = ["env", "--ignore-signal=INT", *node.enter(), "env", "--default-signal=INT"]
+    line = shlex.join([*enter, "bash", "-o", "pipefail", "-c", f"cd {FOLDER} && {text}"])
     env = ENVIRONMENT | {"BROWSER": "true", "TERM": "xterm"}
-    sent, code = pexpect.run(
-        shlex.join([program, *words]), LIMIT, True, ANSWERS, env=env, encoding="utf-8"
-    )
+    sent, code = pexpect.run(line, LIMIT, True, ANSWERS, env=env, encoding="utf-8")
     screen = re.sub(r"\x1b\[[\d;]*[a-zA-Z]|\x1b\]8;.*?\x1b\\", "", sent)
     print(f"{node.name}$ {command.text}\n{screen}")
     may_find = any(one.may_find for one in parts(command.text))
