@@ -19,6 +19,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.scheduler.simulate import program
 from hadoctor.scheduler.start import start
 from hadoctor.target import Targets
+from tests.patience import ENDLESS
 from tests.required import require
 
 # Without a fence device nothing would start, and a transition would consist of probes only.
@@ -53,11 +54,12 @@ class Text:
             body = body.replace("<resources>", f"<resources>{FENCE}", 1)
         cib.write_text(body)
         graph.unlink(missing_ok=True)
+        # The limit is on CPU time: with 60 resources, a busy machine needs over a minute.
+        limited = ["prlimit", f"--cpu={ENDLESS:.0f}", simulator()]
         done = subprocess.run(
-            [simulator(), "--xml-file", str(cib), "--simulate", "--save-graph", str(graph)],
+            [*limited, "--xml-file", str(cib), "--simulate", "--save-graph", str(graph)],
             capture_output=True,
             text=True,
-            timeout=60,
             cwd=folder,
             env={"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C", "TMPDIR": str(folder)},
         )
