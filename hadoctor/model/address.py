@@ -1,7 +1,7 @@
 """Addresses as the daemon reads them: getaddrinfo(3), restricted to the family that ip_version
 selects.
 
-netaddr is only used here, and only imported for texts that are not plain IPv4 addresses.
+netaddr is only imported for texts that are not plain IPv4 addresses.
 """
 
 from __future__ import annotations
