@@ -141,13 +141,14 @@ class Absent(_Returning):
         return self._fact(f"{self.node} {text}", details=details)
 
     def ways(self) -> Iterator[Sequence[Way]]:
+        look = sh("hadoctor diagnose --on {}", self.node)
         if self.state.unclean or self.state.pending or self.state.online:
-            look = sh("hadoctor diagnose --on {}", self.node)
             yield self._lifting(
                 f"find out why with '{look}', and let {self.node} join again{self._provided}"
             )
         else:
-            text = f"start the cluster on {self.node}{self._provided}"
+            # In the CIB, a node that was fenced and cannot join looks like one that is stopped.
+            text = f"start the cluster on {self.node}{self._provided} (if it already runs there: '{look}')"
             yield self._lifting(text, self.scene.shell.start_node(self.node))
 
 
