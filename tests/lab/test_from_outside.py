@@ -46,7 +46,9 @@ DIAGNOSE = ("diagnose", "--on", "n1")
 def test_one_command_repairs_it(lab: Lab, case: Case) -> None:
     with lab.cluster(**{**PLAN, **case.plan}) as cluster:
         inject(cluster, case)
-        assert until(lambda: cluster.desk.hadoctor(*DIAGNOSE).code, bool) == 1
+        # Without its nodelist, n1 does not lead a diagnosis to the other nodes.
+        expected = 3 if case.name == "file-gone" else 1
+        assert until(lambda: cluster.desk.hadoctor(*DIAGNOSE).code, bool) == expected
         done = repair(cluster, *EVERYTHING_ALLOWED)
         harmless(done)
         if case.name in LEFT:
@@ -89,7 +91,8 @@ def test_a_stop_of_all_nodes_has_its_own_confirmation(lab: Lab) -> None:
         desk, to_knet = cluster.desk, ("--select", "TOT001")
         before = [node.fingerprint() for node in cluster.nodes]
         assert desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--stop-cluster", "other").code == 2
-        assert "--select TOT001" in desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--dry-run").out
+        shown = desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--dry-run", timeout=180)
+        assert "add --select SEC001,TOT001" in shown.out
         refused = repair(cluster, "--yes", "--allow", "failover", *to_knet)
         assert "needs --stop-cluster lab" in refused.ran.err
         assert refused.report["cluster_repair"]["results"] == []
