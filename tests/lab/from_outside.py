@@ -126,7 +126,8 @@ class Repaired(NamedTuple):
     def announced(self) -> bool:
         """Whether the plan said that a resource moves or stops."""
         steps = self.report["cluster_repair"]["steps"]
-        return any(one["preview"] or one["disruption"] == "failover" for one in steps)
+        predicted = " ".join(line for one in steps for line in one["preview"])
+        return "outage" in predicted.lower() or any(s["disruption"] == "failover" for s in steps)
 
     @property
     def states(self) -> list[str]:
@@ -174,7 +175,8 @@ def _client(cluster: Cluster) -> Iterator[list[float]]:
 
 
 def healthy(cluster: Cluster, done: Repaired) -> None:
-    assert (done.problems, done.ran.code) == ([], 0), done.ran.err
+    result = (done.problems, done.ran.code)
+    assert result == ([], 0), f"{result}\n{done.ran.err}"
     cluster.wait_sound(60)
     for path in (CONF, KEY):
         assert len({node.run("sha256sum", path, check=True).out for node in cluster.nodes}) == 1
