@@ -7,6 +7,8 @@ import os
 
 import pytest
 
+CRMSH_LOG = "/var/log/crmsh/crmsh.log"
+
 
 def require(why_not: str | None) -> None:
     """`why_not`: the reason why it is not available here, or None."""
@@ -15,3 +17,9 @@ def require(why_not: str | None) -> None:
     if os.environ.get("CI"):
         pytest.fail(why_not)
     pytest.skip(why_not)
+
+
+def require_crm() -> None:
+    """For tests that start `crm` itself: it ends at once if it cannot write its log."""
+    writable = os.geteuid() == 0 or os.access(CRMSH_LOG, os.W_OK)
+    require(None if writable else f"crm needs to write {CRMSH_LOG}")

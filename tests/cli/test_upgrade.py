@@ -15,6 +15,7 @@ from hadoctor.inputs import own_files
 from hadoctor.model.pacemaker.dropped import dropped
 from hadoctor.probe import machine
 from hadoctor.target import DEFAULTS, DISTRIBUTIONS
+from tests.daemon import available
 from tests.daemon.oracle import Oracle
 from tests.distributions import FIXTURES, Constructed
 from tests.report.test_json import SCHEMA
@@ -56,6 +57,7 @@ def test_what_blocks_sles_16_and_when_to_change_it(cli, sles, command):
 
 
 def test_rings_become_links_that_corosync_3_accepts(cli, sles, each_stack):
+    available.require()
     before = sles.read_bytes()
     assert cli(CONVERT).code == 0
     text = sles.read_text()

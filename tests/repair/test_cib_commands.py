@@ -15,7 +15,7 @@ from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.repair.planners.cib_elements import steps
 from hadoctor.repair.procedures.cib_commands import commands, instructions
 from tests.examples import check
-from tests.required import require
+from tests.required import require, require_crm
 
 STANDBY = '<nvpair id="s" name="standby" value="on"/>'
 DELAY = '<nvpair id="d" name="cluster-delay" value="61s"/>'
@@ -64,6 +64,8 @@ def typed(tmp_path):
 
     def run(*lines):
         for line in lines:
+            if line.startswith("crm "):
+                require_crm()
             script = f'pcs() {{ command pcs -f "$CIB_file" "$@"; }}; {line}'
             subprocess.run(["bash", "-c", script], env=env, check=True, stdin=terminal, timeout=120)
         return settings(path.read_text())

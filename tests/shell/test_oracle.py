@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.extent import every_nth, rounds
+from tests.required import require_crm
 
 from . import available
 from .fixtures import CORPUS, recorded, shell
@@ -75,6 +76,7 @@ def test_stores_what_cibadmin_stores(name: str, shell: Shell) -> None:
 
 @pytest.mark.parametrize("name", SOME[: rounds(2, with_all=4)])
 def test_says_what_the_program_says(name: str, shell: Shell, tmp_path: Path) -> None:
+    require_crm()
     ours, theirs = shell.load((CORPUS / name).read_bytes()), run(CORPUS / name, tmp_path)
     assert (ours.accepted, ours.show) == (theirs.accepted, theirs.show)
 

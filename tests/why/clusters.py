@@ -14,6 +14,7 @@ from hadoctor.scheduler.simulate import Scheduler
 from hadoctor.scheduler.situation import situation
 from hadoctor.scheduler.why.question import about_node, about_resource
 from hadoctor.scheduler.why.search import RUNS, Search
+from tests.required import require_crm
 from tests.shell.oracle import SYSTEM_PATH
 
 FIXTURES = Path(__file__).parents[2] / "fixtures" / "why"
@@ -69,6 +70,8 @@ def typed(path, command, stack):
     words = shlex.split(command)
     assert words[0] in ON_FILES
     assert not {"cluster", "cleanup", "--cleanup", "--refresh"} & set(words), "needs the daemons"
+    if words[0] == "crm":
+        require_crm()
     words[1:1] = {"pcs": ["-f", str(path)], "crm": ["--force"]}.get(words[0], [])
     done = subprocess.run(
         [*stack.enter(), "env", f"CIB_file={path}", *words],
