@@ -163,7 +163,7 @@ def test_a_weak_key(cluster: Cluster) -> None:
     assert follow(cluster, cluster.nodes[0])
     one_cluster(cluster)
     assert booted == [node.pid for node in cluster.nodes]
-    assert "\0" not in cluster.nodes[1].sh(f"head -c 8 {KEY}").out
+    assert cluster.nodes[1].sh(f"cmp -n 256 /dev/zero {KEY}").code == 1
 
 
 @only_with_all
