@@ -16,7 +16,10 @@ _CMAP = "/usr/sbin/corosync-cmapctl"
 _REMOTE_KEY = "/etc/pacemaker/authkey"
 _LOGIND = "/etc/systemd/logind.conf.d"
 _WATCHDOG = "crm_attribute --name stonith-watchdog-timeout"
-_REJOINED = "until crm_mon -1 | grep 'n2: standby$'; do sleep 1; done"
+_REJOINED = (
+    "until ssh -o ConnectTimeout=2 root@n2 crm_mon -1 | grep 'n2: standby$'; do sleep 1; done"
+)
+"""Asks n2 itself: just after the reboot, n1 may still show its old state."""
 _NO_DEVICES = (
     "crm_attribute --name stonith-enabled --update false;"
     " cibadmin --delete-all --force --xpath //rsc_location;"
