@@ -16,6 +16,8 @@ _LISTEN = (
 )
 _SETTLING = ("corosync-cfgtool -s", "corosync-quorumtool -s")
 """They fail until the links are back."""
+_JOINED = "until corosync-quorumtool -s | grep '^Nodes: *2$'; do sleep 0.2; done"
+"""A procedure that was printed for a node on its own does nothing once the node is a member."""
 CASES = (
     Case(
         "procedures.network.address_of_a_link",
@@ -122,7 +124,7 @@ CASES = (
         "procedures.restart.cut_off",
         "restart corosync on this node",
         f"{_KEEP}; sed -i 's/^.* n1$/127.0.1.1 n1/' /etc/hosts; sed -i 's/10.10.0.1$/n1/' {CONF};"
-        f" {RESTART}; cp -a /tmp/hosts /etc/hosts",
+        f" {RESTART}; cp -a /tmp/hosts /etc/hosts; {_JOINED}",
         ("systemctl",),
         told={"First correct": _BACK},
         fails=_SETTLING,
