@@ -10,6 +10,8 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
+from hadoctor.facts.node.flapping import LEAST
+
 from . import faults, repairs, repairs_cluster, repairs_network
 from .cluster import Cluster
 from .faults import CONF, KEY
@@ -24,6 +26,9 @@ OUTAGE = 2.0
 """Seconds without an answer from the floating address. Shorter gaps come from a busy machine."""
 STOP = "systemctl stop pacemaker corosync"
 START = "systemctl reset-failed; systemctl start corosync; systemctl start --no-block pacemaker"
+_DOWNS = "corosync-cmapctl -m stats -g stats.knet.node2.link1.down_count | cut -d= -f2"
+_FLAPPING = f"until [ $({_DOWNS}) -gt {LEAST} ]; do sleep 1; done"
+"""Before that, a firewall rule is only suspected in the moments in which the link is down."""
 
 
 class Case(NamedTuple):
@@ -33,9 +38,9 @@ class Case(NamedTuple):
     plan: Mapping[str, Any] = {}
 
 
-def _on_n1(table: tuple[Any, ...], names: str) -> Iterator[Case]:
+def _on_n1(table: tuple[Any, ...], names: str, then: str = "true") -> Iterator[Case]:
     known = {one.name: one.inject for one in table}
-    return (Case(name, (("n1", known[name]),)) for name in names.split())
+    return (Case(name, (("n1", known[name]), ("n1", then))) for name in names.split())
 
 
 def _started_with(name: str, where: str, script: str, **plan: Any) -> Case:
@@ -62,7 +67,8 @@ CASES = (
         " two-node-gone same-id-twice unclosed key-is-a-folder file-gone",
     ),
     *_on_n1(faults.NETWORK, "address-of-the-other answers-leave-elsewhere fixed-neighbour"),
-    *_on_n1(faults.NETWORK, "mask-of-one-address limit-of-packets interface-down"),
+    *_on_n1(faults.NETWORK, "mask-of-one-address interface-down"),
+    *_on_n1(faults.NETWORK, "limit-of-packets", then=_FLAPPING),
     *_on_n1(faults.DAEMONS, "frozen-scheduler folder-of-root"),
     *_on_n1(
         faults.CLUSTER,
