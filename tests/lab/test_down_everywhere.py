@@ -29,26 +29,24 @@ def stopped(cluster: Cluster, change: str) -> None:
     assert all(node.sh("pidof corosync").code for node in cluster.nodes)
 
 
-def conditional(cluster: Cluster) -> str:
-    """The only such command."""
+def conditional(cluster: Cluster) -> list[str]:
     said = cluster.nodes[0].hadoctor("diagnose", "--fix", "--dry-run").out
-    (line,) = (line for line in said.splitlines() if line.startswith(CONDITIONAL))
-    return line.strip()
+    return [line.strip() for line in said.splitlines() if line.startswith(CONDITIONAL)]
 
 
 @only_with_all
 def test_a_missing_brace(cluster: Cluster) -> None:
     """The names of the nodes are only readable with it."""
     stopped(cluster, f"sed -i '0,/^}}/{{/^}}/d}}' {CONF}")
-    command = conditional(cluster)
-    done = cluster.nodes[0].run("bash", "-c", command, timeout=90)
-    assert done.code == 0, done
+    prepare, install = conditional(cluster)
+    for command in (prepare, install):
+        cluster.nodes[0].run("bash", "-c", command, timeout=90, check=True)
     cluster.wait_sound(60)
 
 
 def test_a_correction_by_hand(cluster: Cluster) -> None:
     stopped(cluster, f"sed -i 's/nodeid: 2/nodeid: 1/' {CONF}")
-    command = conditional(cluster)
+    (command,) = conditional(cluster)
     one = cluster.nodes[0]
     assert one.run("bash", "-c", command, timeout=90).code, "the file is still wrong"
     one.sh(f"sed -i '/name: n2/,$ s/nodeid: 1/nodeid: 2/' {CONF}", check=True)
