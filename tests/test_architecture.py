@@ -18,7 +18,7 @@ ORDER = (
     "util command phrase thing lead condition defect source finding target syntax edit logs model facts"
     " inputs probe remote"
     " history scheduler verdict rule rules engine config examples site diagnosis bundle pasted"
-    " repair distribute drill rollout agenda generate convert plan explain buffer"
+    " repair generate convert plan explain buffer"
 ).split()
 UPPER = ["report", "lsp", "cli"]
 # Inside the model: modules outside packages, and options/, are about corosync and can be used by

@@ -14,12 +14,12 @@ from hadoctor.cli.progress import working
 from hadoctor.cli.run_check import rule_set
 from hadoctor.cli.run_repairs import is_wanted
 from hadoctor.cli.target import parse
-from hadoctor.distribute.copies import Host
-from hadoctor.distribute.other_repairs import plan_on
-from hadoctor.distribute.plan import Proposal, proposals
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
 from hadoctor.remote.survey import Visit
+from hadoctor.repair.distribute.copies import Host
+from hadoctor.repair.distribute.other_repairs import plan_on
+from hadoctor.repair.distribute.plan import Proposal, proposals
 from hadoctor.repair.plan import Plan
 
 

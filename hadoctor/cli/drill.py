@@ -19,9 +19,9 @@ from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.drill.outcome import Outcome
-    from hadoctor.drill.run import Plan
-    from hadoctor.drill.sight import Sight
+    from hadoctor.repair.drill.outcome import Outcome
+    from hadoctor.repair.drill.run import Plan
+    from hadoctor.repair.drill.sight import Sight
 
 LIMIT = 120.0
 MOST = 3600.0
@@ -79,8 +79,8 @@ class _Session(Console):
     def run(self, wanted: str | None, *, dry_run: bool, yes: bool) -> NoReturn:
         from hadoctor.cli.observe import Looker
         from hadoctor.cli.prompts import yes_or_no
-        from hadoctor.drill.sight import sight
         from hadoctor.facts import Unknown
+        from hadoctor.repair.drill.sight import sight
         from hadoctor.report.drill import preview_lines
 
         looked = Looker(self.options).look(progress=True)
@@ -106,13 +106,13 @@ class _Session(Console):
         sys.exit(_exit(outcome))
 
     def _plan(self, looked: Diagnosis, seen: Sight, wanted: str | None) -> Plan:
-        from hadoctor.drill.floating import floating, holders
-        from hadoctor.drill.preview import standby_preview
-        from hadoctor.drill.run import Plan
-        from hadoctor.drill.sight import own_name
         from hadoctor.facts import Unknown
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
         from hadoctor.probe.pacemaker import live_cib
+        from hadoctor.repair.drill.floating import floating, holders
+        from hadoctor.repair.drill.preview import standby_preview
+        from hadoctor.repair.drill.run import Plan
+        from hadoctor.repair.drill.sight import own_name
         from hadoctor.scheduler.simulate import SchedulerError
 
         pacemaker, own = looked.facts.get(Pacemaker), own_name(self.world)
@@ -141,9 +141,9 @@ class _Session(Console):
 
     def _refusals(self, looked: Diagnosis, seen: Sight, plan: Plan) -> tuple[list[str], list[str]]:
         """Why the drill is refused, and which resources would be down without permission."""
-        from hadoctor.drill import guard
         from hadoctor.facts.node.fencing import FenceHistory
         from hadoctor.facts.node.quorum import QuorumState
+        from hadoctor.repair.drill import guard
 
         refusals = [
             *guard.state(seen, plan.node),
@@ -168,8 +168,8 @@ class _Session(Console):
         sys.exit(Exit.INPUT if refusals else Exit.FINDINGS if down else Exit.CLEAN)
 
     def _drilled(self, plan: Plan) -> Outcome:
-        from hadoctor.drill.run import drill as carry_out
         from hadoctor.repair.disk import RefusedError
+        from hadoctor.repair.drill.run import drill as carry_out
         from hadoctor.repair.journal import Journal, State
         from hadoctor.repair.undo import recover
 

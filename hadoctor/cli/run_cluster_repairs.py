@@ -8,8 +8,6 @@ from collections.abc import Callable, Sequence
 from functools import cache, partial
 from typing import Any, NoReturn
 
-from hadoctor.agenda import verification
-from hadoctor.agenda.jobs import Agenda, Job, agenda
 from hadoctor.cli.cluster_console import ClusterConsole
 from hadoctor.cli.console import print_json
 from hadoctor.cli.exit import Exit, fail
@@ -23,27 +21,29 @@ from hadoctor.cli.stop_cluster import StopConsent
 from hadoctor.cli.target import parse
 from hadoctor.command import sh
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.distribute import between_nodes
-from hadoctor.distribute.afterwards import follow_ups
-from hadoctor.distribute.plan import unverified
-from hadoctor.distribute.send import send
-from hadoctor.distribute.transfer import Transfer
 from hadoctor.finding import Reported, Severity
 from hadoctor.remote.running_nodes import running_nodes
+from hadoctor.repair import verification
 from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.distribute import between_nodes
+from hadoctor.repair.distribute.afterwards import follow_ups
+from hadoctor.repair.distribute.plan import unverified
+from hadoctor.repair.distribute.send import send
+from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.jobs import Agenda, Job, agenda
 from hadoctor.repair.proof import PAUSE
 from hadoctor.repair.result import Status
+from hadoctor.repair.rollout.crew import Crew
+from hadoctor.repair.rollout.preview import predict_rest, preview, stops_cluster
+from hadoctor.repair.rollout.record import Run, State
+from hadoctor.repair.rollout.run import carry_out, resume, runs
+from hadoctor.repair.rollout.stored import stored
 from hadoctor.repair.step import Repair
 from hadoctor.repair.way_back import of_repair
 from hadoctor.report import agenda as agenda_report
 from hadoctor.report import distribution
 from hadoctor.report.json import document
 from hadoctor.report.plan import machine
-from hadoctor.rollout.crew import Crew
-from hadoctor.rollout.preview import predict_rest, preview, stops_cluster
-from hadoctor.rollout.record import Run, State
-from hadoctor.rollout.run import carry_out, resume, runs
-from hadoctor.rollout.stored import stored
 
 _FAILED = {
     State.REFUSED: "not started",

@@ -16,10 +16,10 @@ from hadoctor.cli.progress import working
 from hadoctor.cli.run_check import exit_code, outputs
 from hadoctor.cli.run_repairs import Wanted, check_format
 from hadoctor.command import sh
-from hadoctor.distribute.afterwards import Remaining, remaining
-from hadoctor.distribute.plan import Manual, Proposal, unverified
-from hadoctor.distribute.send import send_alone
-from hadoctor.distribute.transfer import Transfer
+from hadoctor.repair.distribute.afterwards import Remaining, remaining
+from hadoctor.repair.distribute.plan import Manual, Proposal, unverified
+from hadoctor.repair.distribute.send import send_alone
+from hadoctor.repair.distribute.transfer import Transfer
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.result import Result, Status
 from hadoctor.report import distribution

@@ -73,8 +73,8 @@ def _mention_runs() -> None:
     from contextlib import suppress
 
     from hadoctor.repair.disk import RefusedError
-    from hadoctor.rollout.record import agreed
-    from hadoctor.rollout.store import Store
+    from hadoctor.repair.rollout.record import agreed
+    from hadoctor.repair.rollout.store import Store
 
     with suppress(RefusedError):
         for run in agreed({"": Store().records()}):

@@ -24,13 +24,13 @@ from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.journal import Unreadable
 from hadoctor.repair.repairer import listing
 from hadoctor.repair.result import Status
+from hadoctor.repair.rollout.crew import Crew
+from hadoctor.repair.rollout.preview import stops_cluster
+from hadoctor.repair.rollout.record import Run, State
+from hadoctor.repair.rollout.run import runs, take_back
+from hadoctor.repair.rollout.stored import stored
 from hadoctor.repair.undo import Listed
 from hadoctor.report.text import printable
-from hadoctor.rollout.crew import Crew
-from hadoctor.rollout.preview import stops_cluster
-from hadoctor.rollout.record import Run, State
-from hadoctor.rollout.run import runs, take_back
-from hadoctor.rollout.stored import stored
 from hadoctor.target import DEFAULTS
 
 _STAMP = len("20250101T000000Z")

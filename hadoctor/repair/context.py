@@ -16,7 +16,7 @@ from typing import NamedTuple
 from hadoctor.finding import Reported
 from hadoctor.probe.world import World
 from hadoctor.repair.procedure import Procedure, conditional
-from hadoctor.repair.rollout import Rollout
+from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.step import Disruption, Repair, Step, Symptom
 from hadoctor.rule import fact_kinds
 from hadoctor.target import Targets

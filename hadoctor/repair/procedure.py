@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.repair.rollout import Rollout
+from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.step import Repair, Symptom
 
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from hadoctor.agenda.jobs import Agenda, Job
-from hadoctor.distribute.transfer import Transfer
 from hadoctor.phrase import PREDICTS
-from hadoctor.repair.rollout import Rollout
+from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.jobs import Agenda, Job
+from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.step import Repair
 from hadoctor.report import distribution, plan, rollout
 from hadoctor.report.frame import HANG, Piece

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from hadoctor.distribute.afterwards import Remaining
-from hadoctor.distribute.by_hand import commands
-from hadoctor.distribute.choice import Chosen, Version
-from hadoctor.distribute.plan import Manual, Proposal
-from hadoctor.distribute.transfer import Transfer
+from hadoctor.repair.distribute.afterwards import Remaining
+from hadoctor.repair.distribute.by_hand import commands
+from hadoctor.repair.distribute.choice import Chosen, Version
+from hadoctor.repair.distribute.plan import Manual, Proposal
+from hadoctor.repair.distribute.transfer import Transfer
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import Turn
 from hadoctor.repair.result import Status

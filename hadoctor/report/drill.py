@@ -9,10 +9,10 @@ from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.drill.floating import Floating
-    from hadoctor.drill.outcome import Gap, Leg, Outcome
-    from hadoctor.drill.poll import Silence
-    from hadoctor.drill.preview import Preview
+    from hadoctor.repair.drill.floating import Floating
+    from hadoctor.repair.drill.outcome import Gap, Leg, Outcome
+    from hadoctor.repair.drill.poll import Silence
+    from hadoctor.repair.drill.preview import Preview
     from hadoctor.scheduler.moves import Down, Move
 
 Lines = Iterator[list[Piece]]

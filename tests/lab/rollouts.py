@@ -11,7 +11,8 @@ from collections.abc import Callable
 from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.remote.survey import Visit, survey
 from hadoctor.repair.procedures.new_conf import tested
-from hadoctor.repair.rollout import (
+from hadoctor.repair.rollout import run
+from hadoctor.repair.rollout.actions import (
     Action,
     Edited,
     InMaintenance,
@@ -25,10 +26,9 @@ from hadoctor.repair.rollout import (
     SetProperty,
     WhileStopped,
 )
+from hadoctor.repair.rollout.crew import Crew
+from hadoctor.repair.rollout.preview import preview
 from hadoctor.repair.step import FILE, Disruption
-from hadoctor.rollout import run
-from hadoctor.rollout.crew import Crew
-from hadoctor.rollout.preview import preview
 from hadoctor.target import DEFAULTS
 
 from .cluster import CHECKOUT, Cluster

@@ -31,10 +31,10 @@ with Repairer(Route("n2")) as node:
 ROLL_OUT = f"""
 import os, sys
 from hadoctor.remote.survey import survey
-from hadoctor.repair.rollout import Edited, Install, Reload, Rollout
+from hadoctor.repair.rollout.actions import Edited, Install, Reload, Rollout
 from hadoctor.repair.step import Disruption
-from hadoctor.rollout.crew import Crew
-from hadoctor.rollout.run import carry_out
+from hadoctor.repair.rollout.crew import Crew
+from hadoctor.repair.rollout.run import carry_out
 both, old = ("n1", "n2"), sys.stdin.buffer.read()
 install = Install(both, {CONF!r}, Edited(old, old.replace(b"token: 1000", b"token: 2000")))
 rollout = Rollout(both, (install, Reload("n1")), Disruption.RELOAD)

@@ -9,7 +9,6 @@ import time
 
 import pytest
 
-from hadoctor.distribute import send
 from hadoctor.facts.node.storage import Memory
 from hadoctor.logs.catalogue import signs
 from hadoctor.logs.records import Record
@@ -24,6 +23,7 @@ from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.route import Route
 from hadoctor.remote.world import Remote
 from hadoctor.repair.deadman import UNATTENDED
+from hadoctor.repair.distribute import send
 from tests import old_python
 from tests.lab.polling import until
 

@@ -5,8 +5,6 @@ from functools import partial
 
 import pytest
 
-from hadoctor.agenda import verification
-from hadoctor.agenda.jobs import Job
 from hadoctor.cli.target import parse
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.settings import Settings
@@ -14,7 +12,8 @@ from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.inputs.installed import installed
 from hadoctor.probe import node
 from hadoctor.remote.survey import Visit
-from hadoctor.repair import proof
+from hadoctor.repair import proof, verification
+from hadoctor.repair.jobs import Job
 from hadoctor.repair.plan import plan
 from hadoctor.repair.step import Disruption
 from tests.diagnosis.recorded import alone

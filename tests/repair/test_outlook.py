@@ -1,11 +1,11 @@
 """The previews of repairs are the same with the scheduler of each stack."""
 
-from hadoctor.drill.status import with_standby
+from hadoctor.repair.drill.status import with_standby
 from hadoctor.repair.planners.transition import outlook
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from tests.drill.test_preview import STAY, cluster
+from tests.repair.drill.test_preview import STAY, cluster
 from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
 from tests.verdict.clusters import DATABASE, FENCED, GROUP, TWO, UNFENCED
 

@@ -19,7 +19,15 @@ from hadoctor.repair.procedures.new_conf import PATH, Change
 from hadoctor.repair.procedures.sbd_timeouts import levelled
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Copied, Edited, Execute, Install, Need, SetProperty, flattened
+from hadoctor.repair.rollout.actions import (
+    Copied,
+    Edited,
+    Execute,
+    Install,
+    Need,
+    SetProperty,
+    flattened,
+)
 from hadoctor.repair.step import Disruption
 from hadoctor.report.rollout import steps
 from hadoctor.source import Source

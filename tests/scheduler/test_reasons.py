@@ -12,9 +12,9 @@ from hadoctor.pasted import run, simulated, sources
 from hadoctor.scheduler import reasons, simulate
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from tests.drill.test_preview import cluster
 from tests.page.pages import html, parsed, words
 from tests.remote.standin import hadoctor
+from tests.repair.drill.test_preview import cluster
 from tests.verdict import available
 from tests.verdict.clusters import DATABASE, judged
 

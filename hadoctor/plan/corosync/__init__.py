@@ -7,7 +7,6 @@ the result.
 
 from __future__ import annotations
 
-from hadoctor.distribute.copies import rejection
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Edit, edits
@@ -17,6 +16,7 @@ from hadoctor.plan.corosync.notes import notes
 from hadoctor.plan.corosync.rollout import Rollout
 from hadoctor.plan.corosync.steps import needs_of, steps
 from hadoctor.plan.forecast import Current
+from hadoctor.repair.distribute.copies import rejection
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.derived import origin
 

@@ -23,7 +23,7 @@ from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.procedures.actions import unmask
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Execute
+from hadoctor.repair.rollout.actions import Execute
 from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
 from hadoctor.thing import Kind, resources
 from hadoctor.thing import unit as unit_of

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.model.reload import Needs
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import (
+from hadoctor.repair.rollout.actions import (
     Action,
     Execute,
     InMaintenance,

@@ -9,7 +9,7 @@ from hadoctor.repair.context import Context, Part, Repairs, repairs
 from hadoctor.repair.procedures.actions import in_effect, started_with
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Copied, Install, Need, NewKey, Require, Start
+from hadoctor.repair.rollout.actions import Copied, Install, Need, NewKey, Require, Start
 from hadoctor.repair.step import Access
 
 KEY = "/etc/corosync/authkey"

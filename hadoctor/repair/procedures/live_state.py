@@ -7,7 +7,7 @@ from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.repair.procedures.script import here, script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Edited, Execute, Install, Need, Require
+from hadoctor.repair.rollout.actions import Edited, Execute, Install, Need, Require
 from hadoctor.thing import daemon
 
 _CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")

@@ -14,7 +14,7 @@ from hadoctor.repair.context import Context, Part, Repairs, Script, repairs
 from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.repair.procedures.script import here, script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Execute, Expect
+from hadoctor.repair.rollout.actions import Execute, Expect
 
 _AFAR = "a mistake can cut your connection: work at the console"
 _LOOK = "$ corosync-cfgtool -s    # all links must be connected"

@@ -15,7 +15,7 @@ from hadoctor.repair.procedures.script import script, shown
 from hadoctor.repair.procedures.sed import sed
 from hadoctor.repair.procedures.shell_commands import THE_FILE, Writer
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Action, Copied, Edited, Install, Need, Require, Start
+from hadoctor.repair.rollout.actions import Action, Copied, Edited, Install, Need, Require, Start
 from hadoctor.repair.step import FILE, Argv, for_file
 from hadoctor.target import Target
 

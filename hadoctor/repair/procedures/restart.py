@@ -11,7 +11,7 @@ from hadoctor.repair.procedures.actions import all_stopped, emptied, in_turn
 from hadoctor.repair.procedures.on_nodes import remote
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Action, Execute, Need, Require, WhileStopped
+from hadoctor.repair.rollout.actions import Action, Execute, Need, Require, WhileStopped
 from hadoctor.repair.step import Argv
 
 

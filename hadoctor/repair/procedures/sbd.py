@@ -9,7 +9,14 @@ from hadoctor.repair.context import Context, Part, Repairs, repairs
 from hadoctor.repair.procedures.on_nodes import on_each, remote
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import Action, Execute, Expect, SetProperty, Start, WhileStopped
+from hadoctor.repair.rollout.actions import (
+    Action,
+    Execute,
+    Expect,
+    SetProperty,
+    Start,
+    WhileStopped,
+)
 from hadoctor.repair.step import Argv
 
 _LEAST = 15

@@ -21,7 +21,7 @@ from hadoctor.repair.procedures.actions import all_stopped, in_turn
 from hadoctor.repair.procedures.sbd import create, in_stored_cib
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import (
+from hadoctor.repair.rollout.actions import (
     Action,
     Edited,
     Execute,

@@ -14,7 +14,7 @@ from hadoctor.repair.context import Script
 from hadoctor.repair.procedures.on_nodes import all_or_nothing
 from hadoctor.repair.procedures.shell_commands import THE_FILE, Writer, new_name
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import (
+from hadoctor.repair.rollout.actions import (
     Action,
     Edited,
     Execute,

@@ -10,7 +10,7 @@ from hadoctor.command import Command, sh
 from hadoctor.repair.procedures.on_nodes import fetch, on_each, remote, scp_host, send
 from hadoctor.repair.procedures.sed import sed
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout import (
+from hadoctor.repair.rollout.actions import (
     Action,
     Copied,
     Edited,

@@ -1,0 +1,80 @@
+"""The installation on a node, with real files and a real journal."""
+
+import pytest
+
+from hadoctor.facts.serialize import dump
+from hadoctor.repair import agent
+from hadoctor.repair.agent import Node
+from hadoctor.repair.disk import digest
+from hadoctor.repair.distribute.agent import install
+from hadoctor.repair.distribute.messages import Content, Order, Origin
+from hadoctor.repair.journal import Journal, State
+from hadoctor.repair.undo import undo
+
+OLD, NEW = b"old\n", b"new\n"
+
+
+@pytest.fixture
+def file(tmp_path):
+    path = tmp_path / "file"
+    path.write_bytes(OLD)
+    path.chmod(0o644)
+    return path
+
+
+@pytest.fixture
+def journal(tmp_path):
+    return Journal(str(tmp_path / "journal"))
+
+
+@pytest.fixture
+def node(journal, monkeypatch):
+    monkeypatch.setattr(agent, "node", Node(journal))
+    assert agent.node.lock() == []
+    return agent.node
+
+
+def order(path, mode=0o644):
+    before, after = (Content(len(data), digest(data)) for data in (OLD, NEW))
+    return dump(Order("install", str(path), before, after, Origin("n1", str(path)), mode))
+
+
+@pytest.mark.parametrize("mode", [0o644, 0o400])
+def test_kept_and_undone(file, journal, node, mode):
+    assert install(order(file, mode), NEW).status.value == "waiting"
+    result = node.decide("")
+    node.finish()
+    assert (result.status.value, file.read_bytes()) == ("kept", NEW)
+    assert file.stat().st_mode & 0o777 == mode
+    assert undo(journal, journal.get(result.entry)).state is State.UNDONE
+    assert (file.read_bytes(), file.stat().st_mode & 0o777) == (OLD, 0o644)
+
+
+@pytest.mark.parametrize("end", [Node.finish, lambda node: node.decide("wrong")])
+def test_rolled_back_without_confirmation(file, journal, node, end):
+    install(order(file), NEW)
+    assert file.read_bytes() == NEW
+    end(node)
+    assert file.read_bytes() == OLD
+    assert [one.state for one in journal.entries()] == [State.UNDONE]
+
+
+def test_a_rollback_keeps_what_somebody_else_has_written(file, journal, node):
+    install(order(file), NEW)
+    file.write_bytes(b"edited")
+    assert node.decide("wrong").status.value == "stuck"
+    assert file.read_bytes() == b"edited"
+
+
+@pytest.mark.parametrize(("there", "sent"), [(b"odd\n", NEW), (OLD, b"odd\n")])
+def test_only_the_files_that_were_compared(file, journal, node, there, sent):
+    file.write_bytes(there)
+    assert install(order(file), sent).status.value == "unchanged"
+    assert (file.read_bytes(), journal.entries()) == (there, [])
+
+
+def test_a_link_is_not_followed(file, journal, node):
+    link = file.with_name("link")
+    link.symlink_to(file)
+    assert "symbolic link" in install(order(link), NEW).why
+    assert file.read_bytes() == OLD

@@ -1,0 +1,73 @@
+"""The scheduler's prediction for a standby, on clusters that have settled."""
+
+from __future__ import annotations
+
+from hadoctor.facts.subject import Subject
+from hadoctor.inputs.files import from_bytes
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.repair.drill.guard import expected
+from hadoctor.repair.drill.preview import Preview, standby_preview
+from hadoctor.scheduler.lean import lean
+from hadoctor.scheduler.moves import Move
+from hadoctor.scheduler.preview import settle
+from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.start import start
+from hadoctor.target import DEFAULTS
+from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
+from tests.verdict.clusters import DATABASE, GROUP, THREE, TWO, UNFENCED
+
+SCHEMA = "pacemaker-3.0"
+STAY = "location stay site 100: alice\nrsc_defaults resource-stickiness=50\n"
+
+
+def cluster(text: str) -> tuple[Pacemaker, bytes]:
+    """The model, and the CIB before anything was started."""
+    (subject,) = [from_bytes("a.crm", text.encode(), DEFAULTS)]
+    assert isinstance(subject, Subject)
+    pacemaker = subject.facts.get(Pacemaker)
+    assert isinstance(pacemaker, Pacemaker)
+    quick = lean(pacemaker.configuration, pacemaker.target)
+    return pacemaker, start(pacemaker, None, None, quick).cib(SCHEMA)
+
+
+def of(text: str, node: str) -> Preview:
+    pacemaker, cib = cluster(text)
+    with Scheduler(30.0) as scheduler:
+        rested = settle(scheduler, cib)
+    assert rested.finished
+    return standby_preview(rested.cib, node, pacemaker)
+
+
+def test_a_group_moves() -> None:
+    found = of(TWO + GROUP + UNFENCED + STAY, "alice")
+    assert found.moves == (Move("site", ("alice",), ("bob",)),)
+    assert found.down == ()
+    assert list(expected(found)) == []
+    assert found.program.startswith("crm_simulate ")
+
+
+def test_a_node_with_nothing_on_it() -> None:
+    found = of(TWO + GROUP + UNFENCED + STAY, "bob")
+    assert found.moves == ()
+    assert found.down == ()
+
+
+def test_what_no_other_node_may_run_stays_down() -> None:
+    found = of(TWO + GROUP + UNFENCED + STAY + "location no web -inf: bob\n", "alice")
+    assert [one.resource for one in found.down] == ["web"]
+    assert "'no'" in found.down[0].why
+
+
+def test_a_promoted_role_moves() -> None:
+    found = of(THREE + DATABASE + UNFENCED, "alice")
+    lost = of(THREE + DATABASE + UNFENCED, "bob")
+    moved = [one for one in found.moves + lost.moves if one.promoted]
+    assert moved
+    assert found.down + lost.down == ()
+
+
+def test_a_cluster_that_is_still_at_work() -> None:
+    pacemaker, cib = cluster(TWO + GROUP + UNFENCED + STAY)
+    found = standby_preview(cib, "alice", pacemaker)
+    assert found.busy
+    assert "still busy" in next(expected(found))
