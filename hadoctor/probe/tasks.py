@@ -14,6 +14,7 @@ from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.last_change import changed_since, monotonic_origin
 from hadoctor.probe.log_tasks import journal, log_file
 from hadoctor.probe.old_logs import old_logs
+from hadoctor.probe.redis_task import redis_replication
 from hadoctor.probe.stored_cibs import stored_cibs
 from hadoctor.probe.sudo_task import refused_by_sudo
 from hadoctor.probe.touched import difference, touched
@@ -115,4 +116,5 @@ TASKS = (
     changed_since,
     monotonic_origin,
     stored_cibs,
+    redis_replication,
 )

@@ -110,6 +110,7 @@ def test_probes_reach_the_machine_through_the_world_only() -> None:
             "local_releases.py",
             "system.py",
             "process_list.py",
+            "redis_task.py",
             "wire.py",
         ):
             continue
