@@ -44,6 +44,25 @@ class SetAside(NamedTuple):
     """`standby` or `maintenance`."""
 
 
+class Intent(NamedTuple):
+    """A state that a person may have set on purpose: a value for `Finding.intents`."""
+
+    key: str
+    """The id of its element in the CIB's configuration, `standby[n1]` for a transient attribute, or
+    the unit of a stopped daemon."""
+    state: str
+    """For people, e.g. "'n1' in standby"."""
+    unwatched: bool = False
+    """Whether the cluster ignores what happens to the resources meanwhile, as in maintenance."""
+
+
+STOPS = {
+    "corosync": Intent("corosync.service", "corosync"),
+    "pacemaker": Intent("pacemaker.service", "Pacemaker"),
+}
+"""By daemon. Unlike a setting, a stop counts as intent only if the logs show that it was orderly."""
+
+
 class KeptFromRunning(NamedTuple):
     """Something is only prevented from running: starting it would succeed and resolve the finding."""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from enum import Enum, IntEnum
 
 from hadoctor.condition import Condition
+from hadoctor.defect import Intent
 from hadoctor.source import Span
 from hadoctor.thing import Thing
 from hadoctor.util.record import NamedTuple
@@ -114,6 +115,8 @@ class Finding(NamedTuple):
     """What all nodes say alike, if the message has more: a duration, or what a program logged."""
     reach: Reach = Reach.FILE
     """That of its rule. The engine sets it."""
+    intents: tuple[Intent, ...] = ()
+    """What a person may have set on purpose. A diagnosis adds who did, and when."""
 
     def quoting(self, who: str, said: str) -> Finding:
         """With that in its message. It remains the same finding as on the nodes without the log."""

@@ -1,5 +1,5 @@
 """What has changed on a node lately, and when its problems began. Only a node that shows trouble is
-asked. All times are by its own clock."""
+asked for more than the origins of its settings. All times are by its own clock."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping
 from enum import Enum
 
+from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import varying
 from hadoctor.thing import Kind, Thing
@@ -101,6 +102,23 @@ class Onset(NamedTuple):
     """When it had last begun to work; 0 if that is not known."""
 
 
+LEFT_OVER = 24 * 3600.0
+"""Seconds after which a setting or a stop counts as forgotten."""
+
+
+class Origin(NamedTuple):
+    """When an `Intent` began, and who set it."""
+
+    key: str
+    time: float
+    """It has been in effect without a break since then."""
+    exact: bool = False
+    """If not, it may be older."""
+    user: str = ""
+    node: str = ""
+    """Where the user ran the command."""
+
+
 @varying
 class Changes(NamedTuple):
     changes: tuple[Change, ...] = ()
@@ -108,3 +126,12 @@ class Changes(NamedTuple):
     now: float = 0.0
     unread: Mapping[str, Unknown] = {}
     """What could not be searched for changes, such as 'files'."""
+    origins: tuple[Origin, ...] = ()
+
+    def origin(self, intent: Intent) -> Origin | None:
+        return next((origin for origin in self.origins if origin.key == intent.key), None)
+
+    def left_over(self, intent: Intent) -> bool:
+        """Whether it is known to be older than a day."""
+        origin = self.origin(intent)
+        return origin is not None and self.now - origin.time > LEFT_OVER
