@@ -10,6 +10,8 @@ from hadoctor.util.record import NamedTuple
 class Kind(Enum):
     CHANGE = "change"
     DIFFERENCE = "difference"
+    ORIGIN = "origin"
+    """Who set something that may be intended, and when."""
 
 
 class Lead(NamedTuple):

@@ -4,5 +4,6 @@
 conditions of each finding, `graph` says which condition leads to which, `across` whether a defect
 lies on the path between two nodes. `causes` builds the tree from that, in the order of `ranking`,
 and `advice` adds what only the whole cluster can tell. `changes` adds what happened just before: the
-`suspects`, after `combined` has joined those that are one act. No module here names a rule.
+`suspects`, after `combined` has joined those that are one act; for what a person may have set on
+purpose, it adds the `origins` instead. No module here names a rule.
 """

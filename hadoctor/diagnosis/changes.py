@@ -1,4 +1,4 @@
-"""Adds to each current problem what changed just before it began."""
+"""Adds to each current problem what changed just before it began, or who set it on purpose."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from hadoctor.phrase import listed
 
 
 def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
+    causes = [_with_origins(cause, snapshots) for cause in causes] if snapshots.live else causes
     count = pressing([one.findings for one in causes])
     if not count:
         return causes
@@ -21,10 +22,28 @@ def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
 
     suspects = Suspects(snapshots)
     first, *others = (
-        one._replace(leads=(*suspects.leads(one), *one.leads)) if number < count else one
+        one._replace(leads=(*suspects.leads(one), *one.leads))
+        if number < count and not intended(one)
+        else one
         for number, one in enumerate(causes)
     )
     return [first._replace(leads=(*first.leads, *_unread(snapshots))), *others]
+
+
+def intended(cause: Cause) -> bool:
+    """Whether a person has set the cause itself, so that no other change or difference explains it."""
+    return bool(cause.finding.finding.intents) and any(
+        lead.kind is Kind.ORIGIN for lead in cause.leads
+    )
+
+
+def _with_origins(cause: Cause, snapshots: Snapshots) -> Cause:
+    if not any(reported.finding.intents for reported in cause.findings):
+        return cause
+    from hadoctor.diagnosis.origins import leads
+
+    origins = (lead for reported in cause.findings for lead in leads(reported, snapshots))
+    return cause._replace(leads=(*dict.fromkeys(origins), *cause.leads))
 
 
 def _unread(snapshots: Snapshots) -> Iterator[Lead]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hadoctor.diagnosis.changes import intended
 from hadoctor.diagnosis.located import compares, role
 from hadoctor.diagnosis.ranking import current
 from hadoctor.diagnosis.snapshots import Snapshots
@@ -23,7 +24,9 @@ def with_differences(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
     comparer = Comparer(snapshots, list(problems.values()))
     return [
         one._replace(leads=(*one.leads, *comparer.leads(one)))
-        if n in problems and (role(one.finding).shows or not compares(one.finding.code))
+        if n in problems
+        and not intended(one)
+        and (role(one.finding).shows or not compares(one.finding.code))
         else one
         for n, one in enumerate(causes)
     ]

@@ -17,7 +17,7 @@ from hadoctor.probe.gather import Probe, attempt, gather
 from hadoctor.probe.pacemaker import confirmed, glance
 from hadoctor.probe.shared import SharedAnswers
 from hadoctor.probe.texts import Texts
-from hadoctor.probe.trouble import troubled
+from hadoctor.probe.trouble import quietly_set, troubled
 from hadoctor.probe.watched import Watched, optional
 from hadoctor.probe.world import World
 from hadoctor.util.record import NamedTuple
@@ -65,7 +65,10 @@ def ask(
     if isinstance(later := facts.get(ClusterState), ClusterState):
         facts[ClusterState] = without_passwords(later, by_name.get(CIB))
     node = NodeSnapshot(_name(world), world.now(), by_name, facts)
-    return Asked(_with_changes(world, node) if troubled(facts) else node, dict(gathered.seconds))
+    cib, trouble = by_name.get(CIB), troubled(facts)
+    if trouble or (isinstance(cib, Text) and quietly_set(cib.data)):
+        node = _with_changes(world, node, trouble=trouble)
+    return Asked(node, dict(gathered.seconds))
 
 
 def without_passwords(state: ClusterState, cib: Text | Unknown | None) -> ClusterState:
@@ -85,12 +88,12 @@ def without_passwords(state: ClusterState, cib: Text | Unknown | None) -> Cluste
     )
 
 
-def _with_changes(world: World, node: NodeSnapshot) -> NodeSnapshot:
+def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSnapshot:
     from hadoctor.facts.node.changes import Changes
-    from hadoctor.probe.changes.run import changes
+    from hadoctor.probe.changes.run import changes, only_origins
 
     def ask_for_changes(watched: World) -> Changes:
-        return changes(optional(watched), node)
+        return (changes if trouble else only_origins)(optional(watched), node)
 
     probe = Probe(Changes, "changes", partial(Watched(world).fact, ask_for_changes))
     return node._replace(facts={**node.facts, **gather(world, [probe], whole=AFTERWARDS).facts})

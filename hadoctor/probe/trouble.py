@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -13,6 +14,12 @@ from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
 from hadoctor.logs.catalogue import known
+
+_QUIET = re.compile(
+    rb'<rsc_location [^>]*?id="cli-[^>]*(?:/>|>(?:(?!date_expression)[\s\S]){0,2000}?</rsc_location>)'
+    rb'|<nvpair [^>]*?value="(?:Slave|Unpromoted)"'
+)
+"""A move or ban without an end, or a role that prevents promotion."""
 
 
 def troubled(facts: Mapping[type, Any]) -> bool:
@@ -29,6 +36,13 @@ def troubled(facts: Mapping[type, Any]) -> bool:
         or (isinstance(services, Services) and any(s.active == "failed" for s in services.services))
         or (isinstance(log, Log) and _noisy(log))
     )
+
+
+def quietly_set(cib: bytes) -> bool:
+    """Whether the CIB has a temporary setting with which the cluster still looks healthy."""
+    # Searching for plain text is much faster, and most CIBs have none of these.
+    suspect = any(text in cib for text in (b'id="cli-', b'value="Slave"', b'value="Unpromoted"'))
+    return suspect and _QUIET.search(cib) is not None
 
 
 def ring_troubled(facts: Mapping[type, Any]) -> bool:

@@ -15,8 +15,8 @@ from hadoctor.util.secret import masked
 if TYPE_CHECKING:
     from hadoctor.finding import Reported
 
-TITLES = {Kind.CHANGE: "what changed:", Kind.DIFFERENCE: "what differs:"}
-WORDS = {Kind.CHANGE: "changed", Kind.DIFFERENCE: "differs"}
+TITLES = {Kind.CHANGE: "what changed:", Kind.DIFFERENCE: "what differs:", Kind.ORIGIN: "origin:"}
+WORDS = {Kind.CHANGE: "changed", Kind.DIFFERENCE: "differs", Kind.ORIGIN: "origin"}
 SIGNS = {"+": "fixed", "-": "mark"}
 """The styles of the lines of a diff."""
 PROMINENT, COMPACT = (3, 6), (1, 2)
@@ -53,9 +53,10 @@ def detail(line: str) -> Piece:
 
 def lines(cause: Reported, leads: Sequence[Lead], *, verbose: bool) -> Iterator[list[Piece]]:
     """Each kind under a title of its own for a symptom; otherwise as short as a `why`."""
-    prominent = unexplained(cause)
-    most, most_lines = (None, None) if verbose else PROMINENT if prominent else COMPACT
     for kind in dict.fromkeys(one.kind for one in leads):
+        prominent = unexplained(cause) and kind is not Kind.ORIGIN
+        many = prominent or kind is Kind.ORIGIN
+        most, most_lines = (None, None) if verbose else PROMINENT if many else COMPACT
         some = [discreet(one) for one in leads if one.kind is kind]
         label: list[Piece] = [("gutter", "  = "), ("plain", f"{WORDS[kind]}: ")]
         if prominent:

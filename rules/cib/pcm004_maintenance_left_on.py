@@ -13,6 +13,10 @@ healthy in the meantime.
 
 During the work. A configuration that is kept in a file should not contain them.
 
+On a node, `diagnose` shows who set it and when. It counts as left over only if the stored versions of the CIB show
+that it is older than a day. Otherwise a repair ends it only if you select or confirm that repair. Resources may start
+or move when maintenance ends, because their monitors were off.
+
 ## Bad
 
 ```crm
@@ -31,6 +35,7 @@ Pacemaker Explained, "Cluster Options" and "Cluster Nodes"; crm_simulate.
 """
 
 from hadoctor import thing
+from hadoctor.defect import Intent
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.edits import fix, remove_pair
@@ -50,11 +55,14 @@ def maintenance_left_on(pacemaker: Pacemaker) -> Findings:
     for name, effect in SWITCHES.items():
         setting = pacemaker.property(name)
         if setting is not None and boolean(setting.value or "") is True:
+            unwatched = name == "maintenance-mode"
+            state = "in maintenance" if unwatched else "all resources stopped"
             yield Finding(
                 f"{name} is '{setting.value}': {effect}",
                 setting.at,
                 fix=fix(f"remove {name}", remove_pair(setting)),
                 about=(thing.option(name),),
+                intents=(Intent(setting.pair.id, state, unwatched),),
             )
     found = [
         (node, setting)
@@ -72,4 +80,8 @@ def maintenance_left_on(pacemaker: Pacemaker) -> Findings:
             why="no resource is started, stopped, monitored or recovered there",
             fix=fix("end the maintenance", *(remove_pair(setting) for _, setting in found)),
             about=tuple(thing.node(node.name) for node, _ in found),
+            intents=tuple(
+                Intent(setting.pair.id, f"'{node.name}' in maintenance", unwatched=True)
+                for node, setting in found
+            ),
         )

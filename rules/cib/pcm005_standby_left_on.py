@@ -12,6 +12,9 @@ other one fails. If no node is left, nothing runs at all.
 
 For a node that should only vote and never run anything, or during work on it.
 
+On a node, `diagnose` shows who set it and when. It counts as left over only if the stored versions of the CIB show
+that it is older than a day. Otherwise a repair ends it only if you select or confirm that repair.
+
 ## Bad
 
 ```crm
@@ -33,6 +36,7 @@ Pacemaker Explained, "Cluster Nodes"; crm_simulate.
 """
 
 from hadoctor import thing
+from hadoctor.defect import Intent
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.edits import fix, remove_pair
@@ -64,6 +68,9 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
         severity=Severity.ERROR if none else None,
         fix=fix("end the standby", *(remove_pair(setting) for _, setting in found)),
         about=tuple(thing.node(node.name) for node, _ in found),
+        intents=tuple(
+            Intent(setting.pair.id, f"'{node.name}' in standby") for node, setting in found
+        ),
     )
 
 

@@ -13,6 +13,9 @@ excludes a node: in a two-node cluster there is no node left for a failover.
 If the move should be permanent. A constraint with an end (`move vip a PT1H`) is reported only for
 information.
 
+On a node, `diagnose` shows who set it and when. It counts as left over only if the stored versions of the CIB show
+that it is older than a day. Otherwise a repair ends it only if you select or confirm that repair.
+
 ## Bad
 
 ```crm
@@ -37,6 +40,7 @@ property stonith-enabled=true
 crm_resource(8): --move, --ban, --clear, --lifetime
 """
 
+from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Severity
@@ -71,6 +75,7 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
             why="" if ends else f"it applies until someone runs '{command}'",
             severity=Severity.INFO if ends else None,
             fix=None if ends else fix(f"remove {location.id}", remove(location.element)),
+            intents=(Intent(location.id, f"'{location.id}' in place"),),
         )
 
 

@@ -13,6 +13,10 @@ banned.
 
 While you replace a device.
 
+On a node, `diagnose` shows who stopped a device and when. The stop counts as left over only if the stored
+versions of the CIB show that it is older than a day. Otherwise a repair ends it only if you
+select or confirm that repair.
+
 ## Bad
 
 ```crm
@@ -38,7 +42,7 @@ property stonith-enabled=true
 daemons/fenced/pacemaker-fenced.c and fenced_commands.c of Pacemaker 2.1.5
 """
 
-from hadoctor.defect import KeptFromRunning
+from hadoctor.defect import Intent, KeptFromRunning
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
@@ -78,6 +82,7 @@ def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             fix=_start(device.resource, role) if role else None,
             about=(*resources(device.id), *map(node, device.targets or ())),
             data=KeptFromRunning(),
+            intents=(Intent(role.pair.id, f"'{device.id}' stopped"),) if role else (),
         )
 
 

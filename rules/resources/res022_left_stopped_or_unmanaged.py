@@ -14,6 +14,10 @@ but cannot carry it out. A member's own `target-role`, however, overrides that o
 During the work, or if the resource should be off. DRBD at a standby site is not reported: it stays unpromoted on
 purpose. FEN008 reports a stopped fence device that a node depends on.
 
+On a node, `diagnose` shows who set it and when. It counts as left over only if the stored versions of the CIB show
+that it is older than a day. Otherwise a repair ends it only if you select or confirm that repair. A resource that was
+unmanaged or in maintenance may then start or move.
+
 ## Bad
 
 ```crm
@@ -36,6 +40,7 @@ primitive web apache meta target-role=Started op monitor interval=10s
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.reasons import Question, Reasons
 from hadoctor.finding import Finding, Note, Severity
@@ -118,6 +123,7 @@ def left_stopped_or_unmanaged(
             about=(option(first.setting.name),)
             if default
             else resources(*(one.resource for one in found)),
+            intents=tuple(_intent(switch, state) for switch in found),
         )
     for resource, operation in _disabled_monitors(pacemaker):
         yield Finding(
@@ -126,6 +132,12 @@ def left_stopped_or_unmanaged(
             why="the cluster does not notice failures",
             fix=fix("enable it", set_value(operation.element, "enabled", "true")),
         )
+
+
+def _intent(switch: Switch, state: State) -> Intent:
+    subject = f"'{switch.resource}'" if switch.resource else "resources"
+    unwatched = state in (UNMANAGED, MAINTENANCE)
+    return Intent(switch.setting.pair.id, f"{subject} {state.text}", unwatched)
 
 
 def _switches(

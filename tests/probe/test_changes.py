@@ -265,7 +265,7 @@ def test_versions_of_the_cib(tmp_path, monkeypatch):
             "</resources></configuration></cib>"
         )
         os.utime(tmp_path / name, (1000 + epoch, 1000 + epoch))
-    (one,) = cib.changes(Machine(), None, 0)
+    (one,) = cib.changes(cib.versions(Machine(), 0), None)
     assert (one.time, one.text) == (1001, "the CIB was changed by alice with crm_resource on n2")
     assert one.details == ("'db': passwd changes",)
     assert set(thing.resources("db")) < set(one.about)

@@ -54,7 +54,10 @@ def test_inputs_continue_where_the_backups_end(store):
     store("pe-warn-7.bz2", version(2, 81), 102)
     store("pe-input-1.bz2", version(5, 82), 103)
     store("cib.xml", version(6, 83), 200)
-    assert [(one.time - T, one.text, *one.details) for one in cib.changes(Machine(), None, 0)] == [
+    assert [
+        (one.time - T, one.text, *one.details)
+        for one in cib.changes(cib.versions(Machine(), 0), None)
+    ] == [
         (2, "the CIB was changed by alice", "'db': port changes from '80' to '81'"),
         (5, "the CIB was changed, last by alice", "'db': port changes from '81' to '82'"),
         (200, "the CIB was changed by alice", "'db': port changes from '82' to '83'"),

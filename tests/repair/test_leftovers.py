@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.facts.node.changes import Changes, Origin
+from hadoctor.probe import node
+from hadoctor.probe.changes import run
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Disruption, Repair, Run
 from hadoctor.report.plan import document
@@ -134,3 +137,41 @@ def test_other_changes_are_told_with_what_comes_of_them() -> None:
     assert of(made, "PCM010") == []
     (procedure,) = [p for p in made.procedures if any(c.code == "PCM010" for c in p.cures)]
     assert "Pacemaker's scheduler predicts:" in procedure.lines
+
+
+def set_for(monkeypatch: pytest.MonkeyPatch, hours: float) -> None:
+    """Gives the setting with the id o9 an age."""
+    changes = Changes(now=hours * 3600, origins=(Origin("o9", 0.0),))
+    for name in ("changes", "only_origins"):
+        monkeypatch.setattr(run, name, lambda *_: changes)
+    monkeypatch.setattr(node, "troubled", lambda _: True)
+
+
+@pytest.mark.parametrize(("hours", "level"), [(23, Disruption.FAILOVER), (25, Disruption.RESTART)])
+@pytest.mark.parametrize(
+    ("before", "pair", "title"),
+    [
+        ('<nvpair id="o2"', 'name="maintenance-mode" value="true"', "end maintenance mode"),
+        ("</rsc_defaults>", 'name="is-managed" value="false"', "remove is-managed (is-managed)"),
+    ],
+)
+def test_ending_maintenance_may_start_or_move_resources(
+    monkeypatch: pytest.MonkeyPatch,
+    hours: int,
+    level: Disruption,
+    before: str,
+    pair: str,
+    title: str,
+) -> None:
+    set_for(monkeypatch, hours)
+    setting = f'<nvpair id="o9" {pair}/>'
+    if before == "</rsc_defaults>":
+        setting = f'<meta_attributes id="m9">{setting}</meta_attributes>'
+    made = planned(
+        cib=lambda cib: cib.replace(HERE, HERE + STICK).replace(before, setting + before)
+    )
+    (repair,) = [repair for repair in made.repairs if repair.title == title]
+    assert repair.disruption is level
+    assert repair.preview[-1].startswith("resources may start or move")
+    assert "nothing moves, starts or stops" not in repair.preview
+    assert len(repair.cures) == 1

@@ -29,31 +29,23 @@ _OWN = re.compile(
     r"|hana_|lpa_|master-|.*(?:-data-status|_REPL_INFO)$"
 )
 """Settings that Pacemaker and its agents write."""
-_DAEMONS = ("crmd", "attrd", "pacemaker-controld", "pacemaker-attrd")
+DAEMONS = ("crmd", "attrd", "pacemaker-controld", "pacemaker-attrd")
 
 
-class _Version(NamedTuple):
+class Version(NamedTuple):
     time: float
     number: tuple[int, int]
     cib: Element
     of_scheduler: bool
 
 
-def changes(
-    world: World, model: Pacemaker | None, since: float, zone: int | None = None
-) -> list[Change] | Unknown:
-    """`zone`: that of a bundle, in seconds east of UTC."""
-    versions = _versions(world, since, zone)
-    return versions if isinstance(versions, Unknown) else list(_between(versions, model))
-
-
-def _between(versions: Sequence[_Version], model: Pacemaker | None) -> Iterator[Change]:
+def changes(versions: Sequence[Version], model: Pacemaker | None) -> Iterator[Change]:
     for before, (time, number, after, _) in pairwise(versions):
         first, second = before.cib.first("configuration"), after.first("configuration")
         if first is None or second is None:
             continue
         old, new = objects(first), objects(second)
-        own = after.get("update-client") in _DAEMONS
+        own = after.get("update-client") in DAEMONS
         edits = [one for one in split(old, new) if not _automatic(one, own)]
         if not edits:
             continue
@@ -68,9 +60,10 @@ def _between(versions: Sequence[_Version], model: Pacemaker | None) -> Iterator[
         yield Change(Sort.CIB, time, text, version, Topic.PACEMAKER, tuple(about), tuple(said))
 
 
-def _versions(world: World, since: float, zone: int | None) -> list[_Version] | Unknown:
+def versions(world: World, since: float, zone: int | None = None) -> list[Version] | Unknown:
     """The oldest first. A backup is a link to the file that was replaced, so it still has the time
-    at which that was written. Inputs and the copies in a bundle do not."""
+    at which that was written. Inputs and the copies in a bundle do not. `zone`: that of a bundle,
+    in seconds east of UTC."""
     backups = _latest(world, FOLDER, r"cib\.xml|cib-(\d{1,9})\.raw")
     if isinstance(backups, Unknown):
         return backups
@@ -85,7 +78,7 @@ def _versions(world: World, since: float, zone: int | None) -> list[_Version] | 
         if isinstance(inputs, Unknown):
             return inputs
         paths += [p for p, one in inputs if zone is not None or one.modified < oldest][:INPUTS_MAX]
-    stored = world.on_node(stored_cibs, paths, zone) if len(paths) > 1 else ()
+    stored = world.on_node(stored_cibs, paths, zone) if paths else ()
     if isinstance(stored, Unknown):
         return stored
     found = []
@@ -93,8 +86,7 @@ def _versions(world: World, since: float, zone: int | None) -> list[_Version] | 
         time = times.get(path, written) if zone is None else written
         root = reply(path, text.decode("utf-8", "replace"))
         if time and root is not None:
-            number = _count(root.get("admin_epoch")), _count(root.get("epoch"))
-            found.append(_Version(time, number, root, path not in times))
+            found.append(Version(time, number_of(root), root, path not in times))
     return sorted(found, key=lambda one: (one.time, one.number))
 
 
@@ -108,6 +100,10 @@ def _latest(world: World, folder: str, pattern: str) -> list[tuple[str, FileStat
     states = zip(numbers, world.stats(list(numbers)), strict=True)
     found = [(path, one) for path, one in states if not isinstance(one, Unknown)]
     return sorted(found, key=lambda one: (one[1].modified, numbers[one[0]]), reverse=True)
+
+
+def number_of(cib: Element) -> tuple[int, int]:
+    return _count(cib.get("admin_epoch")), _count(cib.get("epoch"))
 
 
 def _count(text: str | None) -> int:

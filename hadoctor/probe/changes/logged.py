@@ -121,12 +121,12 @@ def _command(one: Event, uses: Uses) -> Change | None:
 
 
 def _units(every: Sequence[Event], uses: Uses) -> Iterator[Change]:
-    said = [(one.time, one.values["verb"], _unit(one)) for one in every if one.kind == "unit"]
+    said = [(one.time, one.values["verb"], unit_of(one)) for one in every if one.kind == "unit"]
     if not any(name == "corosync" for _, _, name in said):
         said += [
             (one.time, _FROM_LOG[one.kind], "corosync") for one in every if one.kind in _FROM_LOG
         ]
-    revived = [(one.time, _unit(one)) for one in every if one.kind == "unit-revived"]
+    revived = [(one.time, unit_of(one)) for one in every if one.kind == "unit-revived"]
     of_corosync = [time for time, _, name in said if name == "corosync"]
     for name, group in groupby(sorted(said, key=lambda one: (one[2], one[0])), lambda one: one[2]):
         area, about = topic(name), (thing.unit(f"{name}.service"), *uses.of_unit(name))
@@ -156,7 +156,7 @@ def _surprises(every: Sequence[Event], stop: float, users: Sequence[thing.Thing]
     return following is not None and following.values.get("task") == "monitor"
 
 
-def _unit(one: Event) -> str:
+def unit_of(one: Event) -> str:
     name = one.values["unit"].removesuffix(".service")
     return "corosync" if name == "Corosync Cluster Engine" else name
 

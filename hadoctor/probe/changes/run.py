@@ -5,14 +5,15 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from hadoctor.facts import Unknown
-from hadoctor.facts.node.changes import Change, Changes, Sort, Topic
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.node.changes import Change, Changes, Origin, Sort, Topic
+from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import Subject
 from hadoctor.inputs.installed import installed
 from hadoctor.inputs.snapshot import CIB, NodeSnapshot, Text, subjects
 from hadoctor.logs.events import PERIOD, Event
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.probe.changes import cib, files, logged
+from hadoctor.probe.changes import cib, files, logged, origins
 from hadoctor.probe.changes.onsets import onsets
 from hadoctor.probe.changes.uses import Uses
 from hadoctor.probe.world import World
@@ -37,18 +38,22 @@ def changes(
     changed files. `zone`: that of a bundle."""
     since, text = node.taken - PERIOD, node.texts.get(CIB)
     stored = text.data if isinstance(text, Text) else b""
-    model = _model(node)
+    facts = _of_cib(node)
+    model = parsed if isinstance(parsed := facts.get(Pacemaker), Pacemaker) else None
     uses = Uses(world, model)
     events = logged.read(world, node) if events is None else events
     installs = [one.time for one in events if one.kind == "package"]
+    versions, boot = cib.versions(world, since, zone), _booted(world)
     sources = {
-        "the CIB": cib.changes(world, model, since, zone),
+        "the CIB": versions
+        if isinstance(versions, Unknown)
+        else list(cib.changes(versions, model)),
         "files": files.changes(world, roots, uses, since, installs),
     }
     unread = {name: one for name, one in sources.items() if isinstance(one, Unknown)}
     found = list(logged.changes(events, uses))
     found += (one for some in sources.values() if not isinstance(some, Unknown) for one in some)
-    found = [one for one in _with_boot(found, _booted(world), events) if one.time >= since]
+    found = [one for one in _with_boot(found, boot, events) if one.time >= since]
     hidden = Masks([stored]).line
     found.sort(key=lambda one: one.time)
     relevant = [one for one in found if one.topic is not Topic.OTHER or one.of_resources]
@@ -60,15 +65,39 @@ def changes(
         for one in found
         if one in latest
     )
-    return Changes(tuple(kept), tuple(onsets(node, stored, events)), node.taken, unread)
+    dated = (
+        *_of_settings(facts, versions, node.taken),
+        *origins.of_attributes(events, node.taken),
+        *origins.of_stops(node, events, boot or 0.0),
+    )
+    return Changes(tuple(kept), tuple(onsets(node, stored, events)), node.taken, unread, dated)
 
 
-def _model(node: NodeSnapshot) -> Pacemaker | None:
-    """The rules get the same one, so the CIB is still read only once."""
+def only_origins(world: World, node: NodeSnapshot) -> Changes:
+    """For a node without trouble, whose files and logs are not searched."""
+    versions = cib.versions(world, node.taken - PERIOD)
+    return Changes(now=node.taken, origins=_of_settings(_of_cib(node), versions, node.taken))
+
+
+def _of_settings(
+    facts: Facts, versions: Sequence[cib.Version] | Unknown, now: float
+) -> tuple[Origin, ...]:
+    file = facts.get(PacemakerFile)
+    if (
+        isinstance(file, Unknown)
+        or file.cib is None
+        or isinstance(versions, Unknown)
+        or not versions
+    ):
+        return ()
+    return tuple(origins.of_settings(file.cib, versions, now))
+
+
+def _of_cib(node: NodeSnapshot) -> Facts:
+    """The rules get the same model, so the CIB is still read only once."""
     only = node._replace(texts={name: one for name, one in node.texts.items() if name == CIB})
     every = (one for one in subjects(only, installed(node)) if isinstance(one, Subject))
-    found = next(every).facts.get(Pacemaker)
-    return found if isinstance(found, Pacemaker) else None
+    return next(every).facts
 
 
 def _booted(world: World) -> float | None:

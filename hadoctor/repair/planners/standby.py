@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from hadoctor.command import sh
 from hadoctor.defect import SetAside
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.changes import Changes
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Reported
 from hadoctor.phrase import INTENTIONAL
@@ -15,7 +16,14 @@ from hadoctor.probe.pacemaker import live_cib
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.idle import busy
 from hadoctor.repair.planners import cib_elements
-from hadoctor.repair.planners.temporary_settings import FAMILIES, HEALTHY, SAME, fix_first, wrong
+from hadoctor.repair.planners.temporary_settings import (
+    FAMILIES,
+    HEALTHY,
+    fix_first,
+    least_disruption,
+    preview,
+    wrong,
+)
 from hadoctor.repair.planners.transition import Outlook, outlook
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Disruption, Run, Step
@@ -24,7 +32,9 @@ _ENDS = {"standby": "end the standby of '{}'", "maintenance": "end the maintenan
 
 
 @repairs("RUN014", *FAMILIES)
-def taken_back(context: Context, cluster: ClusterState, site: Site) -> Repairs:
+def taken_back(
+    context: Context, cluster: ClusterState, site: Site, changes: Changes | Unknown
+) -> Repairs:
     """Never with --yes alone: somebody may be working on the node."""
     aside = tuple(one for one in context.found if isinstance(one.finding.data, SetAside))
     cib = live_cib(context.world) if aside else Unknown("")
@@ -54,8 +64,8 @@ def taken_back(context: Context, cluster: ClusterState, site: Site) -> Repairs:
                 _ENDS[name].format(node),
                 *steps,
                 cures=(one,),
-                disruption=max(Disruption.RESTART, expected.disruption),
-                preview=expected.lines or (SAME,),
+                disruption=max(least_disruption(one, changes), expected.disruption),
+                preview=preview(one, expected),
                 risk=INTENTIONAL,
                 settle=20.0,
             )

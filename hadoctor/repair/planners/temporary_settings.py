@@ -3,6 +3,8 @@
 from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.ranking import deliberate
 from hadoctor.edit import apply
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.changes import Changes
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.phrase import INTENTIONAL, PREDICTS
@@ -14,7 +16,7 @@ from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.procedures.cib_commands import instructions
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Disruption, Repair, Run
-from hadoctor.thing import Kind
+from hadoctor.thing import Kind, option
 
 LIVE = "cibadmin"
 """The source of the live CIB begins with this; the CIB on disk gets no repairs."""
@@ -26,6 +28,7 @@ HEALTHY = "Only if the cluster is healthy and idle:"
 SWITCHES = ("PCM004", "PCM005", "RES022", "FEN008")
 FAMILIES = ("PCM", "CON", "RES", "OPS", "FEN", "RUN006", "RUN008")
 SAME = "nothing moves, starts or stops"
+UNWATCHED = "resources may start or move, because their monitors were off or ignored"
 BEHAVIOUR = "it changes how the cluster behaves"
 _FENCING = ("FEN",)
 """Whether a change of fencing is right only shows when a node is fenced."""
@@ -39,11 +42,29 @@ def moved(context: Context, cluster: ClusterState, site: Site) -> Repairs:
 
 
 @repairs(*SWITCHES, *FAMILIES)
-def switched(context: Context, cluster: ClusterState, site: Site) -> Repairs:
+def switched(
+    context: Context, cluster: ClusterState, site: Site, changes: Changes | Unknown
+) -> Repairs:
     """Never with --yes alone."""
     for one in context.found:
         if one.code in SWITCHES:
-            yield from changed(context, one, cluster, site, Disruption.RESTART, INTENTIONAL)
+            least = least_disruption(one, changes)
+            yield from changed(context, one, cluster, site, least, INTENTIONAL)
+
+
+def least_disruption(reported: Reported, changes: Changes | Unknown) -> Disruption:
+    """The scheduler cannot know what somebody did to the resources during their maintenance."""
+    recent = any(
+        intent.unwatched and (isinstance(changes, Unknown) or not changes.left_over(intent))
+        for intent in reported.finding.intents
+    )
+    return Disruption.FAILOVER if recent else Disruption.RESTART
+
+
+def preview(reported: Reported, expected: Outlook) -> tuple[str, ...]:
+    if any(intent.unwatched for intent in reported.finding.intents):
+        return *expected.lines, UNWATCHED
+    return expected.lines or (SAME,)
 
 
 def changed(
@@ -82,13 +103,25 @@ def _repair(
     risk: str,
 ) -> Repair:
     return context.repair(
-        f"{one.finding.fix.title if one.finding.fix else ''} ({_subject(one)})",
+        _title(one),
         *steps,
-        cures=(one,),
+        cures=_cured(context, one),
         disruption=max(least, expected.disruption),
-        preview=expected.lines or (SAME,),
+        preview=preview(one, expected),
         risk=risk,
         settle=20.0,
+    )
+
+
+def _cured(context: Context, reported: Reported) -> tuple[Reported, ...]:
+    """One setting can have several findings, such as the role of a group of fence devices."""
+    keys = {intent.key for intent in reported.finding.intents}
+    return reported, *(
+        other
+        for other in context.every
+        if other is not reported
+        and other.finding.intents
+        and all(intent.key and intent.key in keys for intent in other.finding.intents)
     )
 
 
@@ -174,18 +207,21 @@ def before_upgrade(context: Context, cluster: ClusterState, site: Site) -> Repai
             yield procedure if one.within(_FENCING) else procedure._replace(repair=step)
 
 
-def _subject(one: Reported) -> str:
-    """The subjects of a finding."""
-    return ", ".join(thing.name for thing in one.finding.about[:4]) or one.name
+def _title(reported: Reported) -> str:
+    fix, about = reported.finding.fix, reported.finding.about
+    if reported.code == "PCM004" and about[0].kind is Kind.OPTION:
+        in_maintenance = about[0] == option("maintenance-mode")
+        return "end maintenance mode" if in_maintenance else f"remove {about[0].name}"
+    subject = ", ".join(thing.name for thing in about[:4]) or reported.name
+    return f"{fix.title if fix else reported.name} ({subject})"
 
 
 def _by_hand(
     context: Context, one: Reported, site: Site, why: str, expected: tuple[str, ...] = ()
 ) -> Procedure:
     (patch, _), after = _steps(one)
-    title = one.finding.fix.title if one.finding.fix else one.name
     return context.procedure(
-        f"{title} ({_subject(one)})",
+        _title(one),
         why,
         *((PREDICTS, *(f"  {line}" for line in expected)) if expected else ()),
         "$ crm_mon --one-shot --inactive",

@@ -8,6 +8,7 @@ Whether a daemon runs is asked of the kernel: systemd knows only the processes t
 from collections.abc import Iterator
 
 from hadoctor.command import sh
+from hadoctor.defect import STOPS
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.daemons import Daemons
 from hadoctor.facts.node.place import evidence
@@ -60,6 +61,7 @@ def not_running(
         notes=notes,
         fix=guided(remedy or _remedy(name, unit, start or name)),
         about=(daemon(name),),
+        intents=(STOPS[name],) if name in STOPS else (),
     )
 
 

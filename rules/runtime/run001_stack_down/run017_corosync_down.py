@@ -15,6 +15,9 @@ clears that.
 
 On a node that was taken out of the cluster on purpose.
 
+If the logs show an orderly stop since the last boot, `diagnose` says when it was, and who ran the command if that was
+done with sudo. For a day after such a stop, a repair starts the daemon only if you select or confirm that repair.
+
 ## Bad
 
 ```facts

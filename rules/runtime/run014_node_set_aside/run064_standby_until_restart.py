@@ -11,6 +11,10 @@ so no file shows it. It disappears when Pacemaker restarts on the node, which ma
 
 While somebody works on the node.
 
+`diagnose` shows when it was set if Pacemaker logged that within the last day. Pacemaker records neither the user nor
+every change of such an attribute, so it never counts as left over: a repair ends it only if you select or confirm that
+repair.
+
 ## Bad
 
 ```facts two-nodes
@@ -37,7 +41,7 @@ While somebody works on the node.
 
 from hadoctor import thing
 from hadoctor.command import sh
-from hadoctor.defect import SetAside
+from hadoctor.defect import Intent, SetAside
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.identity import Identity
@@ -85,6 +89,11 @@ def standby_until_restart(
                 ),
                 about=(thing.node(node.name),),
                 data=SetAside(node.name, state),
+                intents=(
+                    Intent(
+                        f"{state}[{node.name}]", f"'{node.name}' in {state}", state == "maintenance"
+                    ),
+                ),
             )
 
 
