@@ -33,33 +33,25 @@ primitive fence stonith:fence_azure_arm params msi=true pcmk_reboot_timeout=900
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import plain
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fence_device import effective_timeout, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import seconds
-from hadoctor.model.pacemaker.watchdog import fencing_timeout
 from hadoctor.model.platforms import Platform
 from hadoctor.rule import Findings, rule
 
 
 @rule("CLD002", severity=Severity.WARNING)
 def fence_timeout_too_low_for_platform(pacemaker: Pacemaker, platform: Platform) -> Findings:
-    general = fencing_timeout(pacemaker)
-    if general is None or pacemaker.fencing is False:
+    if pacemaker.fencing is False:
         return
-    off = plain(pacemaker.property("fencing-action")) in ("off", "poweroff")
-    name = "pcmk_off_timeout" if off else "pcmk_reboot_timeout"
     for device in fence_devices(pacemaker):
-        if device.type not in platform.fence_agents or device.disabled or device.depends(name):
+        if device.type not in platform.fence_agents or device.disabled:
             continue
-        own = device.param(name)
-        size = values.milliseconds(plain(own), pacemaker.target) if own else general[0]
-        setting, least = own or general[1], min(platform.fence_timeouts)
+        key, size, setting, _ = effective_timeout(pacemaker, device)
+        least = min(platform.fence_timeouts)
         if size is None or size >= 1000 * least or not (setting or pacemaker.whole):
             continue
-        key = setting.name if setting else pacemaker.spellings("fencing-timeout")[0]
         better = str(platform.fence_timeout)
         yield Finding(
             f"{key} {'is' if setting else 'defaults to'} {seconds(size)}, but {platform.title} needs at least {least}s",

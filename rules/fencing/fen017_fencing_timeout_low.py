@@ -9,9 +9,12 @@ as failed, and starts again from the beginning. The timeout must be longer than 
 time in which a watchdog resets a node, the time in which SBD waits for a message to be read (msgwait of its
 disks), or the delay of a device, which Pacemaker 2.1 does not add by itself.
 
+A device's own `pcmk_reboot_timeout` replaces `stonith-timeout`; with `stonith-action=off`, its
+`pcmk_off_timeout` does. Before Pacemaker 2.1.8, their unit is ignored: `2m` means 2 seconds.
+
 ## When to ignore it
 
-If the device has its own `pcmk_reboot_timeout` and `pcmk_off_timeout`.
+If only the margin is small, and fencing has finished in time in a test under load.
 
 ## Bad
 
@@ -40,10 +43,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.sbd_disks import SbdDisk, SbdDisks
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
+from hadoctor.model.pacemaker.fence_device import FenceDevice, effective_timeout, fence_devices
 from hadoctor.model.pacemaker.host_map import delays
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.timing import seconds
 from hadoctor.model.pacemaker.watchdog import fencing_timeout, watchdog_timeout
 from hadoctor.rule import Findings, rule
 
@@ -54,8 +57,13 @@ from hadoctor.rule import Findings, rule
     advice="raise the fencing timeout above the time that the device needs",
 )
 def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Findings:
+    if pacemaker.fencing is not True:
+        return
+    first = None if isinstance(disks, Unknown) else disks.first
+    if first is not None and first.msgwait:
+        yield from _messages(pacemaker, first)
     found = fencing_timeout(pacemaker)
-    if found is None or pacemaker.fencing is not True:
+    if found is None:
         return
     size, setting = found
     if setting is None and not pacemaker.whole:
@@ -74,13 +82,10 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
             else _margin(wait),
             severity=Severity.ERROR if 6 * size <= 5 * wait else None,
         )
-    first = None if isinstance(disks, Unknown) else disks.first
-    if first is not None and first.msgwait:
-        yield from _messages(pacemaker, first, size, says, setting)
     if pacemaker.target.since("3.0"):
         return
     for device in fence_devices(pacemaker):
-        delay = _longest(device)
+        delay = None if effective_timeout(pacemaker, device).own else _longest(device)
         if delay is not None and delay[1] >= size:
             yield Finding(
                 f"{says}, but '{device.id}' waits up to {delay[1] // 1000}s before it fences",
@@ -90,36 +95,37 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
             )
 
 
-def _messages(
-    pacemaker: Pacemaker, disk: SbdDisk, size: int, says: str, setting: Setting | None
-) -> Findings:
+def _messages(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
+    """A finding about a device's own timeout has the device's ID as its data."""
     wait = 1000 * disk.msgwait
     for device in fence_devices(pacemaker):
-        if device.is_sbd and not device.disabled and not _own_time(device) and 5 * size < 6 * wait:
-            yield Finding(
-                f"{says}, but msgwait of '{disk.path}' is {disk.msgwait}s",
-                setting.at if setting is not None else device.resource.id_at,
-                (Note(device.resource.id_at, "the device waits that long"),),
-                why="fencing by disk counts as failed before it is complete"
-                if size <= wait
-                else _margin(wait),
-                severity=Severity.ERROR if size <= wait else None,
-            )
+        name, size, setting, own = effective_timeout(pacemaker, device)
+        if not device.is_sbd or device.disabled or size is None or 5 * size >= 6 * wait:
+            continue
+        if setting is None and not pacemaker.whole:
+            continue
+        says = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
+        if own:
+            says = f"{name} gives '{device.id}' {seconds(size)}"
+        yield Finding(
+            f"{says}, but msgwait of '{disk.path}' is {disk.msgwait}s",
+            setting.at if setting is not None else device.resource.id_at,
+            (Note(device.resource.id_at, "the device waits that long"),),
+            why="fencing by disk counts as failed before it is complete"
+            if size <= wait
+            else _margin(wait),
+            severity=Severity.ERROR if size <= wait else None,
+            data=device.id if own else None,
+        )
 
 
 def _margin(wait: int) -> str:
     return f"too little margin: it should be at least 20% longer ({-(-6 * wait // 5000)}s)"
 
 
-def _own_time(device: FenceDevice) -> bool:
-    return any(
-        device.resource.param(n) is not None for n in ("pcmk_reboot_timeout", "pcmk_off_timeout")
-    )
-
-
 def _longest(device: FenceDevice) -> tuple[str, int] | None:
-    """The longest delay of a device without timeouts of its own, in milliseconds."""
-    if device.disabled or _own_time(device):
+    """The longest delay of a device, in milliseconds."""
+    if device.disabled:
         return None
     most, base = device.param("pcmk_delay_max"), device.param("pcmk_delay_base")
     if most is not None:

@@ -159,7 +159,7 @@ def test_sbd_without_disks_gets_time_for_the_device(lab: Lab) -> None:
         before = daemons(cluster, "sbd")
         on_standby_in_turn(repair(cluster, *IN_TURN))
         assert all_new(before, daemons(cluster, "sbd"))
-        assert timeouts(cluster) == {"SBD_WATCHDOG_TIMEOUT=35", "70s"}
+        assert timeouts(cluster) == {"SBD_WATCHDOG_TIMEOUT=35", "70"}
         cluster.wait_sound(60)
         has_votes(cluster, 3)
 
@@ -167,7 +167,7 @@ def test_sbd_without_disks_gets_time_for_the_device(lab: Lab) -> None:
         before, refused = daemons(cluster, "corosync"), undo(cluster)
         assert "would lose quorum: 1 of 2 required votes" in refused.out + refused.err
         assert (refused.code, daemons(cluster, "corosync")) == (5, before)
-        assert timeouts(cluster) == {"SBD_WATCHDOG_TIMEOUT=35", "70s"}
+        assert timeouts(cluster) == {"SBD_WATCHDOG_TIMEOUT=35", "70"}
 
 
 def test_sbd_without_disks_gets_one_timeout(lab: Lab) -> None:
@@ -180,7 +180,7 @@ def test_sbd_without_disks_gets_one_timeout(lab: Lab) -> None:
         done = repair(cluster, *IN_TURN)
         harmless(done)
         assert (done.states, "putting n2 on standby" in done.ran.err) == (["done"], True)
-        assert timeouts(cluster) == {"SBD_WATCHDOG_TIMEOUT=25", "50s"}
+        assert timeouts(cluster) == {"SBD_WATCHDOG_TIMEOUT=25", "50"}
         restarted = [old != new for old, new in zip(before, daemons(cluster, "sbd"), strict=True)]
         assert restarted == [False, True, False]
         cluster.wait_sound(60)

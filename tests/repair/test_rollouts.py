@@ -16,6 +16,7 @@ from hadoctor.model.reload import Needs
 from hadoctor.repair.planners.sbd import DROP_IN
 from hadoctor.repair.procedures.actions import in_effect
 from hadoctor.repair.procedures.new_conf import PATH, Change
+from hadoctor.repair.procedures.sbd import in_stored_cib
 from hadoctor.repair.procedures.sbd_timeouts import levelled
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
@@ -28,6 +29,7 @@ from hadoctor.repair.rollout.actions import (
     SetProperty,
     flattened,
 )
+from hadoctor.repair.rollout.allowed import forbidden
 from hadoctor.repair.step import Disruption
 from hadoctor.report.rollout import steps
 from hadoctor.source import Source
@@ -137,7 +139,7 @@ def test_who_waits_for_the_watchdog_gets_more_time_first() -> None:
     (rollout,) = sbd_rollouts("FEN021", settings, conf=CONF + DEVICE, stonith_watchdog_timeout=10)
     assert rollout.actions[1:4] == (
         SetProperty("stonith-timeout", "84s"),
-        SetProperty("stonith-watchdog-timeout", "70s"),
+        SetProperty("stonith-watchdog-timeout", "70"),
         SetProperty("dc-deadtime", "90s"),
     )
     drop_in, file = (one for one in rollout.actions if isinstance(one, Install))
@@ -150,7 +152,62 @@ def test_a_timeout_that_stops_pacemaker_is_raised_in_the_stored_cib() -> None:
     settings = b"SBD_WATCHDOG_TIMEOUT=15\n"
     (rollout,) = sbd_rollouts("FEN006", settings, running=False, stonith_watchdog_timeout=10)
     assert kinds(rollout) == "Expect Execute Start"
-    assert rollout.actions[1].do[-3:] == ("stonith-watchdog-timeout", "--update", "30s")
+    assert rollout.actions[1].do[-3:] == ("stonith-watchdog-timeout", "--update", "30")
+
+
+@pytest.mark.parametrize("value", ["20", "20s"])
+def test_the_watchdog_timeout_is_allowed_with_and_without_a_unit(value: str) -> None:
+    """The records of released versions have the unit."""
+    change = SetProperty("stonith-watchdog-timeout", value)
+    assert not list(forbidden(script(SITE, change, *in_stored_cib(SITE, change)).rollout))
+
+
+def sbd_device_procedures(disk: SbdDisk, parameter: str, action: str = "reboot"):
+    name, value = parameter.split("=")
+    cib = (
+        '<cib validate-with="pacemaker-3.9" crm_feature_set="3.16.1"><configuration><crm_config>'
+        f'<cluster_property_set id="p"><nvpair id="a" name="stonith-action" value="{action}"/>'
+        '</cluster_property_set></crm_config><nodes><node id="1" uname="alpha"/></nodes><resources>'
+        '<primitive id="fence" class="stonith" type="fence_sbd"><instance_attributes id="i">'
+        f'<nvpair id="t" name="{name}" value="{value}"/></instance_attributes></primitive>'
+        "</resources><constraints/></configuration><status/></cib>"
+    )
+    settings = b"SBD_DEVICE=/dev/a\n"
+    return planned(
+        world({SBD: settings.decode()}),
+        RunningMap(RUNNING),
+        Stack(tuple(Process(name, 7) for name in ("corosync", "sbd", "pacemakerd"))),
+        QuorumState(True, expected=3, total=3, quorum=2),
+        SbdDisks((disk,)),
+        conf=CONF,
+        cib=cib.encode(),
+        sbd=settings,
+    ).procedures
+
+
+@pytest.mark.parametrize(
+    ("parameter", "action", "raised"),
+    [
+        ("pcmk_reboot_timeout=25s", "reboot", "pcmk_reboot_timeout"),
+        ("pcmk_off_timeout=25s", "off", "pcmk_off_timeout"),
+        ("pcmk_off_timeout=25s", "reboot", ""),
+        ("pcmk_reboot_timeout=36", "reboot", ""),
+    ],
+)
+def test_msgwait_does_not_outgrow_the_timeout_of_a_device(parameter, action, raised) -> None:
+    procedures = sbd_device_procedures(DISK, parameter, action)
+    (headers,) = (made for made in procedures if made.title.startswith("correct the timeouts"))
+    assert bool(headers.rollouts) == (not raised)
+    if raised:
+        assert headers.lines[1] == f"$ crm resource param fence set {raised} 36"
+
+
+@pytest.mark.parametrize(
+    ("parameter", "cured"), [("pcmk_off_timeout=70", True), ("pcmk_reboot_timeout=70", False)]
+)
+def test_no_property_cures_the_timeout_of_a_device(parameter: str, cured: bool) -> None:
+    procedures = sbd_device_procedures(DISK._replace(watchdog=40, msgwait=80), parameter)
+    assert any(cure.code == "FEN017" for made in procedures for cure in made.cures) == cured
 
 
 def test_headers_are_rewritten_while_all_nodes_are_stopped() -> None:

@@ -62,6 +62,14 @@ class Shell(Enum):
             tools="crm_resource --resource {} --meta --set-parameter {} --parameter-value {}",
         )
 
+    def set_fence_parameter(self, device: str, name: str, value: str) -> Command:
+        return self._command(
+            *(device, name, value),
+            crm="crm resource param {} set {} {}",
+            pcs="pcs stonith update {} {}={}",
+            tools="crm_resource --resource {} --set-parameter {} --parameter-value {}",
+        )
+
     def delete_meta(self, resource: str, name: str) -> Command:
         return self._command(
             resource,

@@ -10,12 +10,14 @@ from functools import cached_property
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import known
+from hadoctor.model.pacemaker.agent_info import known, plain
 from hadoctor.model.pacemaker.host_map import HostMap, delays, host_list, host_map
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.watchdog import fencing_timeout
 from hadoctor.target import Target
+from hadoctor.util.record import NamedTuple
 
 SBD = ("external/sbd", "fence_sbd")
 """Agents that fence with messages on a shared disk."""
@@ -139,6 +141,34 @@ def fence_devices(pacemaker: Pacemaker) -> tuple[FenceDevice, ...]:
     """All devices except the pseudo device for watchdogs."""
     found = (FenceDevice(one, pacemaker.target) for one in pacemaker.fence_devices)
     return tuple(device for device in found if device.type != WATCHDOG)
+
+
+class DeviceTimeout(NamedTuple):
+    """A device has this long to fence a node."""
+
+    name: str
+    milliseconds: int | None
+    """It is None if a rule decides, or if the value is not a positive time."""
+    setting: Setting | None
+    own: bool
+    """Whether it is a parameter of the device, which replaces the cluster's property."""
+
+
+def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeout:
+    """Returns the device's timeout for the configured fencing action, or else the cluster's."""
+    off = plain(pacemaker.property("fencing-action")) in ("off", "poweroff")
+    name = "pcmk_off_timeout" if off else "pcmk_reboot_timeout"
+    if device.depends(name):
+        return DeviceTimeout(name, None, None, own=True)
+    if (own := device.param(name)) is not None:
+        text = plain(own)
+        if device.target.before(values.STRICT_TIMES):
+            # These fencers ignore the unit: 2m means 2 seconds.
+            text = re.split(r"(?<=\d)\D", text)[0]
+        return DeviceTimeout(name, values.milliseconds(text, device.target) or None, own, own=True)
+    size, setting = fencing_timeout(pacemaker) or (None, None)
+    name = setting.name if setting else pacemaker.spellings("fencing-timeout")[0]
+    return DeviceTimeout(name, size, setting, own=False)
 
 
 def two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:

@@ -11,6 +11,7 @@ from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
 from hadoctor.finding import Reported
 from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker.fence_device import effective_timeout, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.sbd import Sbd, read
 from hadoctor.model.pacemaker.watchdog import fencing_timeout, watchdog_timeout
@@ -67,14 +68,28 @@ def headers(
         *all_stopped(site, *_rewritten(disks.usable, time, site)),
     )
     ours = disks.usable == disks.disks and all(_is_ours(one, site) for one in disks.disks)
+    devices = (
+        [*_own_timeouts(pacemaker, 2 * time, site)] if isinstance(pacemaker, Pacemaker) else []
+    )
     yield context.procedure(
         "correct the timeouts on the SBD disks",
         "it erases the disks and stops the cluster on all nodes",
+        *devices,
         "Only if no other cluster uses these disks:",
         written.after_a_check()
-        if ours and isinstance(pacemaker, Pacemaker)
+        if ours and isinstance(pacemaker, Pacemaker) and not devices
         else written.after_a_decision(),
     )
+
+
+def _own_timeouts(pacemaker: Pacemaker, msgwait: int, site: Site) -> Iterator[str]:
+    """No property raises a device's own timeout, and a rollout must not change a device."""
+    needed = -(-6 * msgwait // 5)
+    for device in fence_devices(pacemaker):
+        name, size, _, own = effective_timeout(pacemaker, device)
+        if device.is_sbd and own and (size or 0) < 1000 * needed:
+            yield f"First raise {name}, or fencing will time out with a msgwait of {msgwait} s:"
+            yield "$ " + site.shell.set_fence_parameter(device.id, name, str(needed))
 
 
 def _is_ours(disk: SbdDisk, site: Site) -> bool:
@@ -167,7 +182,9 @@ def properties(
     short = tuple(one for one in _of(context, "FEN006") if one.finding.fix)
     own = sbd.watchdog_timeout // 1000 if short else 0
     waits = [*_waiting_for(pacemaker, own, disk.msgwait if disk else 0)]
-    cures = (*short, *_of(context, "FEN017")) if waits else ()
+    # A finding with data is about a device's own timeout.
+    general = (low for low in _of(context, "FEN017") if low.finding.data is None)
+    cures = (*short, *general) if waits else ()
     if _of(context, "FEN140") and (delay := sbd.delay(disk.msgwait if disk else None)):
         waits += _raised(pacemaker, "dc-deadtime", delay + _MARGIN)
         cures += _of(context, "FEN140")
@@ -209,7 +226,9 @@ def _raised(pacemaker: Pacemaker, name: str, seconds: int) -> Iterator[SetProper
     setting = pacemaker.property(name)
     now = values.milliseconds(setting.value or "", pacemaker.target) if setting else None
     if (now or 0) < 1000 * seconds:
-        yield SetProperty(setting.name if setting else pacemaker.spellings(name)[0], f"{seconds}s")
+        # pcs 0.11.4 accepts only a number for the watchdog's timeout.
+        value = str(seconds) if name == "fencing-watchdog-timeout" else f"{seconds}s"
+        yield SetProperty(setting.name if setting else pacemaker.spellings(name)[0], value)
 
 
 def _allowing(

@@ -59,7 +59,7 @@ _COMMANDS = (
     r"systemctl kill --signal=CONT pacemaker",
     r"systemctl (daemon-reload|(mask|unmask|enable) (corosync|corosync-qdevice|pacemaker))",
     r"mkdir -p /etc/systemd/system/sbd\.service\.d",
-    rf"env CIB_file=/var/lib/pacemaker/cib/cib\.xml crm_attribute --name ({_PROPERTY}) --update \d{{1,6}}s",
+    rf"env CIB_file=/var/lib/pacemaker/cib/cib\.xml crm_attribute --name ({_PROPERTY}) --update \d{{1,6}}s?",
 )
 
 
