@@ -178,18 +178,13 @@ def diagnose(
     if bundles and (all_ or on):
         fail("--all and --on ask live nodes, and cannot be combined with bundles", Exit.USAGE)
     if fix:
-        from hadoctor.cli.run_repairs import Wanted, run_repairs
+        from hadoctor.cli.consent import Consent
+        from hadoctor.cli.repair import run_repairs
+        from hadoctor.cli.repair_planner import Scope
 
-        wanted = Wanted(dry_run, yes, max(allowed, default=Disruption.NONE))
-        if fix_cluster:
-            from hadoctor.cli.run_cluster_repairs import run_cluster_repairs
-
-            run_cluster_repairs(options, on or [], wanted, stop_cluster)
-        if all_ or on:
-            from hadoctor.cli.run_distribution import run_distribution
-
-            run_distribution(options, on or [], wanted)
-        run_repairs(options, wanted)
+        scope = Scope.CLUSTER if fix_cluster else Scope.FILES if all_ or on else Scope.NODE
+        consent = Consent(dry_run, yes, max(allowed, default=Disruption.NONE), options.select)
+        run_repairs(options, scope, on or [], consent, stop_cluster)
     if dry_run or yes or allow:
         fail("--dry-run, --yes and --allow need --fix", Exit.USAGE)
     nodes = on or ([] if all_ else None)

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
     from hadoctor.repair.drill.outcome import Outcome
     from hadoctor.repair.drill.run import Plan
-    from hadoctor.repair.drill.sight import Sight
+    from hadoctor.repair.status import PacemakerStatus
 
 LIMIT = 120.0
 MOST = 3600.0
@@ -80,11 +80,11 @@ class _Session(Console):
         from hadoctor.cli.observe import Looker
         from hadoctor.cli.prompts import yes_or_no
         from hadoctor.facts import Unknown
-        from hadoctor.repair.drill.sight import sight
+        from hadoctor.repair.status import pacemaker_status
         from hadoctor.report.drill import preview_lines
 
         looked = Looker(self.options).look(progress=True)
-        seen = sight(self.world)
+        seen = pacemaker_status(self.world)
         if isinstance(seen, Unknown):
             fail(f"no running cluster found: {seen.why}", Exit.INPUT)
         plan = self._plan(looked, seen, wanted)
@@ -105,14 +105,13 @@ class _Session(Console):
         self._told(plan, outcome)
         sys.exit(_exit(outcome))
 
-    def _plan(self, looked: Diagnosis, seen: Sight, wanted: str | None) -> Plan:
+    def _plan(self, looked: Diagnosis, seen: PacemakerStatus, wanted: str | None) -> Plan:
         from hadoctor.facts import Unknown
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
         from hadoctor.probe.pacemaker import live_cib
         from hadoctor.repair.drill.floating import floating, holders
         from hadoctor.repair.drill.preview import standby_preview
-        from hadoctor.repair.drill.run import Plan
-        from hadoctor.repair.drill.sight import own_name
+        from hadoctor.repair.drill.run import Plan, own_name
         from hadoctor.scheduler.simulate import SchedulerError
 
         pacemaker, own = looked.facts.get(Pacemaker), own_name(self.world)
@@ -137,13 +136,24 @@ class _Session(Console):
         except SchedulerError as error:
             fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
         measured = tuple(one for one in addresses if one.resource in held)
-        return Plan(node, own, pacemaker, expected, measured, self.limit)
+        return Plan(
+            node,
+            own,
+            pacemaker,
+            expected,
+            measured,
+            self.limit,
+            looked.snapshots.members[0].targets,
+        )
 
-    def _refusals(self, looked: Diagnosis, seen: Sight, plan: Plan) -> tuple[list[str], list[str]]:
+    def _refusals(
+        self, looked: Diagnosis, seen: PacemakerStatus, plan: Plan
+    ) -> tuple[list[str], list[str]]:
         """Why the drill is refused, and which resources would be down without permission."""
         from hadoctor.facts.node.fencing import FenceHistory
         from hadoctor.facts.node.quorum import QuorumState
         from hadoctor.repair.drill import guard
+        from hadoctor.repair.drill.run import replica_risks
 
         refusals = [
             *guard.state(seen, plan.node),
@@ -152,11 +162,13 @@ class _Session(Console):
             *guard.expected(plan.expected),
             *guard.errors(looked.report.findings),
         ]
+        objections, stay_down = replica_risks(plan)
+        refusals += objections if not refusals else ()
         down = plan.expected.down if not self.allow_down else ()
         return refusals, [
             f"'{one.resource}' would be down during the test (override with --allow-down)"
             for one in down
-        ]
+        ] + [f"{why} (override with --allow-down)" for why in stay_down if not self.allow_down]
 
     def _stop(self, plan: Plan, refusals: list[str], down: list[str]) -> NoReturn:
         """Ends before anything is changed."""

@@ -58,8 +58,10 @@ class Looker:
 
     def again(self, earlier: Diagnosis) -> Diagnosis:
         """All nodes, by the routes that have worked."""
-        visits = earlier.snapshots.visits
-        return self._with_upgrade(self._diagnosed(self._all_nodes(self.on or (), False, visits)))
+        return self.diagnose(self._all_nodes(self.on or (), False, earlier.snapshots.visits))
+
+    def diagnose(self, snapshots: Snapshots) -> Diagnosis:
+        return self._with_upgrade(self._diagnosed(snapshots))
 
     def _diagnosed(self, snapshots: Snapshots) -> Diagnosis:
         with working("applying the rules"):

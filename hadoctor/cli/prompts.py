@@ -20,7 +20,7 @@ def yes_or_no(question: str) -> bool:
 def still_there() -> bool:
     """Asks after a repair that could have cut the operator off; no answer in time is no."""
     print(
-        f"  applied and verified. Keep it? (rolled back in {WITHIN} s unless confirmed) [y/N] ",
+        f"  applied. Keep it? (rolled back in {WITHIN} s unless confirmed) [y/N] ",
         end="",
     )
     sys.stdout.flush()

@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import os
-import sys
 from typing import Annotated
 
 import typer
 
-from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.ineffective import name_ineffective
 from hadoctor.cli.options import AllNodes, On
 from hadoctor.cli.output import outlast_reader
-from hadoctor.command import sh
 from hadoctor.report.text import printable
 
 
@@ -49,71 +47,14 @@ def undo(
     )
     if list_:
         outlast_reader()
-    if all_ or on:
-        from hadoctor.cli.undo_cluster import list_cluster, undo_in_cluster
-
-        if list_:
-            list_cluster(on or [])
-        else:
-            undo_in_cluster(on or [], identity, stop_cluster, yes=yes)
-        return
+    from hadoctor.cli.undoing import list_repairs, undo_repair
     from hadoctor.repair.disk import RefusedError
 
-    _mention_runs()
+    nodes = on or ([] if all_ else None)
     try:
         if list_:
-            _list()
+            list_repairs(nodes)
         else:
-            _undo(identity, yes=yes)
+            undo_repair(nodes, identity, stop_cluster, yes=yes)
     except RefusedError as error:
         fail(f"nothing was undone: {printable(str(error))}", Exit.UNDONE)
-
-
-def _mention_runs() -> None:
-    from contextlib import suppress
-
-    from hadoctor.repair.disk import RefusedError
-    from hadoctor.repair.rollout.record import agreed
-    from hadoctor.repair.rollout.store import Store
-
-    with suppress(RefusedError):
-        for run in agreed({"": Store().records()}):
-            if run.open:
-                hint = sh("to undo it: hadoctor undo --all {}", run.identity)
-                say(f"a change of the whole cluster may be unfinished: {run.title}; {hint}")
-
-
-def _list() -> None:
-    from hadoctor.cli.undoable import of_journal, tell
-    from hadoctor.repair.journal import Journal
-    from hadoctor.repair.undo import listed
-
-    for one in listed(Journal()):
-        tell(str(of_journal(one)))
-
-
-def _undo(identity: str | None, *, yes: bool) -> None:
-    from hadoctor.cli.progress import working
-    from hadoctor.cli.prompts import yes_or_no
-    from hadoctor.cli.undoable import chosen, conclude, of_journal, tell
-    from hadoctor.repair.journal import Journal, State
-    from hadoctor.repair.undo import listed, recover
-    from hadoctor.repair.undo import undo as take_back
-
-    journal = Journal()
-    with journal.lock():
-        with working("rolling back an interrupted repair"):
-            recovered = recover(journal)
-        for left in recovered:
-            tell(f"interrupted, now {left.state.value}: {left.title}")
-        items = [of_journal(one) for one in listed(journal)]
-        item, passed = chosen(items, identity, "hadoctor undo --list")
-        entry = journal.get(item.identity)
-        if entry is None or entry.state is State.UNDONE:
-            tell(f"already undone: {item.title}")
-            return
-        if not yes and sys.stdin.isatty() and not yes_or_no(f"undo: {printable(item.title)}?"):
-            sys.exit(Exit.FINDINGS)
-        with working("undoing"):
-            entry = take_back(journal, entry)
-    conclude(item, undone=entry.state is State.UNDONE, why=entry.why, passed=passed)

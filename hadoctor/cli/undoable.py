@@ -6,8 +6,9 @@ import sys
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.repair.journal import State, Unreadable
+from hadoctor.repair.step import Symptom
 from hadoctor.repair.undo import Listed
 from hadoctor.report.text import printable
 
@@ -23,6 +24,7 @@ class Item(NamedTuple):
     lasting: str = ""
     """What stays, if nothing of it can be undone."""
     unreadable: bool = False
+    cures: tuple[Symptom, ...] = ()
 
     @property
     def name(self) -> str:
@@ -52,6 +54,7 @@ def of_journal(one: Listed | Unreadable, node: str = "") -> Item:
         "; ".join(filter(None, ("cannot be undone" if closed else "", entry.why))),
         entry.state in (State.KEPT, State.STUCK),
         "" if way.open else "; ".join(way.lasting),
+        cures=entry.cures,
     )
 
 
@@ -80,14 +83,16 @@ def chosen(items: Sequence[Item], identity: str | None, how_to_list: str) -> tup
     sys.exit(Exit.UNDONE)
 
 
-def conclude(item: Item, *, undone: bool, why: str, passed: bool) -> None:
-    """`why`: what was not undone. `passed`: as from `chosen`."""
+def conclude(item: Item, why: str, worse: Sequence[str], *, undone: bool, passed: bool) -> None:
+    """`why`: what was not undone. `worse`: losses that were not predicted. `passed`: as from `chosen`."""
+    if worse:
+        say(printable(f"the cluster is not as before: {'; '.join(worse)}; run 'hadoctor diagnose'"))
     if not undone:
         fail(f"could not be undone: {printable(why)}", Exit.UNDONE)
     if why:
         fail(f"partly undone: {printable(item.what)}; not undone: {printable(why)}", Exit.UNDONE)
     tell(f"undone: {item.what}")
-    if passed:
+    if passed or worse:
         sys.exit(Exit.UNDONE)
 
 

@@ -76,6 +76,11 @@ def edits(old: Corosync, new: Corosync) -> tuple[Edit, ...]:
     return tuple(_Comparison(old, new).edits())
 
 
+def intact_links(old: Corosync, new: Corosync) -> set[int]:
+    """Returns the links on which nodes with the old and the new file reach each other."""
+    return _Comparison(old, new).intact
+
+
 def in_general(option: Option) -> str:
     """What a new value of an option needs, if there is no file to tell more."""
     path, stop = option.path, "a stop of corosync on all nodes"

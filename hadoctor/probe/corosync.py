@@ -102,13 +102,13 @@ def _values(text: str) -> dict[str, str]:
 
 
 def links(world: World) -> KnetLinks | Unknown:
-    before, after, _ = twice(world, lambda: _links(optional(world)))
+    before, after, _ = twice(world, lambda: link_states(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
     known = {(one.nodeid, one.link): one for one in before.links}
     if not all(one.connected for one in after.links):
         world.pause(PING)
-        later = _links(optional(world))
+        later = link_states(optional(world))
         after = after if isinstance(later, Unknown) else later
     return KnetLinks(
         tuple(
@@ -127,7 +127,7 @@ def _one_way(before: LinkState, after: LinkState) -> bool:
     return not after.connected and after.heard > before.heard and after.pongs == before.pongs
 
 
-def _links(world: World) -> KnetLinks | Unknown:
+def link_states(world: World) -> KnetLinks | Unknown:
     ran = ask(world, *STATISTICS)
     if isinstance(ran, Unknown):
         old = ran.kind is Missing.NOT_SUPPORTED

@@ -1,5 +1,8 @@
-"""Runs on the node, from memory and under Python 3.6: applies repairs with the node's own journal, and
-rolls each back unless hadoctor confirms it over the same connection."""
+"""The one agent that writes. It runs on the node, from memory and under Python 3.6.
+
+It applies repairs with the node's own journal, and rolls each back unless hadoctor confirms it over the
+same connection. For rollouts it executes single steps. It also answers the questions of the probes.
+"""
 
 from __future__ import annotations
 
@@ -7,21 +10,34 @@ import os
 import threading
 from collections.abc import Callable
 from contextlib import ExitStack
+from functools import wraps
 from queue import Queue
 from typing import Any
 
+from hadoctor.facts import Unknown
 from hadoctor.facts.serialize import load
+from hadoctor.probe.command import find, run
+from hadoctor.probe.process_list import ProcessList
+from hadoctor.probe.procfs import details
+from hadoctor.remote.agent import questions as probes
+from hadoctor.repair import disk
 from hadoctor.repair.apply import Applied, apply
 from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.distribute.install import Order, Origin, fetched, installation
 from hadoctor.repair.journal import Entry, Journal, State, Unreadable
-from hadoctor.repair.record import FileRecord
+from hadoctor.repair.record import FileRecord, RunRecord
 from hadoctor.repair.result import Result, Status
+from hadoctor.repair.rollout import rescue
+from hadoctor.repair.rollout.store import Store, staged
 from hadoctor.repair.signals import StoppedError
-from hadoctor.repair.step import Repair
+from hadoctor.repair.step import Argv, Repair
 from hadoctor.repair.undo import Listed, listed, recover, undo
 from hadoctor.repair.unmask import unmasked
-from hadoctor.util.masking import Masks
+from hadoctor.util.masking import KEY_MIN, Masks
 
+KEY_SIZE = 256
+"""As corosync-keygen makes it."""
+LIMIT = 20.0
 LOCK_WAIT = 2.0
 """Seconds for an interrupted run to finish its rollback."""
 _STATUS = {State.KEPT: Status.KEPT, State.UNDONE: Status.UNDONE}
@@ -65,6 +81,18 @@ class Node:
             return Result(Status.UNCHANGED, str(error))
         return self.run(repair._replace(steps=steps), timer)
 
+    def install(self, ordered: Any, data: bytes | None) -> Result:
+        """Installs the file of another node. `data` is None for a key, which this node fetches itself."""
+        order: Order = load(Order, ordered)
+        try:
+            data = fetched(order.origin) if data is None else data
+        except RefusedError as error:
+            return Result(Status.NO_ROUTE, str(error))
+        try:
+            return self.run(installation(order, data))
+        except RefusedError as error:
+            return Result(Status.UNCHANGED, str(error))
+
     def run(self, repair: Repair, timer: bytes | None = None) -> Result:
         """WAITING if all steps are done."""
         if self._held is None or self._waiting:
@@ -72,12 +100,20 @@ class Node:
         threading.Thread(target=self._work, args=(repair, timer), daemon=True).start()
         return self._next()
 
-    def decide(self, objection: str) -> Result:
-        """Keeps the repair, or rolls it back if there is an objection."""
+    def decide(self, objection: str | None) -> Result:
+        """Keeps the repair, or rolls it back if there is an objection. None: hadoctor was interrupted."""
         if not self._waiting:
             return Result(Status.UNCHANGED, "no repair is waiting")
         self._verdicts.put(objection)
         return self._next()
+
+    def undo_commands(self, identity: str) -> list[Argv]:
+        """Returns the commands that an undo would run, without secrets."""
+        entry = self.journal.get(identity)
+        records = reversed(entry.records) if entry else ()
+        commands = (record.undo for record in records if isinstance(record, RunRecord))
+        masks = Masks(())
+        return [tuple(masks.text(word.encode()).decode() for word in words) for words in commands]
 
     def undo(self, identity: str) -> Result:
         if self._held is None or self._waiting:
@@ -119,7 +155,7 @@ class Node:
         objection = self._verdicts.get()
         if objection is None:
             # Not an objection: the repair has not failed, and may be tried again.
-            raise StoppedError("the connection to hadoctor was lost")
+            raise StoppedError("hadoctor was interrupted, or its connection was lost")
         return objection
 
     def _applied(self, applied: Applied) -> Result:
@@ -146,12 +182,114 @@ def _masked(text: str) -> str:
     return Masks(()).line(text)
 
 
-node = Node(Journal())
-finish = node.finish
-QUESTIONS: dict[str, Callable[..., Any]] = {
-    "lock": node.lock,
-    "listing": node.listing,
-    "begin": node.begin,
-    "decide": node.decide,
-    "undo": node.undo,
+_node = Node(Journal())
+_store = Store()
+_writing = threading.Lock()
+
+
+def execute(command: list[str], limit: float) -> None:
+    """`allowed` has limited what hadoctor sends."""
+    program = find(command[0])
+    ran = program if isinstance(program, Unknown) else run((program, *command[1:]), limit)
+    if isinstance(ran, Unknown):
+        raise RefusedError(ran.why)
+    if not ran.ok:
+        said = (ran.err.strip() or ran.out.strip()).splitlines() or [f"exit code {ran.code}"]
+        # The last line of systemctl only says where to read more.
+        line = said[0 if command[0] == "systemctl" else -1].encode()
+        raise RefusedError(f"{command[0]}: {Masks(()).messages(line).decode('utf-8', 'replace')}")
+
+
+def disarm(name: str) -> None:
+    for verb in ("stop", "reset-failed"):
+        # Both fail if there is no such service.
+        _answered(execute)(["systemctl", verb, name], LIMIT)
+    if name == rescue.START:
+        rescue.forget()
+
+
+def arm_start(units: list[str], members: int) -> None:
+    disarm(rescue.START)
+    execute(rescue.starting(units, members), LIMIT)
+
+
+def arm(name: str, command: list[str]) -> None:
+    disarm(name)
+    execute(rescue.armed(name, rescue.unlocked(command)), LIMIT)
+
+
+def holds(path: str, versions: list[bytes | None]) -> None:
+    found = disk.look(path)
+    if (found.data if found else None) not in versions:
+        raise RefusedError(f"{path}: has changed since the plan, or contains a secret")
+
+
+def text(path: str) -> bytes:
+    found = disk.look(path)
+    if found is None or Masks(()).text(found.data) != found.data:
+        raise RefusedError(f"{path}: is missing, or contains a secret")
+    return found.data
+
+
+def make_key(identity: str, number: int) -> None:
+    if _store.new(identity, number) is None:
+        _store.stage(identity, number, os.urandom(KEY_SIZE))
+
+
+def fetch_key(identity: str, number: int, origin: list[Any], digest: str) -> None:
+    data = fetched(Origin(*origin))
+    if len(data) < KEY_MIN or not disk.digest(data).startswith(digest):
+        raise RefusedError(f"the key from {origin[0]} is not the one that was compared")
+    _store.stage(identity, number, data)
+
+
+def check(identity: str, number: int, command: list[str], placeholder: str) -> None:
+    execute([word.replace(placeholder, staged(identity, number)) for word in command], LIMIT)
+
+
+def processes(names: list[str]) -> Any:
+    """Those of this moment; the probes' own list is that of the login. Only daemons are asked for,
+    whose arguments have no secrets."""
+    return ProcessList(details).named(names)
+
+
+def finish() -> None:
+    # Never released: no file is changed while the process ends.
+    _writing.acquire()
+    probes.finish()
+    _node.finish()
+
+
+def _answered(function: Callable[..., Any]) -> Callable[..., Any]:
+    """The answer is the refusal, which is empty after a success, and the result."""
+
+    @wraps(function)
+    def answer(*arguments: Any) -> tuple[str, Any]:
+        try:
+            return "", function(*arguments)
+        except RefusedError as error:
+            return str(error), None
+
+    return answer
+
+
+def _whole(function: Callable[..., None]) -> Callable[..., None]:
+    @wraps(function)
+    def write(*arguments: Any) -> None:
+        with _writing:
+            function(*arguments)
+
+    return write
+
+
+_WRITING: list[Callable[..., None]] = [arm_start, arm, make_key]
+_WRITING += [_store.save, _store.stage, _store.put, _store.put_back]
+_STEPS: list[Callable[..., Any]] = [execute, disarm, holds, text, fetch_key, check]
+_STEPS += [_store.records, _store.untouched, *map(_whole, _WRITING)]
+_REPAIRS: list[Callable[..., Any]] = [_node.lock, _node.listing, _node.begin, _node.install]
+_REPAIRS += [_node.decide, _node.undo_commands, _node.undo]
+QUESTIONS: dict[str, Any] = {
+    **probes.QUESTIONS,
+    **{function.__name__: function for function in (*_REPAIRS, processes)},
+    **{f"rollout {function.__name__}": _answered(function) for function in _STEPS},
 }

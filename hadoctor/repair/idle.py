@@ -8,7 +8,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
-from hadoctor.probe.idle import IDLE, unready
+from hadoctor.probe.idle import unready
 from hadoctor.probe.pacemaker import dc_state
 from hadoctor.probe.world import World
 from hadoctor.repair.step import Disruption, Repair
@@ -17,14 +17,6 @@ from hadoctor.repair.step import Disruption, Repair
 def busy(world: World, cluster: ClusterState) -> str:
     """Why the cluster must not be changed now; empty if it may be."""
     return next(unready(cluster, dc_state(world, cluster)), "")
-
-
-def in_transition(facts: Facts, world: World) -> bool:
-    """Whether the cluster is doing something that will end."""
-    cluster = facts.get(ClusterState)
-    return isinstance(cluster, ClusterState) and (
-        cluster.starting or dc_state(world, cluster) not in ("", IDLE)
-    )
 
 
 def unsettled(repair: Repair, facts: Facts, world: World) -> bool:

@@ -1,20 +1,34 @@
-"""The order of the work: files, what makes the nodes use them, the repairs of each node, procedures."""
+"""The repair plan: everything that hadoctor could do, as jobs that have passed the gate, harmless ones
+first. `--fix`, `--all --fix` and `--fix-cluster` each take their part of it."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from hadoctor.facts import Facts
+from hadoctor.repair import intent
 from hadoctor.repair.distribute.plan import Proposal
 from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.gate import Gate, opens_links
 from hadoctor.repair.plan import Plan
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure, Turn, conditional
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.preview import Preview
+from hadoctor.repair.rollout.actions import (
+    InMaintenance,
+    OnStandby,
+    Rollout,
+    Start,
+    WhileStopped,
+    flattened,
+)
+from hadoctor.repair.rollout.allowed import COROSYNC, PACEMAKER
 from hadoctor.repair.step import Disruption, Repair, Run, Symptom
+from hadoctor.repair.written_out import written_out
 
 _FOR_ALL = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource", "stonith_admin")
 """Programs whose effect reaches the whole cluster."""
+_WARNING = "Do not follow these steps until the reason above is resolved."
 
 
 class Job(NamedTuple):
@@ -23,117 +37,197 @@ class Job(NamedTuple):
     node: str = ""
     """Where a transfer or a repair runs."""
     cures: tuple[Symptom, ...] = ()
-    preview: tuple[str, ...] = ()
-    stops_cluster: bool = False
+    prediction: Prediction = Prediction()
+    intent: str = ""
+    """If it ends something that a person may have set on purpose: who did that, and when."""
 
     @property
     def key(self) -> object:
         """A run tries each job only once, even if its steps change."""
-        return self.title, self.node, frozenset(one.key for one in self.cures)
+        return self.title, self.node, frozenset(symptom.key for symptom in self.cures)
 
     @property
     def disruption(self) -> Disruption:
-        return self.work.disruption
+        return max(self.work.disruption, self.prediction.disruption)
 
     @property
-    def name(self) -> str:
-        return f"on {self.node}: {self.title}" if isinstance(self.work, Repair) else self.title
+    def preview(self) -> tuple[str, ...]:
+        return self.work.preview if isinstance(self.work, Repair) else self.prediction.lines
+
+    @property
+    def stops_cluster(self) -> bool:
+        return isinstance(self.work, Rollout) and stops_cluster(self.work)
+
+    @property
+    def prepares(self) -> bool:
+        """Whether nodes must not restart before it is done."""
+        return isinstance(self.work, Transfer) or opens_links(self.cures)
 
     def like(self, other: Job) -> bool:
         """Whether both do the same, with the same effect. Messages may differ, as some contain numbers."""
         return (self.key, _what(self), self.preview) == (other.key, _what(other), other.preview)
 
 
-class Agenda(NamedTuple):
-    proposals: tuple[Proposal, ...]
-    jobs: tuple[Job, ...]
-    by_hand: dict[str, Plan]
-    """The procedures that are left, by node."""
-    postponed: tuple[Procedure, ...] = ()
+class RepairPlan(NamedTuple):
+    proposals: tuple[Proposal, ...] = ()
+    jobs: tuple[Job, ...] = ()
+    by_node: Mapping[str, Plan] = {}
+    """What each node needs, as it is shown to somebody who works there."""
+
+    @property
+    def by_hand(self) -> dict[str, Plan]:
+        """Returns for each node the procedures that no job replaces, and that cannot wait."""
+        cured = {symptom.key for job in self.jobs for symptom in job.cures}
+        return {
+            name: Plan(
+                (),
+                tuple(
+                    p
+                    for p in plan.procedures
+                    if p.turn is not Turn.LATER and not _cured(p.cures, cured)
+                ),
+                plan.broken,
+            )
+            for name, plan in self.by_node.items()
+        }
 
 
-def agenda(
+def stops_cluster(rollout: Rollout) -> bool:
+    return any(
+        isinstance(action, WhileStopped)
+        and set(action.nodes) >= set(rollout.nodes)
+        and (COROSYNC in action.units or PACEMAKER in action.units)
+        for action in flattened(rollout.actions)
+    )
+
+
+def repair_plan(
     proposals: Sequence[Proposal],
     joint: Sequence[Procedure],
     plans: Mapping[str, Plan],
-    preview: Callable[[Rollout], Preview],
-) -> Agenda:
-    """`joint`: planned with the facts of all nodes, such as what is left to do after the transfers."""
-    files = [Job(one.order.title, one, one.node) for each in proposals for one in each.transfers]
-    owned = [(one.rollouts[0].nodes[0], one) for one in joint]
-    owned += ((name, one) for name, plan in plans.items() for one in plan.procedures)
-    early: list[Job] = []
-    late: list[Job] = []
-    left: dict[str, list[Procedure]] = {}
-    for name, procedure in owned:
-        if procedure.turn is Turn.LATER:
-            continue
-        first = procedure in joint
-        found = _job(procedure, name, preview, later=first and bool(files))
-        if isinstance(found, Job):
-            (early if first or procedure.turn is Turn.FIRST else late).append(found)
+    facts: Mapping[str, Facts],
+    gate: Gate,
+    judge: Callable[[Rollout], Prediction],
+) -> RepairPlan:
+    """`joint`: planned with the facts of all nodes. `plans`: those of single nodes. `judge`: the gate
+    for rollouts, which need all nodes."""
+    copies = [Job(copy.order.title, copy, copy.node) for p in proposals for copy in p.transfers]
+    repairs: list[Job] = []
+    left: dict[str, list[Procedure]] = {name: [] for name in plans}
+    for name, plan in plans.items():
+        for repair in plan.repairs:
+            job = _on_node(name, repair, plan, gate)
+            repairs.append(job) if isinstance(job, Job) else left[name].append(job)
+    waiting = any(job.prepares for job in (*copies, *repairs))
+    together: list[Job] = []
+    for procedure in joint:
+        job = _on_cluster(procedure, facts, judge, later=waiting)
+        if isinstance(job, Job):
+            together.append(job)
         else:
-            left.setdefault(name, []).append(found)
-    repairs = (_on(name, one) for name, plan in plans.items() for one in plan.repairs)
-    jobs = _once((*files, *early, *repairs, *late))
-    by_hand = {
-        name: Plan(
-            (),
-            tuple(one for one in left.get(name, ()) if not _covered(one, jobs)),
-            plans[name].broken if name in plans else (),
+            left.setdefault(procedure.rollouts[0].nodes[0], []).append(job)
+    turns: dict[Turn, list[Job]] = {turn: [] for turn in Turn}
+    for name, plan in plans.items():
+        for procedure in plan.procedures:
+            job = procedure
+            if procedure.turn is not Turn.LATER and procedure.repair:
+                job = _on_node(name, procedure.repair, plan, gate)
+            elif procedure.turn is not Turn.LATER:
+                job = _on_cluster(procedure, facts, judge)
+            turns[procedure.turn] += [job] if isinstance(job, Job) else []
+            left[name].append(procedure if isinstance(job, Job) else job)
+    harmless = [job for job in repairs if job.disruption is Disruption.NONE or job.prepares]
+    cured = {symptom.key for job in together for symptom in job.cures}
+    rest = (*turns[Turn.FIRST], *repairs, *turns[Turn.AFTER])
+    jobs = (*copies, *harmless, *together, *(job for job in rest if not _cured(job.cures, cured)))
+    by_node = {
+        name: plans.get(name, Plan((), ()))._replace(
+            repairs=tuple(j.work for j in repairs if j.node == name and isinstance(j.work, Repair)),
+            procedures=tuple(procedures),
         )
-        for name in dict.fromkeys((*plans, *left))
+        for name, procedures in left.items()
     }
-    postponed = tuple(one for _, one in owned if one.turn is Turn.LATER)
-    return Agenda(tuple(proposals), jobs, by_hand, postponed)
+    return RepairPlan(tuple(proposals), _once(jobs), by_node)
 
 
-def _on(node: str, repair: Repair) -> Job:
-    return Job(repair.title, repair, node, repair.cures, repair.preview)
+def _on_node(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedure:
+    prediction = gate.repair(node, repair)
+    if prediction.objections:
+        return _unsafe(
+            Procedure(repair.title, repair.cures, "", (*written_out(repair),)), prediction
+        )
+    repair = repair._replace(
+        disruption=max(repair.disruption, prediction.disruption),
+        preview=repair.preview or prediction.lines,
+    )
+    intents = (plan.intents.get(symptom.key) for symptom in repair.cures)
+    return Job(
+        repair.title, repair, node, repair.cures, prediction, next(filter(None, intents), "")
+    )
 
 
-def _job(
-    procedure: Procedure, node: str, preview: Callable[[Rollout], Preview], *, later: bool
+def _on_cluster(
+    procedure: Procedure,
+    facts: Mapping[str, Facts],
+    judge: Callable[[Rollout], Prediction],
+    *,
+    later: bool = False,
 ) -> Job | Procedure:
-    """The procedure stays one if hadoctor cannot carry it out. `later`: its turn comes after other jobs,
+    """Returns the procedure if hadoctor cannot carry it out. `later`: its turn comes after other jobs,
     and only then is it clear whether it is safe."""
-    if procedure.repair:
-        return _on(node, procedure.repair)
     for rollout in procedure.rollouts:
-        seen = preview(rollout)
-        if later or (seen.applies and not seen.objections):
+        prediction = judge(rollout)
+        other = _with_standby(rollout) if prediction.applies and prediction.objections else None
+        if other and not judge(other).objections:
+            rollout, prediction = other, judge(other)
+        if later or not prediction.objections:
+            rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
+            stopped = next(filter(None, _orderly_stops(rollout, facts)), "")
             title = procedure.deed or procedure.title
-            return Job(title, rollout, "", procedure.cures, seen.lines, seen.stops_cluster)
-        if seen.applies or not procedure.lines:
-            return _unsafe(procedure, seen.objections)
-    return procedure._replace(rollouts=())
+            return Job(title, rollout, "", procedure.cures, prediction, stopped)
+        if prediction.applies or not procedure.lines:
+            return _unsafe(procedure, prediction)
+    return procedure
 
 
-def _unsafe(procedure: Procedure, objections: Sequence[str]) -> Procedure:
+def _with_standby(rollout: Rollout) -> Rollout | None:
+    """Returns a rolling restart in maintenance mode as one in which the resources leave each node
+    first. Their agents then restore what Pacemaker forgets."""
+    *first, last = rollout.actions
+    stops = last.actions if isinstance(last, InMaintenance) else ()
+    single = [stop for stop in stops if isinstance(stop, WhileStopped) and not stop.nodes[1:]]
+    if not stops or len(single) < len(stops):
+        return None
+    in_turn = (OnStandby(stop.nodes[0], (stop,)) for stop in single)
+    return Rollout(rollout.nodes, (*first, *in_turn), Disruption.FAILOVER)
+
+
+def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str]:
+    for action in flattened(rollout.actions):
+        for node in action.nodes if isinstance(action, (Start, WhileStopped)) else ():
+            if node in facts and (stop := intent.of_stop(facts[node])):
+                yield f"on {node}, {stop}"
+
+
+def _unsafe(procedure: Procedure, prediction: Prediction) -> Procedure:
     """What stops hadoctor is as dangerous for a human who pastes the commands."""
-    warning = "Do not follow these steps until the reason above is resolved."
-    lines = (warning, *conditional(procedure.lines)) if procedure.lines else ()
-    return procedure._replace(why="; ".join(objections), lines=lines, rollouts=())
+    lines = (_WARNING, *conditional(procedure.lines)) if procedure.lines else ()
+    return procedure._replace(why="; ".join(prediction.objections), lines=lines, rollouts=())
 
 
-def _covered(procedure: Procedure, jobs: Sequence[Job]) -> bool:
-    cured = {symptom.key for job in jobs for symptom in job.cures}
-    return bool(procedure.cures) and all(one.key in cured for one in procedure.cures)
+def _cured(cures: tuple[Symptom, ...], keys: Collection[object]) -> bool:
+    return bool(cures) and all(symptom.key in keys for symptom in cures)
 
 
 def _once(jobs: Iterable[Job]) -> tuple[Job, ...]:
     """Several nodes may plan the same change of the cluster."""
-    found: dict[object, Job] = {}
+    unique: dict[object, Job] = {}
     for job in jobs:
-        found.setdefault((_what(job), "" if _for_all(job) else job.node), job)
-    return tuple(found.values())
+        steps = job.work.steps if isinstance(job.work, Repair) else (None,)
+        for_all = all(isinstance(step, Run) and step.do[0] in _FOR_ALL for step in steps)
+        unique.setdefault((_what(job), "" if for_all else job.node), job)
+    return tuple(unique.values())
 
 
 def _what(job: Job) -> object:
     return job.work.steps if isinstance(job.work, Repair) else job.work
-
-
-def _for_all(job: Job) -> bool:
-    return isinstance(job.work, Repair) and all(
-        isinstance(one, Run) and one.do[0] in _FOR_ALL for one in job.work.steps
-    )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from importlib import import_module
 from typing import Any, NamedTuple
 
@@ -11,12 +11,14 @@ from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.proxmox import Proxmox
 from hadoctor.finding import Reported, Severity
 from hadoctor.probe.world import World
+from hadoctor.repair import intent
 from hadoctor.repair.context import Context, Maker
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.procedures.proxmox import with_ha_paused
 from hadoctor.repair.shared_files import by_hand, shared
 from hadoctor.repair.step import Repair
 from hadoctor.target import Targets
+from hadoctor.thing import Thing
 
 MODULES: tuple[str, ...] = (
     "planners.access",
@@ -57,16 +59,8 @@ class Plan(NamedTuple):
     procedures: tuple[Procedure, ...]
     broken: tuple[str, ...] = ()
     """Planning functions that raised an exception: bugs in hadoctor."""
-
-    def same(self, repair: Repair) -> bool:
-        """Whether exactly this repair is still planned. The messages of the findings may differ, as
-        some contain numbers that change."""
-        return _worded(repair) in map(_worded, self.repairs)
-
-
-def _worded(repair: Repair) -> Repair:
-    """A repair without the messages of its findings."""
-    return repair._replace(cures=tuple(one._replace(message="") for one in repair.cures))
+    intents: Mapping[tuple[str, tuple[Thing, ...]], str] = {}
+    """By the key of a symptom that a person may have caused on purpose: who did that, and when."""
 
 
 def makers() -> Iterator[Maker]:
@@ -112,7 +106,8 @@ def plan(
             broken.append(f"{'/'.join(maker.codes)}: {describe(error)}")
     if facts.get(Proxmox) == Proxmox(present=True):
         procedures = [with_ha_paused(one) for one in procedures]
-    return Plan(tuple(repairs), _merged(procedures), tuple(broken))
+    intents = {(f.code, f.finding.about): intent.of_finding(f, facts) for f in report.findings}
+    return Plan(tuple(repairs), _merged(procedures), tuple(broken), intents)
 
 
 def _merged(procedures: list[Procedure]) -> tuple[Procedure, ...]:

@@ -1,104 +1,107 @@
-"""Verifies a job: diagnoses the whole cluster again, over new connections."""
+"""Judges a change by its outcome. It is verified if its findings are gone, there is no new error, and
+nothing else is worse. It is rolled back if the cluster is as it was before."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
-from functools import partial
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable
 
-from hadoctor.diagnosis.run import Diagnosis, diagnose
-from hadoctor.diagnosis.snapshots import this_node
-from hadoctor.engine.registry import RuleSet
+from hadoctor.engine.fix import new_errors
 from hadoctor.engine.run import Report
-from hadoctor.engine.settings import Settings
-from hadoctor.engine.upgrade import with_upgrade
-from hadoctor.facts import Facts
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.probe.world import World
-from hadoctor.remote.connection import LostError
 from hadoctor.repair.context import symptoms_of
-from hadoctor.repair.elsewhere import reached
-from hadoctor.repair.idle import in_transition, unsettled
-from hadoctor.repair.jobs import Job
-from hadoctor.repair.proof import proof
-from hadoctor.repair.step import Repair
-from hadoctor.target import Targets
+from hadoctor.repair.health import CATCH_UP, Accepted, Loss, LossKind, health, losses
+from hadoctor.repair.status import NodeAccess, poll
+from hadoctor.repair.step import Symptom
+from hadoctor.repair.wait import Tell, wait
 
-SETTLE = 45.0
-"""Seconds after a rollout within which its findings must be gone."""
-
-
-class _GoneError(Exception):
-    """A node that answered before no longer does."""
+RECOVERY = 20.0
+"""Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
+_REACTING = "the cluster is still reacting"
 
 
-def busy(looked: Diagnosis) -> bool:
-    """Whether the cluster is doing something that will end."""
-    known = (
-        one.name
-        for one in looked.snapshots.members
-        if isinstance(one.facts.get(ClusterState), ClusterState)
-    )
-    name = next(known, "")
-    return bool(name) and _holds(looked, name, in_transition)
+class Baseline:
+    """Records the health of the cluster before a change."""
+
+    def __init__(self, access: NodeAccess, tell: Tell) -> None:
+        self._access, self._tell = access, tell
+        self._health = health(access, poll(access, access.routes))
+
+    def losses(self, accepted: Accepted) -> list[Loss]:
+        """Returns what is worse than before and was not accepted, once the cluster has had its time."""
+        worse: list[Loss] = []
+        busy, start = False, time.monotonic()
+
+        def obstacle() -> str:
+            nonlocal busy
+            status = poll(self._access, self._health.nodes)
+            lost = losses(self._health, health(self._access, status))
+            worse[:] = [loss for loss in lost if not accepted.covers(loss)]
+            busy = status.in_transition
+            reacting = "the cluster is busy" * (busy and bool(accepted.disruption))
+            return next((loss.text for loss in worse if loss.kind is not LossKind.MOVE), reacting)
+
+        def progressing() -> bool:
+            catching_up = {loss.kind for loss in worse} - {LossKind.MOVE} == {LossKind.REPLICA}
+            return bool(worse) and (busy or catching_up) and time.monotonic() < start + CATCH_UP
+
+        wait(obstacle, RECOVERY, self._tell, progressing=progressing)
+        return worse
 
 
-def why(
-    job: Job,
-    before: Diagnosis,
-    look: Callable[[], Diagnosis],
-    rules: RuleSet,
-    settings: Settings,
-    future: Targets,
+def unresolved(
+    cures: Collection[Symptom],
+    before: Report,
+    diagnose: Callable[[], Report],
+    limit: float,
+    reacting: Callable[[], bool] = lambda: False,
+    tell: Tell = lambda _: None,
 ) -> str:
-    """Why a job must not stay; empty if it has helped. A repair is judged on its node, like a local one.
-    `future`: the releases that the user has named."""
-    work, seen = job.work, before
-    repair = work if isinstance(work, Repair) else Repair(job.title, job.cures, (), settle=SETTLE)
+    """Returns why a change has not helped, or nothing.
 
-    def report(looked: Diagnosis) -> Report:
-        visits = {one.name: one for one in looked.snapshots.visits}
-        for one in before.snapshots.visits:
-            if one.name not in visits:
-                raise _GoneError(f"{one.name} no longer answers")
-        if not job.node:
-            return looked.report
-        targets = next(one.targets for one in looked.snapshots.members if one.name == job.node)
-        alone = diagnose(this_node(visits[job.node].node, targets), rules, settings).report
-        return with_upgrade(alone, future, rules, settings) if future.distribution else alone
+    Daemons need a while to react, so this diagnoses until all is well or `limit` seconds are over. All
+    must be well twice in a row, as something may undo the change at once. While the cluster is still
+    `reacting`, a good result does not count yet.
+    """
+    early = symptoms_of(before.upgrade.preparations) if before.upgrade else ()
+    prepared = {symptom.key for symptom in cures if symptom in early}
+    before, deadline = _for_target(before, prepared), time.monotonic() + limit
 
-    first = report(before)
-    early = symptoms_of(first.upgrade.preparations) if first.upgrade else ()
-    prepared = {one.key for one in job.cures if one in early}
+    def obstacle() -> str:
+        why = _still_wrong(cures, before, _for_target(diagnose(), prepared))
+        return why or _REACTING * (reacting() and time.monotonic() < deadline)
 
-    def ask() -> Report:
-        nonlocal seen
-        seen = look()
-        return _for_target(report(seen), prepared)
+    why = wait(obstacle, limit, tell, times=2)
+    return "" if why == _REACTING else why
 
-    def reacting() -> bool:
-        return _holds(seen, job.node, partial(unsettled, repair)) if job.node else busy(seen)
 
-    try:
-        return proof(repair, _for_target(first, prepared), ask, reacting)
-    except _GoneError as error:
-        return str(error)
+def added_errors(before: Report, after: Report) -> Iterable[str]:
+    codes = new_errors(before, after)
+    return (f"new error: {finding}" for finding in after.findings if finding.code in codes)
+
+
+def _still_wrong(cures: Collection[Symptom], before: Report, after: Report) -> str:
+    # Counted, because another file may have and keep the same finding.
+    was, now = (Counter((f.code, f.finding.about) for f in r.findings) for r in (before, after))
+    cured = Counter(symptom.key for symptom in cures)
+    for finding in after.findings:
+        key = finding.code, finding.finding.about
+        if key in cured and now[key] > max(was[key] - cured[key], 0):
+            return f"still found: {finding}"
+    # A rule that could not run proves nothing.
+    blind = {skipped.code: skipped.why for skipped in after.skipped if skipped.at is None}
+    for symptom in cures:
+        if symptom.code in blind and symptom.code not in after.checked:
+            return f"{symptom.code} could not be checked afterwards: {blind[symptom.code]}"
+    return next(iter(added_errors(before, after)), "")
 
 
 def _for_target(report: Report, keys: Collection[object]) -> Report:
-    """With the target's findings for the symptoms with these keys: today's release may not have them."""
+    """Returns the report with the findings of the next release for these symptoms, which today's
+    release may not have."""
     if not report.upgrade:
         return report
-    future = (one.reported for one in report.upgrade.changes)
-    findings = [one for one in report.findings if (one.code, one.finding.about) not in keys]
-    findings += (one for one in future if (one.code, one.finding.about) in keys)
+    future = (change.reported for change in report.upgrade.changes)
+    findings = [f for f in report.findings if (f.code, f.finding.about) not in keys]
+    findings += (f for f in future if (f.code, f.finding.about) in keys)
     return report._replace(findings=tuple(findings))
-
-
-def _holds(looked: Diagnosis, name: str, question: Callable[[Facts, World], bool]) -> bool:
-    route = next(one.route for one in looked.snapshots.visits if one.name == name)
-    facts = next(one.facts for one in looked.snapshots.members if one.name == name)
-    try:
-        with reached(route) as world:
-            return question(facts, world)
-    except LostError:
-        return True  # Nothing is known to be at rest; the next look names the node.

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from hadoctor.diagnosis.snapshots import Member
     from hadoctor.engine.outcome import Report
 
+SUMMARY_MAX = 8
 AFFECTED = ("warning", "~")
 UNREACHABLE = ("error", "?")
 LEGEND = {
@@ -67,6 +68,24 @@ def document(
     yield from body(shown, summary._replace(recent=diagnosis.recent), verbose, columns)
     yield from gaps
     yield from _first_cause(report.causes, names)
+
+
+def summary(diagnosis: Diagnosis) -> Lines:
+    """Yields a line for each of the first causes, as an introduction to a repair plan."""
+    snapshots = diagnosis.snapshots
+    names = [node.name for node in snapshots.members]
+    names += (node.name for node in snapshots.unreachable)
+    causes = fold(
+        with_nodes(cause, names, repeats=False).finding for cause in diagnosis.report.causes
+    )
+    yield [HANG, ("path", f"{plural(len(names), 'node')}: {judged_for(diagnosis.report)}")]
+    for cause in causes[:SUMMARY_MAX]:
+        word, text = cause.reported.severity.word, printable(cause.reported.finding.message)
+        yield [HANG, (word, word), ("code", f" {cause.reported.code} "), ("plain", text)]
+    yield from _unreachable(diagnosis)
+    more = f"{len(causes) - SUMMARY_MAX} more problems, and " * (len(causes) > SUMMARY_MAX)
+    yield [("dim", f"-v shows {more}the whole diagnosis")]
+    yield []
 
 
 def with_nodes(cause: Cause, names: Sequence[str], *, repeats: bool) -> Cause:

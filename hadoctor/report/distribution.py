@@ -1,36 +1,22 @@
-"""The plan of `diagnose --all --fix`: the versions of each file, the choice, and what each node gets."""
+"""The plan for files that differ: the versions of each file, the choice, and what each node gets."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from hadoctor.repair.distribute.afterwards import Remaining
 from hadoctor.repair.distribute.by_hand import commands
 from hadoctor.repair.distribute.choice import Chosen, Version
 from hadoctor.repair.distribute.plan import Manual, Proposal
 from hadoctor.repair.distribute.transfer import Transfer
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import Turn
-from hadoctor.repair.result import Status
+from hadoctor.repair.wanted import Remaining
 from hadoctor.report import plan as repairs
 from hadoctor.report.difference import difference
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.plan import Lines
 from hadoctor.report.text import printable
-
-_FAILED = {
-    Status.UNCHANGED: "FAILED, nothing was changed",
-    Status.NO_ROUTE: "not installed, because the node cannot fetch the key",
-    Status.UNDONE: "FAILED and rolled back",
-    Status.STUCK: "FAILED, and rollback failed too",
-}
-_LOST = "FAILED; the node rolls the change back unless the confirmation has reached it"
-
-
-def failure(status: Status) -> str:
-    """For a change that a node has not kept."""
-    return _FAILED.get(status, _LOST)
 
 
 def document(proposal: Proposal) -> Lines:

@@ -17,7 +17,7 @@ from hadoctor.remote import route
 from hadoctor.remote.route import READY, Route
 from hadoctor.repair.elsewhere import plan_there, reached
 from hadoctor.repair.plan import plan
-from hadoctor.repair.repairer import Repairer
+from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.way_back import of_repair
 
 from .codes import group
@@ -65,9 +65,9 @@ def main(code: str, python: str) -> None:
     }
     wanted = [one for one in remote.repairs if any(group(s.code) == code for s in one.cures)]
     if wanted and found["direct"] == found["remote"]:
-        with Repairer(Route()) as repairer:
+        with NodeSession(Route()) as session:
             for one in wanted:
-                begun, ended = repairer.begin(one), repairer.decide("a test")
+                begun, ended = session.begin(one), session.decide("a test")
                 expected = "undone" if of_repair(one).open else "stuck"
                 found["results"].append(
                     [begun.status.value, ended.status.value, expected, begun.why, ended.why]

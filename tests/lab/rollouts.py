@@ -8,8 +8,12 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from hadoctor.inputs.snapshot import NodeSnapshot
+from hadoctor.probe.node import configurations
 from hadoctor.remote.survey import Visit, survey
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.health import Accepted
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedures.new_conf import tested
 from hadoctor.repair.rollout import run
 from hadoctor.repair.rollout.actions import (
@@ -26,9 +30,10 @@ from hadoctor.repair.rollout.actions import (
     SetProperty,
     WhileStopped,
 )
-from hadoctor.repair.rollout.crew import Crew
-from hadoctor.repair.rollout.preview import preview
+from hadoctor.repair.rollout.record import Outcome, State
+from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.step import FILE, Disruption
+from hadoctor.repair.wait import refuse
 from hadoctor.target import DEFAULTS
 
 from .cluster import CHECKOUT, Cluster
@@ -53,8 +58,9 @@ def _stop(nodes: Nodes, conf: bytes) -> Action:
 
 
 def _broken(nodes: Nodes, conf: bytes) -> Action:
-    """Corosync does not start with this file."""
-    return WhileStopped(nodes, UNITS, (Install(nodes, CONF, Edited(conf, conf + b"}\n")),))
+    """Corosync accepts this file, but does not start: it cannot open its log."""
+    content = Edited(conf, conf.replace(b"/var/log/corosync/", b"/var/log/missing/"))
+    return WhileStopped(nodes, UNITS, (Install(nodes, CONF, content),))
 
 
 def _restarts(nodes: Nodes) -> tuple[WhileStopped, ...]:
@@ -89,28 +95,44 @@ def rolled_out(cluster: Cluster, *words: str) -> Result:
     return result
 
 
-def _rollout(kind: str, visits: tuple[Visit, ...], crew: Crew) -> Rollout:
+def _rollout(kind: str, visits: tuple[Visit, ...], sessions: Sessions) -> Rollout:
     nodes = tuple(one.name for one in visits)
-    conf = crew.world(nodes[0]).read(CONF)
+    conf = sessions.access.world(nodes[0]).read(CONF)
     assert isinstance(conf, bytes)
     actions = (Require(Need.MEMBERS, nodes), *KINDS[kind](nodes, conf))
     return Rollout(nodes, actions, Disruption.FAILOVER)
 
 
+def _outcome(kind: str, objection: str, visits: tuple[Visit, ...], sessions: Sessions) -> Outcome:
+    gate = Gate(sessions.access, sessions)
+    if kind == "resume":
+        latest = run.runs(sessions)[-1]
+        return run.resume(latest, sessions, _accepted(gate.rest(latest)), print)
+    if kind == "undo":
+        latest = run.runs(sessions)[-1]
+        prediction = run.predict_undo(latest, sessions)
+        refuse(prediction.objections)
+        return run.take_back(latest, sessions, _accepted(prediction), print)
+    rollout = _rollout(kind, visits, sessions)
+    prediction = gate.rollout(rollout)
+    print(*prediction.lines, sep="\n")
+    refuse(prediction.objections)
+    return run.carry_out(kind, rollout, sessions, _accepted(prediction), print, lambda: objection)
+
+
+def _accepted(prediction: Prediction) -> Accepted:
+    return Accepted(Disruption.FAILOVER, prediction.losses)
+
+
 def main(kind: str, objection: str = "") -> None:
-    visits = survey(["n1"], look=lambda _: _EMPTY).visits
-    with Crew(visits) as crew:
-        if kind in ("resume", "undo"):
-            latest = run.runs(crew)[-1]
-            outcome = (run.resume if kind == "resume" else run.take_back)(latest, crew, print)
-        else:
-            rollout = _rollout(kind, visits, crew)
-            print(*preview(rollout, visits).lines, sep="\n")
-            outcome = run.carry_out(kind, rollout, crew, print, lambda: objection)
+    visits = survey(["n1"], look=configurations).visits
+    with Sessions(visits) as sessions:
+        try:
+            outcome = _outcome(kind, objection, visits, sessions)
+        except RefusedError as error:
+            outcome = Outcome("", State.REFUSED, str(error))
     print(f"{outcome.state.value}: {outcome.why}")
 
-
-_EMPTY = NodeSnapshot("", 0, {}, {})
 
 if __name__ == "__main__":
     main(*sys.argv[1:])

@@ -49,7 +49,8 @@ def test_a_second_one_refuses(cluster: Cluster) -> None:
 
 
 def test_killed_and_run_again(cluster: Cluster) -> None:
-    """The first run is killed while it checks whether the repair has helped."""
+    """The first run is killed while it checks whether the repair has helped. So is its agent, which
+    would otherwise roll the repair back at once."""
     one = cluster["n1"]
     # A repair that has just failed, as in the first test, is not tried again.
     one.sh(f"flock -w 20 /var/lib/hadoctor/lock rm -rf /var/lib/hadoctor/repairs; chmod 644 {KEY}")
@@ -59,7 +60,8 @@ def test_killed_and_run_again(cluster: Cluster) -> None:
         one.sh(
             f"PYTHONPATH={CHECKOUT} {command} >/dev/null 2>&1 & pid=$!;"
             " while kill -0 $pid; do sleep 0.1;"
-            " grep -q applied /var/lib/hadoctor/repairs/*/entry.json && break; done; kill -9 $pid",
+            " grep -q applied /var/lib/hadoctor/repairs/*/entry.json && break; done;"
+            " kill -9 $(pgrep -P $pid) $pid",
             timeout=30,
         )
     finally:

@@ -20,10 +20,10 @@ __all__ = ["lab"]
 BEGIN = f"""
 import sys
 from hadoctor.remote.route import Route
-from hadoctor.repair.repairer import Repairer
+from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.step import Access, Repair, SetAccess
 step = SetAccess({KEY!r}, Access(0o644), Access(0o400))
-with Repairer(Route("n2")) as node:
+with NodeSession(Route("n2")) as node:
     print(node.begin(Repair("close the key", (), (step,), cuts_off=True)).status.value, flush=True)
     if sys.stdin.readline():
         print(node.decide("").status.value)
@@ -33,13 +33,14 @@ import os, sys
 from hadoctor.remote.survey import survey
 from hadoctor.repair.rollout.actions import Edited, Install, Reload, Rollout
 from hadoctor.repair.step import Disruption
-from hadoctor.repair.rollout.crew import Crew
+from hadoctor.repair.health import Accepted
+from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.rollout.run import carry_out
 both, old = ("n1", "n2"), sys.stdin.buffer.read()
 install = Install(both, {CONF!r}, Edited(old, old.replace(b"token: 1000", b"token: 2000")))
 rollout = Rollout(both, (install, Reload("n1")), Disruption.RELOAD)
-with Crew(survey(["n1"]).visits) as crew:
-    print(carry_out("raise the token", rollout, crew, print, lambda: os._exit(9)))
+with Sessions(survey(["n1"]).visits) as sessions:
+    print(carry_out("raise the token", rollout, sessions, Accepted(), print, lambda: os._exit(9)))
 """
 """Ends just before the change is confirmed."""
 AGENT = "hadoctor-is-read[y]"

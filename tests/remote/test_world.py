@@ -23,7 +23,7 @@ from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.route import Route
 from hadoctor.remote.world import Remote
 from hadoctor.repair.deadman import UNATTENDED
-from hadoctor.repair.distribute import send
+from hadoctor.repair.sessions import AGENT
 from tests import old_python
 from tests.lab.polling import until
 
@@ -41,7 +41,7 @@ def far(request, ssh, monkeypatch):
 
 
 def test_the_far_side_has_the_syntax_of_python_3_6():
-    agents = (PROGRAM, simulator.PROGRAM, send.PROGRAM, UNATTENDED)
+    agents = (PROGRAM, simulator.PROGRAM, AGENT, UNATTENDED)
     for name in {program.LOADER}.union(*map(program.modules, agents)):
         for node in ast.walk(ast.parse(program.source(name), name, feature_version=(3, 6))):
             word = getattr(node, "attr", None) or getattr(node, "arg", None)

@@ -33,6 +33,8 @@ ELSEWHERE = {
 """Procedures that have a lab test of their own."""
 NOT_TYPED = {
     "elsewhere._on_the_node": "it has no command: it only says to run --fix on the node",
+    "jobs._on_node": "it has the steps of a repair that the gate has refused",
+    "wanted._procedure": "it has no lines, only a rollout",
     "shared_files.by_hand": "a safeguard against planners that write a shared file; none does",
 }
 """One procedure of each of these functions cannot be followed in the lab."""

@@ -4,25 +4,26 @@ from __future__ import annotations
 
 from hadoctor.cli.observe import Looker
 from hadoctor.cli.parsed import Options
-from hadoctor.cli.run_repairs import Session, Wanted
+from hadoctor.cli.repair_planner import Planner, Scope
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
 from hadoctor.inputs.snapshot import CONF, NodeSnapshot, Text
-from hadoctor.repair.step import Disruption
 from tests.diagnosis.recorded import alone
 
 from .test_stack import ALONE, services
 
 
-def test_an_error_of_another_rule_counts() -> None:
+def test_an_error_of_another_rule_counts(monkeypatch) -> None:
     """A single node would fence the others as soon as it starts."""
     texts = {CONF: Text("/etc/corosync/corosync.conf", ALONE.encode())}
     node = NodeSnapshot("n1", 0.0, dict(texts), {Stack: Stack(), Services: services()})
     looker = Looker(Options(select=("RUN001",), no_config=True))
     looked = alone(node, looker.rules)
     assert [one.within(("RUN001",)) for one in looked.report.findings] == [True]
-    session = Session(looker, Wanted(dry_run=True, yes=True, allowed=Disruption.FAILOVER))
-    made = session.plan(looked)
+    monkeypatch.setattr(Looker, "look", lambda *_, **__: looked)
+    planner = Planner(looker.options, Scope.NODE, (), print)
+    with planner.access() as access:
+        made = planner.plan_here(planner.whole, access)
     assert made.repairs == ()
     (procedure,) = made.procedures
     assert procedure.why.startswith("QUO004")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hadoctor.command import Command, sh
-from hadoctor.repair.distribute.messages import Content
+from hadoctor.repair.distribute.install import Content
 from hadoctor.repair.distribute.transfer import Transfer
 from hadoctor.repair.procedures.on_nodes import all_or_nothing, fetch
 from hadoctor.repair.step import for_file

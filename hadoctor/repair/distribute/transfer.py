@@ -12,7 +12,7 @@ from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.nodes import Node
 from hadoctor.repair.disk import digest
 from hadoctor.repair.distribute.copies import Host, rejection
-from hadoctor.repair.distribute.messages import Content, Order, Origin
+from hadoctor.repair.distribute.install import Content, Order, Origin
 from hadoctor.repair.procedures.conf_text import reads_it
 from hadoctor.repair.procedures.new_conf import tested
 from hadoctor.repair.shared_files import CONF

@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator
 
 from hadoctor.diagnosis.ranking import layer
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, NodeState
+from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.probe.idle import unready
 from hadoctor.repair.drill.preview import Preview
-from hadoctor.repair.drill.sight import Sight
+from hadoctor.repair.status import PacemakerStatus, trouble
 
 LAYERS = ("quorum", "pacemaker", "resources", "fencing")
 RUNTIME = "RUN"
@@ -27,7 +27,7 @@ def errors(findings: Iterable[Reported]) -> Iterator[str]:
             yield f"{one} (override with --ignore {one.code})"
 
 
-def state(seen: Sight, node: str) -> Iterator[str]:
+def state(seen: PacemakerStatus, node: str) -> Iterator[str]:
     """Reasons in the state of the cluster not to put a node on standby."""
     cluster = seen.cluster
     yield from unready(cluster, seen.controller)
@@ -49,19 +49,6 @@ def state(seen: Sight, node: str) -> Iterator[str]:
     yield from _resources(cluster)
     if not seen.controller:
         yield "cannot check whether the cluster is busy: its controller does not answer"
-
-
-def trouble(node: NodeState) -> str:
-    """What prevents a node from running resources; empty if nothing does."""
-    if node.unclean:
-        return "unclean"
-    if node.pending:
-        return "pending"
-    if not node.online:
-        return "offline"
-    if node.standby:
-        return "on standby"
-    return "in maintenance" if node.maintenance else ""
 
 
 def _resources(cluster: ClusterState) -> Iterator[str]:

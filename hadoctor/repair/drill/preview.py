@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.drill.status import with_standby
+from hadoctor.repair.cib_status import with_standby
 from hadoctor.scheduler.moves import Down, Move, down, moves, stopped, without
 from hadoctor.scheduler.preview import BusyError, preview
 from hadoctor.scheduler.reasons import reasons

@@ -12,21 +12,27 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.probe.pacemaker import live_cib
+from hadoctor.probe.query import ask
 from hadoctor.probe.world import World
+from hadoctor.repair import cib_status
 from hadoctor.repair.apply import Applied, apply
-from hadoctor.repair.drill import guard, status
+from hadoctor.repair.drill import guard
 from hadoctor.repair.drill.floating import Floating, holders
 from hadoctor.repair.drill.outcome import Gap, Leg, Outcome, Trip
 from hadoctor.repair.drill.poll import Poller
 from hadoctor.repair.drill.preview import Preview, standby_preview
 from hadoctor.repair.drill.settle import Settled, UnsettledError, settle
-from hadoctor.repair.drill.sight import sight
 from hadoctor.repair.drill.standby import online, standby
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.health import LossKind
 from hadoctor.repair.journal import Journal, State
+from hadoctor.repair.sessions import this_machine
 from hadoctor.repair.signals import DeferSignals, StoppedError
+from hadoctor.repair.status import pacemaker_status
 from hadoctor.repair.undo import undo
 from hadoctor.scheduler.moves import down, moves, stopped
 from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.target import Targets
 
 WARM_UP = 0.5
 """Seconds of requests to the addresses before the drill begins; only those that reply are measured."""
@@ -50,11 +56,27 @@ class Plan(NamedTuple):
     addresses: tuple[Floating, ...]
     limit: float
     """Seconds for the cluster to settle, each way."""
+    targets: Targets
 
 
 class _Before(NamedTuple):
     cluster: ClusterState
     cib: bytes
+
+
+def own_name(world: World) -> str | Unknown:
+    """Returns the cluster's name for this node."""
+    ran = ask(world, "crm_node", "-n")
+    if isinstance(ran, Unknown):
+        return ran
+    return ran.out.strip() or Unknown("crm_node -n printed nothing")
+
+
+def replica_risks(plan: Plan) -> tuple[list[str], list[str]]:
+    """Asks the gate. Returns its objections, and the primaries that would not come back as replicas."""
+    prediction = Gate(this_machine(plan.own, plan.targets), [plan.own]).drill(plan.node)
+    stay_down = (loss for loss in prediction.losses if loss.kind is LossKind.REPLICA)
+    return list(prediction.objections), sorted(loss.text for loss in stay_down)
 
 
 def drill(world: World, journal: Journal, plan: Plan, say: Say) -> Outcome:
@@ -77,19 +99,21 @@ def drill(world: World, journal: Journal, plan: Plan, say: Say) -> Outcome:
 
 def _before(world: World, plan: Plan) -> _Before | str:
     """The state right before the drill, or what has changed since the preview."""
-    seen, cib = sight(world), live_cib(world)
+    seen, cib = pacemaker_status(world), live_cib(world)
     if isinstance(seen, Unknown):
         return seen.why
     if isinstance(cib, Unknown):
         return cib.why
     for why in guard.state(seen, plan.node):
         return why
-    if status.standby(cib, plan.node) is not None:
-        return f"'{plan.node}' already has a transient attribute '{status.STANDBY}'"
+    if cib_status.STANDBY in cib_status.attributes(cib, plan.node):
+        return f"'{plan.node}' already has a transient attribute '{cib_status.STANDBY}'"
     try:
         now = standby_preview(cib, plan.node, plan.pacemaker)
     except SchedulerError as error:
         return str(error)
+    for why in replica_risks(plan)[0]:
+        return why
     if not now.same(plan.expected):
         return "the prediction has changed since the preview"
     return _Before(seen.cluster._replace(resources=now.before.resources), cib)
@@ -240,7 +264,7 @@ class _Drill:
         if isinstance(cib, Unknown):
             yield f"cannot check that the configuration is unchanged: {cib.why}"
             return
-        if status.configuration(cib) != status.configuration(self.before.cib):
+        if cib_status.configuration(cib) != cib_status.configuration(self.before.cib):
             yield "somebody changed the configuration during the test"
-        if status.standby(cib, self.plan.node) is not None:
+        if cib_status.STANDBY in cib_status.attributes(cib, self.plan.node):
             yield f"'{self.plan.node}' still has the attribute: {sh('{}', online(self.plan.node))}"

@@ -13,16 +13,12 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.world import World
-from hadoctor.repair.drill.guard import trouble
-from hadoctor.repair.drill.sight import Sight, sight
+from hadoctor.repair.status import PacemakerStatus, pacemaker_status, trouble
+from hadoctor.repair.wait import PAUSE, wait
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.preview import idle
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 
-BETWEEN = 0.2
-"""Seconds between checks."""
-QUIET = 2
-"""The cluster must be idle in this many consecutive checks before the scheduler is asked."""
 _UNDER_WAY = ("Stopped", "Starting", "Stopping")
 
 
@@ -67,32 +63,33 @@ def settle(
     online, and the cluster has settled. Raises UnsettledError after `limit` seconds, or if a node
     is lost that was up `before`. If `before` is None, any node may come and go."""
     arrivals: dict[Arrival, float] = {}
-    quiet, since, why = 0, 0.0, "crm_mon does not answer"
-    while time.monotonic() - start < limit:
-        seen = sight(world)
-        now = time.monotonic() - start
+    settled = Settled(0.0, ClusterState(""), arrivals, 0.0)
+
+    def obstacle() -> str:
+        nonlocal settled
+        seen = pacemaker_status(world)
         if isinstance(seen, Unknown):
-            quiet, why = 0, seen.why
-        else:
-            if before is not None:
-                lost(before, seen, node)
-            for arrival in _active(seen.cluster.resources):
-                arrivals.setdefault(arrival, now)
-            why = _waits(seen, node, standby=standby)
-            quiet = 0 if why else quiet + 1
-            since = now if quiet == 1 else since
-            if quiet >= QUIET:
-                found = _at_rest(world)
-                if not isinstance(found, str):
-                    # Its state is newer than that of crm_mon, which has the failures and bans.
-                    cluster = seen.cluster._replace(resources=found.resources)
-                    return Settled(since, cluster, arrivals, time.monotonic())
-                quiet, why = 0, found
-        time.sleep(BETWEEN)
-    raise UnsettledError(f"the cluster has not settled after {limit:g} s: {why}")
+            return seen.why
+        now = time.monotonic() - start
+        if before is not None:
+            lost(before, seen, node)
+        for arrival in _active(seen.cluster.resources):
+            arrivals.setdefault(arrival, now)
+        state = _waits(seen, node, standby=standby) or _at_rest(world)
+        if isinstance(state, str):
+            settled = settled._replace(seconds=0.0)
+            return state
+        # The scheduler's state is newer than that of crm_mon, which has the failures and bans.
+        cluster = seen.cluster._replace(resources=state.resources)
+        settled = Settled(settled.seconds or now, cluster, arrivals, time.monotonic())
+        return ""
+
+    if why := wait(obstacle, start + limit - time.monotonic(), times=2, longest_pause=PAUSE):
+        raise UnsettledError(f"the cluster has not settled after {limit:g} s: {why}")
+    return settled
 
 
-def lost(before: ClusterState, seen: Sight, node: str) -> None:
+def lost(before: ClusterState, seen: PacemakerStatus, node: str) -> None:
     """Raises UnsettledError if the drill must not continue."""
     if seen.cluster.dc and not seen.cluster.quorate:
         raise UnsettledError("the cluster has lost quorum")
@@ -104,7 +101,7 @@ def lost(before: ClusterState, seen: Sight, node: str) -> None:
             raise UnsettledError(f"node '{one.name}' is {why}")
 
 
-def _waits(seen: Sight, node: str, *, standby: bool) -> str:
+def _waits(seen: PacemakerStatus, node: str, *, standby: bool) -> str:
     """What the drill is still waiting for."""
     own = next((one for one in seen.cluster.nodes if one.name == node), None)
     if own is None or own.standby is not standby:

@@ -3,7 +3,7 @@ the node restarts. Like any repair, it is written to the journal first and guard
 
 from __future__ import annotations
 
-from hadoctor.repair.drill.status import STANDBY
+from hadoctor.repair.cib_status import STANDBY
 from hadoctor.repair.step import Argv, Disruption, Repair, Run
 
 LIMIT = 20.0

@@ -45,6 +45,7 @@ from hadoctor.repair.procedures.new_conf import (
 from hadoctor.repair.procedures.on_nodes import fetch
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site, own_name
+from hadoctor.repair.rollout.actions import Need, Require, Start
 
 _FROM_NODE = fetch((), PATH, NEW, "NODE")
 _POSSIBLE = frozenset({Applicability.SAFE, Applicability.UNSAFE})
@@ -235,6 +236,7 @@ def _to_start(
         if all(one.finding.fix and one.finding.fix.applicability in _POSSIBLE for one in found):
             yield "If it runs on no node, change the file on all nodes:"
             yield change
+            yield from _beside_running_nodes(context, after, site)
         else:
             yield "If it runs on no node, this change is probably right. Check it, then change all nodes:"
             yield change.after_a_decision()
@@ -245,6 +247,16 @@ def _to_start(
     )
     yield "Then copy it to all nodes and start them:"
     yield spread(site, context.targets.corosync)
+
+
+def _beside_running_nodes(context: Context, after: Corrected, site: Site) -> Iterator[Part]:
+    """Nodes that started before the mistake was made keep running, if the gate finds that the
+    corrected file fits their settings."""
+    change = _change(context, after, Needs.NOTHING, site)
+    if site.peers and not change.first:
+        own = (site.own,)
+        actions = Require(Need.DOWN, own), change.on(site), Start(own, site.units)
+        yield Script((), script(site, *actions).rollout)
 
 
 def started_with_a_copy(context: Context, site: Site) -> tuple[str, Script]:

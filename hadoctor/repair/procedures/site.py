@@ -17,6 +17,7 @@ from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.shell import Shell, shell_of
 from hadoctor.facts.node.stack import Stack
+from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
 from hadoctor.repair.shared_files import CONF
@@ -93,15 +94,20 @@ class Site(NamedTuple):
     def derived(facts: Facts) -> Site:
         conf, running, stack = facts.get(Corosync), facts.get(RunningMap), facts.get(Stack)
         cluster, quorum = facts.get(ClusterState), facts.get(QuorumState)
+        own_in_file = ""
+        if not isinstance(conf, Unknown):
+            own_in_file = own_name(
+                conf, facts.get(Interfaces), facts.get(Identity), facts.get(Names)
+            )
+            if own_in_file and conf.nodes[1:] and _runs_another_file(running, own_in_file):
+                running = cluster = quorum = Unknown("it belongs to another cluster")
         listed = () if isinstance(running, Unknown) else running.nodes
         names = [node.name for node in listed]
         own = "" if isinstance(running, Unknown) or not running.own else running.own.name
         device = not isinstance(running, Unknown) and "quorum.device.model" in running.keys
         if not isinstance(conf, Unknown):
             names = names or [node.label for node in conf.nodes]
-            own = own or own_name(
-                conf, facts.get(Interfaces), facts.get(Identity), facts.get(Names)
-            )
+            own = own or own_in_file
             device = device or bool(conf.votes.device)
         joined = frozenset() if isinstance(running, Unknown) else running.joined
         missing = tuple(n.name for n in listed if n.nodeid not in joined)
@@ -125,6 +131,15 @@ class Site(NamedTuple):
             quorum=None if isinstance(quorum, Unknown) else quorum,
             shell=shell_of(facts.get(Identity)),
         )
+
+
+def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
+    """Whether the daemon takes this host for another node, as with the sample file of a package. The
+    names in its nodelist may then be those of other hosts."""
+    if isinstance(running, Unknown) or running.own is None:
+        return False
+    addresses = [parse(text) for text in running.addresses(running.own).values()]
+    return running.own.name != name or any(isinstance(a, Literal) and a.loopback for a in addresses)
 
 
 def own_name(

@@ -15,7 +15,9 @@ from hadoctor.command import sh
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.phrase import listed
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.rollout import foresight
+from hadoctor.repair.gate import Gate, narrowed
+from hadoctor.repair.health import Accepted
+from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.actions import (
     Execute,
     InMaintenance,
@@ -26,118 +28,104 @@ from hadoctor.repair.rollout.actions import (
     WhileStopped,
 )
 from hadoctor.repair.rollout.allowed import PACEMAKER
-from hadoctor.repair.rollout.crew import Crew
-from hadoctor.repair.rollout.look import SBD, look
 from hadoctor.repair.rollout.record import Outcome, Run, State, agreed
 from hadoctor.repair.rollout.rescue import START
-from hadoctor.repair.rollout.settings import value_of
+from hadoctor.repair.rollout.steps import value_of
 from hadoctor.repair.rollout.tasks import every, tasks_of
-from hadoctor.repair.rollout.waiting import Watch, refuse
-from hadoctor.repair.rollout.walk import Tell, Walk
+from hadoctor.repair.rollout.walk import Walk
+from hadoctor.repair.rollout.watch import Watch
+from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.signals import DeferSignals, StoppedError
+from hadoctor.repair.status import SBD
+from hadoctor.repair.wait import Tell, refuse
 
 _SURPRISES = (RefusedError, StoppedError)
 
 
-def unmet(rollout: Rollout, crew: Crew) -> tuple[str, ...]:
-    """Why a rollout does not apply; another one of its procedure may."""
-    rollout = foresight.narrowed(rollout, crew.reached(crew))
-    watch = Watch(crew, rollout.nodes)
-    return foresight.unmet(rollout, watch.access, look(crew.world, rollout.nodes))
-
-
-def objections(rollout: Rollout, crew: Crew) -> tuple[str, ...]:
-    """Why a rollout does not apply, or is not safe. Changes nothing."""
-    rollout = foresight.narrowed(rollout, crew.reached(crew))
-    access, view = Watch(crew, rollout.nodes).access, look(crew.world, rollout.nodes)
-    return foresight.unmet(rollout, access, view) or foresight.against(
-        tasks_of(rollout), access, view
-    )
-
-
-def runs(crew: Crew) -> list[Run]:
+def runs(sessions: Sessions) -> list[Run]:
     """Oldest first. A node whose records cannot be read counts as one that was not reached."""
     stored = {}
-    for name in crew:
+    for name in sessions:
         with suppress(RefusedError, LoadError):
-            stored[name] = load(dict[str, bytes], crew.ask(name, "records"), "the records")
+            stored[name] = load(dict[str, bytes], sessions.ask(name, "records"), "the records")
     return [
         run._replace(doubt=run.doubt or f"the records on {silent[0]} cannot be read")
-        if (silent := [one for one in crew.reached(run.rollout.nodes) if one not in stored])
+        if (silent := [one for one in sessions.reached(run.rollout.nodes) if one not in stored])
         else run
         for run in agreed(stored)
     ]
 
 
 def carry_out(
-    title: str, rollout: Rollout, crew: Crew, tell: Tell, verify: Callable[[], str]
+    title: str,
+    rollout: Rollout,
+    sessions: Sessions,
+    accepted: Accepted,
+    tell: Tell,
+    verify: Callable[[], str],
 ) -> Outcome:
-    """`verify` returns why the change must not stay, or nothing."""
+    """The rollout has just passed the gate. `verify` returns why the change must not stay, or nothing."""
     identity = f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-all-{os.urandom(2).hex()}"
-    rollout = foresight.narrowed(rollout, crew.reached(crew))
-    watch, tasks = Watch(crew, rollout.nodes), tasks_of(rollout)
+    rollout = narrowed(rollout, sessions.reached(sessions))
+    watch = Watch(sessions, rollout.nodes, accepted, tell)
     try:
-        refuse(f"run {one.identity} is not finished" for one in runs(crew) if one.open)
-        refuse(objections(rollout, crew))
-        view = watch.look()
-        names = (one.action.name for one in every(tasks) if isinstance(one.action, SetProperty))
-        run = Run(
-            identity,
-            title,
-            rollout,
-            {name: value_of(watch, view, name) for name in names},
-            quorate=any(one.quorate for one in view.nodes.values()),
-        )
+        refuse(_unfinished(sessions))
+        quorate = any(node.quorate for node in watch.poll().nodes.values())
+        actions = (task.action for task in every(tasks_of(rollout)))
+        names = (action.name for action in actions if isinstance(action, SetProperty))
+        properties = {name: value_of(watch, name) for name in names}
     except RefusedError as error:
         return Outcome("", State.REFUSED, str(error))
-    return _forward(Walk(run, crew, tell), verify)
+    run = Run(identity, title, rollout, properties, quorate=quorate)
+    return _forward(Walk(run, sessions, accepted, tell), verify)
 
 
-def resume(run: Run, crew: Crew, tell: Tell) -> Outcome:
+def resume(run: Run, sessions: Sessions, accepted: Accepted, tell: Tell) -> Outcome:
     """Continues in the direction in which the run was going."""
-    if why := _hindrance(run, crew) or f"it is {run.state.value}" * (not run.open):
+    if why := _hindrance(run, sessions) or f"it is {run.state.value}" * (not run.open):
         return Outcome(run.identity, State.REFUSED, why)
-    if run.state is State.UNDOING:
-        return _backward(run, crew, tell)
-    return _forward(Walk(run, crew, tell), lambda: "")
+    walk = Walk(run, sessions, accepted, tell)
+    return _backward(walk, run.why) if run.state is State.UNDOING else _forward(walk, lambda: "")
 
 
-def take_back(run: Run, crew: Crew, tell: Tell) -> Outcome:
-    if why := _hindrance(run, crew) or "it is already undone" * (run.state is State.UNDONE):
-        return Outcome(run.identity, State.REFUSED, why)
-    try:
-        if not run.open:
-            _check_undo(run, crew)
-            walk = Walk(run, crew, tell)
-            walk.save(needed=True, state=State.UNDOING)
-            run = walk.run
-    except RefusedError as error:
-        return Outcome(run.identity, State.REFUSED, str(error))
-    return _backward(run._replace(why=""), crew, tell)
-
-
-def _hindrance(run: Run, crew: Crew) -> str:
-    """A node that is missing may have the latest record."""
-    missing = [one for one in run.rollout.nodes if not crew.reached([one])]
-    if run.doubt or not missing:
-        return run.doubt
-    return "; ".join((f"{listed(missing)} cannot be reached", *_left(run)))
-
-
-def _check_undo(run: Run, crew: Crew) -> None:
-    """Checks the undo of a finished run like a new one."""
-    watch, tasks = Watch(crew, run.rollout.nodes), run.undo_tasks
-    refuse(f"run {one.identity} is not finished" for one in runs(crew) if one.open)
-    view = watch.look()
+def predict_undo(run: Run, sessions: Sessions) -> Prediction:
+    """Judges the undo of a finished run like a new one. Raises RefusedError."""
+    refuse(filter(None, [_hindrance(run, sessions)]))
+    gate, tasks = Gate(sessions.access, run.rollout.nodes), run.undo_tasks
+    if run.open:
+        return gate.rest(run._replace(state=State.UNDOING))._replace(objections=())
+    refuse((*_unfinished(sessions), *gate.status.lost.values()))
     if not tasks:
         raise RefusedError("it has changed nothing that can be undone")
-    acting = (*view.running(PACEMAKER), *view.running(SBD))
-    if not run.quorate and any(view.nodes[one].quorate for one in acting):
+    acting = (*gate.status.running(PACEMAKER), *gate.status.running(SBD))
+    if not run.quorate and any(gate.status.nodes[name].quorate for name in acting):
         raise RefusedError("the cluster had no quorum before, and would stop its services again")
     for number, action, _ in every(tasks):
         if isinstance(action, Install) and number not in run.backward.done:
-            crew.ask_all(action.nodes, "untouched", run.identity, number, action.path)
-    refuse(foresight.against(tasks, watch.access, view))
+            sessions.ask_all(action.nodes, "untouched", run.identity, number, action.path)
+    return gate.whole(tasks, run.identity)
+
+
+def take_back(run: Run, sessions: Sessions, accepted: Accepted, tell: Tell) -> Outcome:
+    """Undoes a run whose undo has just passed the gate."""
+    walk = Walk(run, sessions, accepted, tell)
+    try:
+        walk.save(needed=not run.open, state=State.UNDOING)
+    except RefusedError as error:
+        return Outcome(run.identity, State.REFUSED, str(error))
+    return _backward(walk, "")
+
+
+def _unfinished(sessions: Sessions) -> Iterator[str]:
+    return (f"run {run.identity} is not finished" for run in runs(sessions) if run.open)
+
+
+def _hindrance(run: Run, sessions: Sessions) -> str:
+    """A node that is missing may have the latest record."""
+    missing = [one for one in run.rollout.nodes if not sessions.reached([one])]
+    if run.doubt or not missing:
+        return run.doubt
+    return "; ".join((f"{listed(missing)} cannot be reached", *_left(run)))
 
 
 def _forward(walk: Walk, verify: Callable[[], str]) -> Outcome:
@@ -153,16 +141,18 @@ def _forward(walk: Walk, verify: Callable[[], str]) -> Outcome:
     if _lacks_node(walk) and walk.run.forward.begun:
         return _given_up(walk, why)
     walk.tell(f"going back: {why}")
-    return _backward(walk.run._replace(why=why), walk.crew, walk.tell)
+    return _backward(walk, why)
 
 
-def _backward(run: Run, crew: Crew, tell: Tell) -> Outcome:
-    walk, tasks = Walk(run, crew, tell), run.undo_tasks
+def _backward(failed: Walk, cause: str) -> Outcome:
+    # A new walk, as the failures that ended the old one are no longer news.
+    run = failed.run._replace(why=cause)
+    walk, tasks = Walk(run, failed.sessions, failed.watch.accepted, failed.tell), run.undo_tasks
     with DeferSignals():
         try:
             walk.save(state=State.UNDOING)
             if tasks:
-                walk.watch.look()
+                walk.watch.poll()
             walk.through(tasks)
             walk.release()
         except _SURPRISES as error:
@@ -205,7 +195,7 @@ def _left(run: Run) -> Iterator[str]:
 
 
 def _lacks_node(walk: Walk) -> bool:
-    return walk.crew.reached(walk.run.rollout.nodes) != walk.run.rollout.nodes
+    return walk.sessions.reached(walk.run.rollout.nodes) != walk.run.rollout.nodes
 
 
 def _ended(walk: Walk, state: State, why: str) -> Outcome:

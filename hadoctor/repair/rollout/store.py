@@ -22,6 +22,11 @@ def staged(identity: str, number: int, base: str = BASE) -> str:
     return f"{base}/rollouts/{identity}/{number:d}.after"
 
 
+def saved(identity: str, number: int) -> str:
+    """Returns the path of the version that a run has replaced."""
+    return f"{BASE}/rollouts/{identity}/{number:d}.before"
+
+
 class Store:
     """All methods raise RefusedError, and can be repeated. `number`: that of the task."""
 

@@ -5,13 +5,17 @@ A task that was begun but not finished is simply executed again: each judges by 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Any
 
 from hadoctor.command import sh
 from hadoctor.phrase import listed
+from hadoctor.repair import guards
+from hadoctor.repair.cib_status import MAINTENANCE
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.rollout import files, foresight, guards, settings, units
+from hadoctor.repair.health import Accepted
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout import steps
 from hadoctor.repair.rollout.actions import (
     Execute,
     Expect,
@@ -24,24 +28,24 @@ from hadoctor.repair.rollout.actions import (
     Start,
     WhileStopped,
 )
-from hadoctor.repair.rollout.crew import Crew
 from hadoctor.repair.rollout.record import Progress, Run, State, written
 from hadoctor.repair.rollout.rescue import UNDO
 from hadoctor.repair.rollout.tasks import Task, every, tasks_of
-from hadoctor.repair.rollout.waiting import Watch, refuse
+from hadoctor.repair.rollout.watch import Watch
+from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.step import Argv
-
-Tell = Callable[[str], None]
+from hadoctor.repair.wait import Tell, refuse
 
 
 class Walk:
     """All methods raise RefusedError at the first surprise."""
 
-    def __init__(self, run: Run, crew: Crew, tell: Tell) -> None:
+    def __init__(self, run: Run, sessions: Sessions, accepted: Accepted, tell: Tell) -> None:
         self.run = run
-        self.crew = crew
+        self.sessions = sessions
         self.tell = tell
-        self.watch = Watch(crew, run.rollout.nodes)
+        self.watch = Watch(sessions, run.rollout.nodes, accepted, tell)
+        self._alone: frozenset[str] = frozenset()
 
     @property
     def back(self) -> bool:
@@ -51,7 +55,7 @@ class Walk:
         """Unless it is `needed`, a full disk or a lost node must not prevent the way back."""
         run = self.run = self.run._replace(serial=self.run.serial + 1, **changes)
         try:
-            self.crew.ask_all(run.rollout.nodes, "save", run.identity, written(run))
+            self.sessions.ask_all(run.rollout.nodes, "save", run.identity, written(run))
         except RefusedError:
             if needed or not (self.back or self.watch.lenient):
                 raise
@@ -96,9 +100,9 @@ class Walk:
         for position, one in enumerate(t for t in every([task]) if isinstance(t.action, Install)):
             assert isinstance(one.action, Install)
             if one.number not in self._progress.begun:
-                files.stage(self.watch, self.run.identity, one.number, one.action)
+                steps.stage(self.watch, self.run.identity, one.number, one.action)
                 if not position and one is not task:
-                    files.check(self.watch, self.run.identity, one.number, one.action)
+                    steps.check(self.watch, self.run.identity, one.number, one.action)
 
     def _do(self, task: Task) -> None:
         if task.number in self._progress.done:
@@ -122,42 +126,44 @@ class Walk:
         given = (self.watch, self.run.identity, task.number, action)
         if self.back:
             self._begin(task, f"restoring {action.path} on {listed(action.nodes)}")
-            files.put_back(*given)
+            steps.put_back(*given)
         else:
-            files.check(*given)
+            steps.check(*given)
             verb = "comparing" if action.keeps_text else "installing"
             self._begin(task, f"{verb} {action.path} on {listed(action.nodes)}")
-            files.put(*given)
+            steps.put(*given)
+
+    def _admit(self, task: Task, *, patient: bool = False) -> Prediction:
+        undoing = self.run.identity * self.back
+        return self.watch.admit(lambda gate: gate.tasks([task], undoing), patient=patient)
 
     def _simple(self, task: Task) -> None:
         action, watch = task.action, self.watch
-        if isinstance(action, Require):
-            refuse(guards.required(watch.look(), action))
-        elif isinstance(action, Expect):
-            refuse(foresight.unexpected(action, watch.access))
+        status = watch.poll()
+        if isinstance(action, (Require, Expect)):
+            refuse(guards.unmet([action], (), watch.access, status))
         elif isinstance(action, Reload):
-            installs = (one.action for one in every(tasks_of(self.run.rollout)))
-            changed = frozenset(
-                n for one in installs if isinstance(one, Install) for n in one.nodes
-            )
-            nodes = units.may_reload(watch, action.node, changed)
+            actions = (other.action for other in every(tasks_of(self.run.rollout)))
+            changed = frozenset(n for a in actions if isinstance(a, Install) for n in a.nodes)
+            nodes = steps.to_reload(watch, action.node, changed)
+            self._admit(task)
             self._begin(task, "reloading corosync")
-            units.reload(watch, nodes)
+            steps.reload(watch, nodes)
         elif isinstance(action, Start):
-            refuse(guards.starting(watch.look(), action))
+            refuse(guards.starting(status, action))
+            self._admit(task)
             self._begin(task, f"starting {listed(action.units)} on {listed(action.nodes)}")
-            units.start(watch, action)
+            steps.start(watch, action)
         elif isinstance(action, SetProperty):
             before = self.run.properties.get(action.name, "")
             value = before if self.back else action.value
-            view = watch.look()
-            if settings.value_of(watch, view, action.name) not in (before, action.value):
+            if steps.value_of(watch, action.name) not in (before, action.value):
                 raise RefusedError(f"somebody else has changed {action.name}")
             self._begin(task, f"setting {action.name} to {value or 'its default'}")
-            settings.set_property(watch, view, action.name, value)
+            steps.set_property(watch, action.name, value)
         elif isinstance(action, Execute):
             command = action.undo if self.back else action.do
-            watch.look()
+            self._admit(task)
             self._begin(task, f"running {sh('{}', command)} on {listed(action.nodes)}")
             for node in action.nodes:
                 self._execute(node, command, () if self.back else action.undo)
@@ -166,35 +172,36 @@ class Walk:
         """A change of the network may cut our connection; the node then undoes it."""
         cuts_off = undo[:1] == ("ip",)
         if cuts_off:
-            self.crew.ask(node, "arm", UNDO, undo)
+            self.sessions.ask(node, "arm", UNDO, undo)
         try:
-            self.crew.execute([node], command)
+            self.sessions.execute([node], command)
         finally:
             if cuts_off:
-                self.crew.ask(node, "disarm", UNDO)
+                self.sessions.ask(node, "disarm", UNDO)
 
     def _enter(self, task: Task) -> None:
         action, watch = task.action, self.watch
         if isinstance(action, WhileStopped):
-            view = units.may_stop(watch, action)
+            watch.idle(action.nodes)
+            self._alone = self._admit(task, patient=True).alone
+            refuse(guards.stopping(watch.latest, action))
+            refuse(guards.starting(watch.latest, action))
+            refuse(guards.watchdogs(watch.access, watch.latest, action))
             self._hold(task, f"stopping {listed(action.units[::-1])} on {listed(action.nodes)}")
-            units.stop(watch, view, action)
+            steps.stop(watch, action)
         elif isinstance(action, OnStandby):
-            view = settings.may_leave(watch, action.node)
+            watch.idle([action.node])
+            self._admit(task, patient=True)
             self._hold(task, f"putting {action.node} on standby")
-            settings.begin_standby(watch, view, action.node)
-        elif self._frozen(task) and watch.look().witness() is None:
+            steps.begin_standby(watch, action.node)
+        elif self._frozen(task) and watch.poll().pacemaker() is None:
             self._mark(task, "begun")
         else:
-            view = watch.at_rest(watch.nodes)
+            watch.idle(watch.nodes)
             held = task.number in self.run.held
-            before = (
-                self.run.maintenance
-                if held
-                else settings.value_of(watch, view, settings.MAINTENANCE)
-            )
+            before = self.run.maintenance if held else steps.value_of(watch, MAINTENANCE)
             self._hold(task, "turning maintenance mode on", maintenance=before)
-            settings.begin_maintenance(watch, view)
+            steps.begin_maintenance(watch)
 
     def _frozen(self, task: Task) -> bool:
         """Whether an earlier attempt got beyond the start of maintenance mode, and not to its end."""
@@ -205,11 +212,11 @@ class Walk:
         action = task.action
         if isinstance(action, WhileStopped):
             self.tell(f"starting {listed(action.units)} on {listed(action.nodes)}")
-            units.start(self.watch, action)
+            steps.start(self.watch, action, alone=bool(self._alone))
         elif isinstance(action, OnStandby):
             self.tell(f"bringing {action.node} back online")
-            settings.end_standby(self.watch, action.node)
+            steps.end_standby(self.watch, action.node)
         elif isinstance(action, InMaintenance):
             self.tell("restoring the earlier maintenance mode")
-            settings.end_maintenance(self.watch, self.run.maintenance, self.tell)
+            steps.end_maintenance(self.watch, self.run.maintenance)
         self.save(held=tuple(one for one in self.run.held if one != task.number))

@@ -3,11 +3,9 @@
 import pytest
 
 from hadoctor.facts.serialize import dump
-from hadoctor.repair import agent
 from hadoctor.repair.agent import Node
 from hadoctor.repair.disk import digest
-from hadoctor.repair.distribute.agent import install
-from hadoctor.repair.distribute.messages import Content, Order, Origin
+from hadoctor.repair.distribute.install import Content, Order, Origin
 from hadoctor.repair.journal import Journal, State
 from hadoctor.repair.undo import undo
 
@@ -28,10 +26,10 @@ def journal(tmp_path):
 
 
 @pytest.fixture
-def node(journal, monkeypatch):
-    monkeypatch.setattr(agent, "node", Node(journal))
-    assert agent.node.lock() == []
-    return agent.node
+def node(journal):
+    agent = Node(journal)
+    assert agent.lock() == []
+    return agent
 
 
 def order(path, mode=0o644):
@@ -41,7 +39,7 @@ def order(path, mode=0o644):
 
 @pytest.mark.parametrize("mode", [0o644, 0o400])
 def test_kept_and_undone(file, journal, node, mode):
-    assert install(order(file, mode), NEW).status.value == "waiting"
+    assert node.install(order(file, mode), NEW).status.value == "waiting"
     result = node.decide("")
     node.finish()
     assert (result.status.value, file.read_bytes()) == ("kept", NEW)
@@ -52,7 +50,7 @@ def test_kept_and_undone(file, journal, node, mode):
 
 @pytest.mark.parametrize("end", [Node.finish, lambda node: node.decide("wrong")])
 def test_rolled_back_without_confirmation(file, journal, node, end):
-    install(order(file), NEW)
+    node.install(order(file), NEW)
     assert file.read_bytes() == NEW
     end(node)
     assert file.read_bytes() == OLD
@@ -60,7 +58,7 @@ def test_rolled_back_without_confirmation(file, journal, node, end):
 
 
 def test_a_rollback_keeps_what_somebody_else_has_written(file, journal, node):
-    install(order(file), NEW)
+    node.install(order(file), NEW)
     file.write_bytes(b"edited")
     assert node.decide("wrong").status.value == "stuck"
     assert file.read_bytes() == b"edited"
@@ -69,12 +67,12 @@ def test_a_rollback_keeps_what_somebody_else_has_written(file, journal, node):
 @pytest.mark.parametrize(("there", "sent"), [(b"odd\n", NEW), (OLD, b"odd\n")])
 def test_only_the_files_that_were_compared(file, journal, node, there, sent):
     file.write_bytes(there)
-    assert install(order(file), sent).status.value == "unchanged"
+    assert node.install(order(file), sent).status.value == "unchanged"
     assert (file.read_bytes(), journal.entries()) == (there, [])
 
 
 def test_a_link_is_not_followed(file, journal, node):
     link = file.with_name("link")
     link.symlink_to(file)
-    assert "symbolic link" in install(order(link), NEW).why
+    assert "symbolic link" in node.install(order(link), NEW).why
     assert file.read_bytes() == OLD

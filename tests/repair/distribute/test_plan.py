@@ -5,10 +5,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.repair.distribute.afterwards import remaining
 from hadoctor.repair.distribute.choice import Chosen, Undecided, Version, choose
 from hadoctor.repair.distribute.plan import proposals, unverified
 from hadoctor.repair.step import Disruption
+from hadoctor.repair.wanted import remaining
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host
 

@@ -7,8 +7,7 @@ from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair.distribute.afterwards import follow_ups
-from hadoctor.repair.distribute.between_nodes import procedures
+from hadoctor.repair import wanted as planner
 from hadoctor.repair.distribute.plan import proposals
 from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped
 from hadoctor.repair.rollout.allowed import forbidden
@@ -18,6 +17,14 @@ from .hosts import GOOD, OTHER_KEY, cluster, conf, host
 ALL, UNITS = ("n1", "n2", "n3"), ("corosync",)
 BOTH = (*UNITS, "pacemaker")
 SLOW = conf(token=9000)
+
+
+def follow_ups(transfers, hosts):
+    return planner.procedures(transfers, hosts, (), ())
+
+
+def procedures(findings, hosts):
+    return planner.procedures((), hosts, findings, {finding.code for finding in findings})
 
 
 def actions(found):
@@ -35,7 +42,10 @@ def finding(code, *on):
         (host(3, SLOW), [(Require(Need.DOWN, ("n3",)), Start(("n3",), UNITS))]),
         (host(3, SLOW, runs=GOOD), []),
         (host(3, SLOW, runs=SLOW), [(Require(Need.MEMBERS, ALL), Reload("n1"))]),
-        (host(3, key=OTHER_KEY, runs=GOOD, members=(3,)), [(WhileStopped(("n3",), UNITS),)]),
+        (
+            host(3, key=OTHER_KEY, runs=GOOD, members=(3,)),
+            [(Require(Need.OUTSIDE, ("n3",)), WhileStopped(("n3",), UNITS))],
+        ),
     ],
 )
 def test_after_a_copy(odd, wanted):

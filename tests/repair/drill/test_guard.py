@@ -11,7 +11,7 @@ from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair.drill import guard
 from hadoctor.repair.drill.settle import UnsettledError, lost
-from hadoctor.repair.drill.sight import Sight
+from hadoctor.repair.status import PacemakerStatus
 from hadoctor.source import Source, Span
 
 VIP = ResourceState("vip", "ocf:heartbeat:IPaddr2", "Started", ("n1",))
@@ -21,7 +21,7 @@ SOUND = ClusterState(
 
 
 def why(cluster: ClusterState, controller: str = "S_IDLE") -> list[str]:
-    return list(guard.state(Sight(cluster, controller), "n1"))
+    return list(guard.state(PacemakerStatus(cluster, controller), "n1"))
 
 
 def two(*, online: bool = True, **of_second: bool) -> ClusterState:
@@ -97,13 +97,13 @@ def test_errors_of_diagnose() -> None:
 
 def test_a_node_that_is_lost_ends_a_drill() -> None:
     during = SOUND._replace(nodes=(SOUND.nodes[0]._replace(standby=True), SOUND.nodes[1]))
-    lost(SOUND, Sight(during, "S_IDLE"), "n1")
+    lost(SOUND, PacemakerStatus(during, "S_IDLE"), "n1")
     for seen, said in (
         (two(unclean=True), "'n2' is unclean"),
         (two(standby=True), "'n2' is on standby"),
         (SOUND._replace(quorate=False), "lost quorum"),
     ):
         with pytest.raises(UnsettledError, match=said):
-            lost(SOUND, Sight(seen, "S_IDLE"), "n1")
+            lost(SOUND, PacemakerStatus(seen, "S_IDLE"), "n1")
     offline = two(online=False)
-    lost(offline, Sight(offline, "S_IDLE"), "n1")  # it was before
+    lost(offline, PacemakerStatus(offline, "S_IDLE"), "n1")  # it was before

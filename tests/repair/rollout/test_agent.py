@@ -9,7 +9,7 @@ import pytest
 
 from hadoctor.remote import route
 from hadoctor.remote.connection import connect
-from hadoctor.repair.rollout.crew import PROGRAM
+from hadoctor.repair.sessions import AGENT
 from tests import old_python, required
 
 
@@ -19,7 +19,7 @@ def test_python_3_6(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     plain, secret = tmp_path / "plain", tmp_path / "secret"
     plain.write_text("totem {\n}\n")
     secret.write_text("totem {\n key: 0123456789abcdef\n}\n")
-    with connect(route.Route(), PROGRAM) as node:
+    with connect(route.Route(), AGENT) as node:
         assert node.ask("start", b"")[1] == [3, 6]
         assert node.ask("rollout text", str(plain)) == ["", plain.read_bytes()]
         assert node.ask("rollout text", str(secret))[1] is None

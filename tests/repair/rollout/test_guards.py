@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import pytest
+from hadoctor.repair.drill.sight import Sight
+from hadoctor.repair.rollout.look import Node, View
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.facts.node.quorum import QuorumState, Voter
-from hadoctor.repair.drill.sight import Sight
 from hadoctor.repair.rollout import guards
 from hadoctor.repair.rollout.actions import Need, Require, Start, WhileStopped
-from hadoctor.repair.rollout.look import Node, View
 
 UNITS = ("corosync", "pacemaker")
 N1 = WhileStopped(("n1",), UNITS)

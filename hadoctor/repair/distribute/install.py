@@ -1,5 +1,5 @@
-"""Runs on the node, from memory and under Python 3.6: adds to `repair.agent` the installation of a file
-that must not travel through hadoctor."""
+"""Runs on the node that gets a file, under Python 3.6: what hadoctor orders, and the repair that
+installs it. A key never travels through hadoctor."""
 
 from __future__ import annotations
 
@@ -7,18 +7,14 @@ import base64
 import os
 import shlex
 import stat
-from collections.abc import Callable
-from typing import Any
+from typing import NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.serialize import load
 from hadoctor.probe.command import find, run
 from hadoctor.remote.route import is_host
-from hadoctor.repair import agent, disk
+from hadoctor.repair import disk
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute.messages import Content, Order, Origin
-from hadoctor.repair.result import Result, Status
-from hadoctor.repair.step import Access, Repair, SetAccess, Step, WriteFile
+from hadoctor.repair.step import Access, Argv, Repair, SetAccess, WriteFile
 
 SSH = (
     "-T",
@@ -33,22 +29,36 @@ FETCH_LIMIT = 8.0
 """Seconds for each address of the node that has the key."""
 
 
-def install(ordered: Any, data: bytes | None) -> Result:
-    """`data` is None for a key: the node fetches that itself."""
-    order: Order = load(Order, ordered)
-    if data is None:
-        try:
-            data = fetched(order.origin)
-        except RefusedError as error:
-            return Result(Status.NO_ROUTE, str(error))
-    try:
-        steps = _steps(order, data)
-    except RefusedError as error:
-        return Result(Status.UNCHANGED, str(error))
-    return agent.node.run(Repair(order.title, (), steps))
+class Content(NamedTuple):
+    """Identifies the content of a file without revealing it."""
+
+    size: int
+    digest: str
+    """Its SHA-256, or the beginning of it; empty for a key that is too short to have one."""
 
 
-def _steps(order: Order, data: bytes) -> tuple[Step, ...]:
+class Origin(NamedTuple):
+    """Where the correct file is."""
+
+    node: str
+    path: str
+    addresses: tuple[str, ...] = ()
+    """To try if ssh does not reach the node by its name."""
+
+
+class Order(NamedTuple):
+    title: str
+    path: str
+    before: Content | None
+    """None: the file does not exist."""
+    after: Content
+    origin: Origin
+    mode: int
+    """For a new file. An existing key also gets it, if other users could read that."""
+    check: Argv = ()
+
+
+def installation(order: Order, data: bytes) -> Repair:
     found = disk.look(order.path)
     before = found.data if found else None
     if not _matches(before, order.before):
@@ -58,13 +68,13 @@ def _steps(order: Order, data: bytes) -> tuple[Step, ...]:
     access = Access(order.mode, str(os.geteuid()), str(os.getegid()))
     write = WriteFile(order.path, before, data, access, order.check)
     if found is None or order.mode & 0o077:
-        return (write,)
+        return Repair(order.title, (), (write,))
     state = found.state
     old = Access(stat.S_IMODE(state.st_mode), str(state.st_uid), str(state.st_gid))
     if old.mode & 0o077 or old.owner != access.owner:
         # The new file inherits the permissions, which would reveal the cluster's key.
-        return SetAccess(order.path, old, access), write
-    return (write,)
+        return Repair(order.title, (), (SetAccess(order.path, old, access), write))
+    return Repair(order.title, (), (write,))
 
 
 def _matches(data: bytes | None, content: Content | None) -> bool:
@@ -96,7 +106,3 @@ def fetched(origin: Origin) -> bytes:
             except ValueError:
                 failures.append("the answer is not a key")
     raise RefusedError(failures[0])
-
-
-QUESTIONS: dict[str, Callable[..., Any]] = {**agent.QUESTIONS, "install": install}
-finish = agent.finish

@@ -7,7 +7,8 @@ from typing import Any
 
 from hadoctor.phrase import PREDICTS
 from hadoctor.repair.distribute.transfer import Transfer
-from hadoctor.repair.jobs import Agenda, Job
+from hadoctor.repair.jobs import Job, RepairPlan
+from hadoctor.repair.procedure import Turn
 from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.step import Repair
 from hadoctor.report import distribution, plan, rollout
@@ -16,10 +17,17 @@ from hadoctor.report.plan import Lines
 from hadoctor.report.text import plural, printable
 
 
-def choices(agenda: Agenda) -> Lines:
-    """Which version of each file is taken; the transfers are among the jobs."""
-    for proposal in agenda.proposals:
-        yield from distribution.document(proposal._replace(transfers=()))
+def choices(planned: RepairPlan) -> Lines:
+    """Says which version of each file is taken, unless a rollout settles that. The transfers are among
+    the jobs."""
+    settled = {symptom.code for job in planned.jobs for symptom in job.cures}
+    for proposal in planned.proposals:
+        if proposal.code not in settled:
+            yield from distribution.document(proposal._replace(transfers=()))
+
+
+def name(job: Job) -> str:
+    return f"on {job.node}: {job.title}" if isinstance(job.work, Repair) else job.title
 
 
 def document(jobs: Sequence[Job], first: int = 1) -> Lines:
@@ -29,19 +37,23 @@ def document(jobs: Sequence[Job], first: int = 1) -> Lines:
     yield [("plain", f"plan: {plural(len(jobs), 'more change' if first > 1 else 'change')}")]
     yield []
     for number, job in enumerate(jobs, first):
-        yield [("code", f"{number}. {printable(job.name)}")]
+        yield [("code", f"{number}. {printable(name(job))}")]
         if isinstance(job.work, Repair):
             yield from plan.details(job.work)
         elif isinstance(job.work, Rollout):
             yield from _rollout(job, job.work)
         else:
             yield from distribution.details(job.work)
+        if job.intent:
+            yield _line("warning", f"note: {job.intent}, so --yes needs --select")
         yield []
 
 
-def nothing_planned(agenda: Agenda) -> str:
+def nothing_planned(planned: RepairPlan) -> str:
     """For a cluster that has problems. Procedures that can wait are only planned on request."""
-    codes = ",".join(dict.fromkeys(one.code for each in agenda.postponed for one in each.cures))
+    procedures = (procedure for node in planned.by_node.values() for procedure in node.procedures)
+    later = (procedure for procedure in procedures if procedure.turn is Turn.LATER)
+    codes = ",".join(dict.fromkeys(s.code for procedure in later for s in procedure.cures))
     if codes:
         return f"nothing is planned: follow the 'fix' lines above, or add --select {codes}"
     return "--fix-cluster has no repair for this: follow the 'fix' lines above"
@@ -49,7 +61,7 @@ def nothing_planned(agenda: Agenda) -> str:
 
 def _rollout(job: Job, work: Rollout) -> Lines:
     codes = ", ".join(dict.fromkeys(one.code for one in job.cures))
-    yield _line("dim", f"for {codes}; " * bool(codes) + f"disruption: {work.disruption.word}")
+    yield _line("dim", f"for {codes}; " * bool(codes) + f"disruption: {job.disruption.word}")
     yield from rollout.document(work)
     if job.preview:
         yield _line("note", PREDICTS)
@@ -70,6 +82,7 @@ def machine(job: Job) -> dict[str, Any]:
         "cures": [{"code": one.code, "message": one.message} for one in job.cures],
         "disruption": job.disruption.word,
         "stops_cluster": job.stops_cluster,
+        "intent": job.intent or None,
         "preview": list(job.preview),
         "shows": _shown(job.work),
     }

@@ -7,9 +7,9 @@ import pytest
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import Report, run
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair import proof as module
-from hadoctor.repair.proof import proof
+from hadoctor.repair import wait as module
 from hadoctor.repair.step import Repair, Symptom
+from hadoctor.repair.verification import unresolved
 from hadoctor.source import Source
 
 OPEN = "everybody may read the key"
@@ -17,6 +17,11 @@ REPAIR = Repair("close it", (Symptom("SEC003", OPEN),), (), settle=0.0)
 
 
 TWICE = REPAIR._replace(cures=REPAIR.cures * 2)
+
+
+def proof(repair: Repair, before: Report, *how) -> str:
+    diagnose, *reacting = how
+    return unresolved(repair.cures, before, diagnose, repair.settle, *reacting)
 
 
 def report(*found: tuple[str, str]) -> Report:
@@ -55,7 +60,7 @@ def test_proof(
 
 def test_what_the_cluster_does_is_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "PAUSE", 0.0)
-    work = iter([True, True, False])
+    work = iter([True, True, False, False])
     started = REPAIR._replace(settle=60.0)
     assert proof(started, FAULTY, lambda: WELL, lambda: next(work)) == ""
     assert next(work, None) is None

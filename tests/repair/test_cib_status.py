@@ -1,8 +1,8 @@
-"""The parts of a CIB that matter to a drill."""
+"""Edits of a copy of the live CIB."""
 
 from __future__ import annotations
 
-from hadoctor.repair.drill.status import configuration, standby, with_standby
+from hadoctor.repair.cib_status import configuration, with_standby
 
 CIB = (
     b'<cib admin_epoch="0" epoch="7" num_updates="3"><configuration><crm_config/></configuration>'
@@ -15,14 +15,14 @@ CIB = (
 def test_standby_of_one_node_only() -> None:
     for node, other in (("n1", "n2"), ("n2", "n1")):
         changed = with_standby(CIB, node)
-        assert standby(CIB, node) is None
-        assert standby(changed, node) == "on"
-        assert standby(changed, other) is None
+        assert "standby" not in attributes(CIB, node)
+        assert attributes(changed, node)["standby"] == "on"
+        assert "standby" not in attributes(changed, other)
         assert b'name="ping"' in changed
 
 
 def test_a_node_that_is_not_there() -> None:
-    assert standby(with_standby(CIB, "n3"), "n3") is None
+    assert attributes(with_standby(CIB, "n3"), "n3") == {}
 
 
 def test_the_configuration_is_the_same_but_for_the_status() -> None:

@@ -1,0 +1,365 @@
+"""`diagnose --fix` and `--fix-cluster`: the one loop of plan, question, change and verification."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Sequence
+from typing import Any, NoReturn
+
+from hadoctor.cli.consent import Consent, StopConsent
+from hadoctor.cli.console import Console, print_json
+from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.observe import possible_repairs
+from hadoctor.cli.output import write, write_outputs
+from hadoctor.cli.parsed import Options
+from hadoctor.cli.repair_job import JobResult, JobRun
+from hadoctor.cli.repair_planner import Planner, Scope
+from hadoctor.cli.run_check import exit_code, outputs
+from hadoctor.command import sh
+from hadoctor.finding import Severity
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.distribute.plan import Manual
+from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.jobs import Job, RepairPlan
+from hadoctor.repair.journal import State as EntryState
+from hadoctor.repair.plan import Plan
+from hadoctor.repair.result import Status
+from hadoctor.repair.rollout.record import Run, State
+from hadoctor.repair.rollout.run import runs
+from hadoctor.repair.sessions import Sessions, stored
+from hadoctor.repair.status import NodeAccess
+from hadoctor.repair.step import Repair
+from hadoctor.repair.wanted import remaining
+from hadoctor.report import distribution, jobs
+from hadoctor.report import plan as plan_report
+from hadoctor.report.cluster_board import summary
+from hadoctor.report.json import document
+
+
+def run_repairs(
+    options: Options, scope: Scope, on: Sequence[str], consent: Consent, may_stop: str | None
+) -> NoReturn:
+    """`may_stop`: the name of the cluster, if it may be stopped on all nodes at once."""
+    also = outputs(options)
+    if options.format not in ("human", "json"):
+        fail(f"--fix supports the formats human and json, not {options.format}", Exit.USAGE)
+    loop = RepairLoop(options, scope, on, consent, may_stop)
+    try:
+        loop.run()
+    except RefusedError as error:
+        what = "nothing more" if loop.results else "nothing"
+        fail(f"{what} was changed: {error}", Exit.UNDONE if scope is Scope.FILES else Exit.INPUT)
+    diagnosis = loop.planner.diagnosis
+    if also:
+        write_outputs(diagnosis, options, also)
+    sys.exit(Exit.UNDONE if loop.failed else exit_code(diagnosis.report, options))
+
+
+class RepairLoop(Console):
+    """What was planned, asked and done in one run."""
+
+    def __init__(
+        self,
+        options: Options,
+        scope: Scope,
+        on: Sequence[str],
+        consent: Consent,
+        may_stop: str | None,
+    ) -> None:
+        super().__init__(options)
+        self.scope, self.consent = scope, consent
+        self.nodes = [] if scope is Scope.NODE else ["--on", ",".join(on)] if on else ["--all"]
+        self.planner = Planner(options, scope, on, self.say)
+        members = self.planner.diagnosis.snapshots.members
+        self.stop_consent = StopConsent({node.name: node.facts for node in members}, may_stop)
+        self.planned = RepairPlan()
+        self.shown: list[Job] = []
+        self.results: list[JobResult] = []
+        self.failed = False
+        self._brief = scope is Scope.CLUSTER and not options.verbose
+        self._first: RepairPlan | None = None
+        self._introduced = False
+
+    def run(self) -> None:
+        # The program on other nodes runs as root, even if this one does not.
+        why_not = self.consent.why_not(root=self.scope is not Scope.NODE or os.geteuid() == 0)
+        visits = self.planner.diagnosis.snapshots.visits
+        if not self._brief:
+            self._introduce(brief=False)
+        with self.planner.access() as access:
+            if self.scope is not Scope.CLUSTER or (why_not and not self._show_unfinished(access)):
+                self._plan(access)
+            if self.scope is Scope.FILES:
+                visits = [v for v in visits if any(job.node == v.name for job in self.shown)]
+            if not why_not and (visits or self.scope is Scope.NODE):
+                with Sessions(visits, access if self.scope is Scope.NODE else None) as sessions:
+                    self._work(sessions, access if self.scope is Scope.FILES else sessions.access)
+            self._conclude(access)
+            if why_not and self.shown:
+                self.say(f"nothing was changed: {why_not}")
+            if self.scope is Scope.FILES and self._would_do_more(access):
+                self.say(sh("this repairs more: hadoctor diagnose {} --fix-cluster", self.nodes))
+
+    def _would_do_more(self, access: NodeAccess) -> bool:
+        known = {job.key for job in self.shown}
+        return any(job.key not in known for job in self.planner.plan(access, Scope.CLUSTER).jobs)
+
+    def _work(self, sessions: Sessions, access: NodeAccess) -> None:
+        """Plans again after each job, as it may reveal more."""
+        if self._recover(sessions):
+            self.planner.diagnose_again()
+        elif self.scope is not Scope.CLUSTER and not self.shown:
+            return
+        if self.failed and self.scope is not Scope.NODE:
+            return
+        if self._first is None or any(session.recovered for session in sessions.values()):
+            self._plan(access)
+        tried: set[object] = set()
+        while job := next((job for job in self.planned.jobs if job.key not in tried), None):
+            tried.add(job.key)
+            if refusal := self._refusal(job, sessions, access):
+                self.say(f"- {self._name(job)}: {refusal}")
+                continue
+            self.say(f"- {self._name(job)} …")
+            result = JobRun(job, sessions, self.planner, self._tell).carry_out(
+                ask=not self.consent.yes
+            )
+            self._report(result)
+            # Repairs of one node do not depend on each other as changes of the whole cluster do.
+            if not result.verified and (
+                result.worse or result.interrupted or self.scope is not Scope.NODE
+            ):
+                return
+            self._plan(access)
+
+    def _plan(self, access: NodeAccess) -> RepairPlan:
+        """Plans for the cluster as it is now, and shows what is new."""
+        planned = self.planned = self.planner.plan(access)
+        self._introduce(brief=bool(planned.jobs))
+        new = [job for job in planned.jobs if not any(map(job.like, self.shown))]
+        if self.scope is Scope.NODE:
+            (here,) = planned.by_node.values()
+            repairs = tuple(job.work for job in new if isinstance(job.work, Repair))
+            news = Plan(repairs, ()) if self._first else here._replace(repairs=repairs)
+            self.show(plan_report.document(news))
+        elif self.scope is Scope.FILES:
+            for proposal in planned.proposals if new or not self._first else ():
+                self.show(distribution.document(proposal))
+        else:
+            self.show(jobs.choices(planned if not self._first else RepairPlan()))
+            self.show(jobs.document(new, len(self.shown) + 1))
+        self._first = self._first or planned
+        self.shown += new
+        return planned
+
+    def _refusal(self, job: Job, sessions: Sessions, access: NodeAccess) -> str:
+        if job.node and not sessions.reached([job.node]):
+            why = sessions.unreachable.get(job.node, "it was not in the first plan")
+            self.failed |= self.scope is not Scope.CLUSTER
+            return f"not applied: {job.node} could not be locked: {why}"
+        first = next((other for other in self.planned.jobs if other.prepares), None)
+        if first and not job.node:
+            return f"not applied: this must come first: {self._name(first)}"
+        if refusal := self._unwanted(job):
+            return refusal
+        if not self.consent.yes:
+            # The answer may have taken any time.
+            self.planner.diagnose_again()
+            if not any(map(job.like, self._plan(access).jobs)):
+                return "skipped because the cluster has changed since the plan"
+        return ""
+
+    def _unwanted(self, job: Job) -> str:
+        if refusal := self.consent.refusal(job, self._name(job)):
+            return refusal
+        refusal = self.stop_consent.refusal(yes=self.consent.yes) if job.stops_cluster else ""
+        return f"not applied: {refusal}" if refusal else ""
+
+    # Interrupted runs come first: what else is needed is only clear after them.
+
+    def _recover(self, sessions: Sessions) -> bool:
+        """Deals with what an interrupted run has left. Returns whether there was anything."""
+        left = [(name, entry) for name, session in sessions.items() for entry in session.recovered]
+        for name, entry in left:
+            where = "" if self.scope is Scope.NODE else f" on {name}"
+            if entry.state is EntryState.UNDONE:
+                self.say(f"rolled back, because it was interrupted{where}: {entry.title}")
+            else:
+                self.failed |= self.scope is not Scope.CLUSTER
+                self.say(f"interrupted{where}, but rollback failed: {entry.title} ({entry.why})")
+        unfinished = (
+            [run for run in runs(sessions) if run.open] if self.scope is Scope.CLUSTER else []
+        )
+        for run in unfinished:
+            job = self._show_rest(run, sessions.access)
+            if refusal := run.doubt or self._unwanted(job):
+                self.say(f"- {job.title}: {refusal}")
+                self._say_undo(run)
+                self.failed = True
+            else:
+                self.say(f"- {job.title} …")
+                self._report(JobRun(job, sessions, self.planner, self._tell).resume(run))
+            if self.failed:
+                break
+        return bool(left or unfinished)
+
+    def _show_unfinished(self, access: NodeAccess) -> bool:
+        _, known, failures = stored(self.planner.diagnosis.snapshots.visits)
+        for name, why in failures.items():
+            self.say(f"not checked: whether a run was interrupted on {name} ({why})")
+        for run in (run for run in known if run.open):
+            self._show_rest(run, access)
+            self.say(run.doubt or "unless that run is still at work, it is continued first")
+            self._say_undo(run)
+        return bool(self.shown)
+
+    def _show_rest(self, run: Run, access: NodeAccess) -> Job:
+        verb = "undo" if run.state is State.UNDOING else "finish"
+        job = Job(f"{verb} what was interrupted: {run.title}", run.rollout)
+        if not run.doubt:
+            job = job._replace(prediction=Gate(access, run.rollout.nodes).rest(run))
+        self._introduce(brief=True)
+        self.shown.append(job)
+        self.show(jobs.document([job], len(self.shown)))
+        self.say("these are all steps of that run; hadoctor continues where it stopped")
+        return job
+
+    def _say_undo(self, run: Run) -> None:
+        self.say(sh("  to undo it: hadoctor undo {} {}", self.nodes, run.identity))
+
+    # Output
+
+    def _name(self, job: Job) -> str:
+        return job.title if self.scope is Scope.NODE else jobs.name(job)
+
+    def _tell(self, text: str) -> None:
+        self.say(f"  {text}")
+
+    def _introduce(self, *, brief: bool) -> None:
+        if not self._introduced and brief and self._brief:
+            self.show(summary(self.planner.diagnosis))
+        elif not self._introduced:
+            self._show_diagnosis()
+        self._introduced = True
+
+    def _show_diagnosis(self, offer: Plan | None = None) -> None:
+        if self.human:
+            write(self.planner.diagnosis, self.planner.looker.options, sys.stdout, offer)
+            if self.scope is not Scope.NODE:
+                self.say("")
+
+    def _identity(self, result: JobResult) -> str:
+        """IDs of repairs are unique only on their node."""
+        qualified = self.scope is Scope.CLUSTER and result.job.node and result.identity
+        return f"{result.job.node}:{result.identity}" if qualified else result.identity
+
+    def _report(self, result: JobResult) -> None:
+        self.results.append(result)
+        self.failed |= not result.verified
+        work, undo = result.job.work, sh("hadoctor undo {} {}", self.nodes, self._identity(result))
+        if self.scope is Scope.FILES:
+            undo = sh("on {}: hadoctor undo {}", result.job.node, result.identity)
+        for line in result.lines(undo):
+            self._tell(line)
+        if isinstance(work, Transfer) and result.verified:
+            self.planner.installed.append(work)
+            if self.scope is Scope.FILES:
+                copy = ("cp", result.backup) if result.backup else ("rm",)
+                self._tell(sh("or without hadoctor: {} {}", copy, work.order.path))
+        elif isinstance(work, Transfer) and result.state is Status.NO_ROUTE:
+            self.say("")
+            self.show(distribution.by_hand(Manual(work, "hadoctor does not carry the key")))
+
+    def _conclude(self, access: NodeAccess) -> None:
+        diagnosis = self.planner.diagnosis
+        if self.results:
+            self.say("")
+            # After a failure, this would offer the same repair again.
+            offers = self.scope is Scope.NODE and self.human and not self.failed
+            self._show_diagnosis(possible_repairs(diagnosis) if offers else None)
+        problems = any(finding.severity > Severity.INFO for finding in diagnosis.report.findings)
+        if self.scope is Scope.NODE:
+            more = self._conclude_here(access, problems=problems)
+        elif self.scope is Scope.FILES:
+            more = self._conclude_files()
+        else:
+            more = self._conclude_cluster(problems=problems)
+        if not self.human:
+            print_json({**document(diagnosis.report), **more})
+
+    def _conclude_here(self, access: NodeAccess, *, problems: bool) -> dict[str, Any]:
+        (left,) = self.planned.by_node.values()
+        selected = self.consent.select
+        problems = problems or bool(selected and self.planner.diagnosis.report.findings)
+        if self.human and problems and not (self.shown or left.procedures):
+            alone = self.planner.plan_here(self.planner.diagnosis, access) if selected else left
+            self.say(
+                "another problem must be fixed first: run this again without --select"
+                if alone.repairs or alone.procedures
+                else "--fix has no repair for this: follow the 'fix' lines above"
+            )
+        repairs = tuple(job.work for job in self.shown if isinstance(job.work, Repair))
+        states = {Status.UNCHANGED: None, Status.LOST: Status.STUCK.value}
+        repaired = [
+            self._machine(result) | {"state": states.get(result.state, result.state.value)}
+            for result in self.results
+            if isinstance(result.state, Status)
+        ]
+        return {"plan": plan_report.machine(left._replace(repairs=repairs)), "repaired": repaired}
+
+    def _conclude_files(self) -> dict[str, Any]:
+        files = self._first.proposals if self._first else ()
+        copies = [
+            copy for file in files for copy in (*file.transfers, *(m.transfer for m in file.manual))
+        ]
+        steps = list(remaining(copies, self.planner.hosts()))
+        if steps:
+            done = {*self.planner.installed}.issuperset(copies)
+            title = "what is left to do" if done else "only after all files are installed"
+            self.show(distribution.still_to_do(title, steps))
+        others = self.planned.by_node
+        self.show(distribution.elsewhere(others))
+        doubtful = {name for file in self.planned.proposals for name in file.doubtful}
+        if names := ", ".join(sorted(self.planner.causes().keys() & doubtful)):
+            self.say(f"for other repairs on {names}, run this again when the files are in use")
+        if not files:
+            self.say("there is no file to distribute")
+        return {
+            "distribution": {
+                "files": [distribution.machine(file) for file in files],
+                "results": [self._machine(result) for result in self.results],
+                "afterwards": [step._asdict() for step in steps],
+                "other_repairs": {name: plan_report.machine(plan) for name, plan in others.items()},
+            }
+        }
+
+    def _conclude_cluster(self, *, problems: bool) -> dict[str, Any]:
+        left = {} if self.failed else self.planned.by_hand
+        self.show(distribution.elsewhere(left))
+        advice = (
+            self.shown or self.planned.proposals or any(plan.procedures for plan in left.values())
+        )
+        if problems and not advice:
+            self.say(jobs.nothing_planned(self.planned))
+        return {
+            "cluster_repair": {
+                "files": [distribution.machine(file) for file in self.planned.proposals],
+                "steps": [jobs.machine(job) for job in self.shown],
+                "results": [self._machine(result) for result in self.results],
+                "by_hand": {
+                    name: plan_report.machine(plan)["protocols"] for name, plan in left.items()
+                },
+            }
+        }
+
+    def _machine(self, result: JobResult) -> dict[str, Any]:
+        return {
+            "title": result.job.title,
+            "node": result.job.node or None,
+            "id": self._identity(result) or None,
+            "state": result.state.value,
+            "why": result.why or None,
+            "worse": list(result.worse),
+        }

@@ -1,0 +1,213 @@
+"""Carries out one job of a repair plan, and judges it by its outcome."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from hadoctor.cli.progress import paused, working
+from hadoctor.cli.prompts import still_there
+from hadoctor.cli.repair_planner import Planner, Scope
+from hadoctor.engine.run import Report
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.distribute.plan import unverified
+from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.health import Accepted, Loss, LossKind, described
+from hadoctor.repair.idle import unsettled
+from hadoctor.repair.jobs import Job
+from hadoctor.repair.result import Status
+from hadoctor.repair.rollout import run as rollouts
+from hadoctor.repair.rollout.actions import Rollout
+from hadoctor.repair.rollout.record import Run, State
+from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.signals import DeferSignals, StoppedError
+from hadoctor.repair.status import poll
+from hadoctor.repair.step import Repair
+from hadoctor.repair.step import Run as Command
+from hadoctor.repair.verification import Baseline, added_errors, unresolved
+from hadoctor.repair.wait import Tell
+from hadoctor.repair.way_back import of_repair
+
+SETTLE = 45.0
+"""Seconds after a rollout within which its findings must be gone."""
+_FAILED: dict[Status | State, str] = {
+    Status.UNCHANGED: "FAILED, nothing was changed",
+    Status.NO_ROUTE: "not installed, because the node cannot fetch the key",
+    Status.UNDONE: "FAILED and rolled back",
+    Status.STUCK: "FAILED, and rollback failed too",
+    Status.LOST: "FAILED; the node rolls the change back unless the confirmation has reached it",
+    Status.KEPT: "applied, but not confirmed",
+    State.REFUSED: "not started",
+    State.UNDONE: "FAILED and rolled back",
+    State.STUCK: "FAILED, and rollback failed too",
+}
+_OPEN = "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
+_STAYS = (LossKind.MOVE, LossKind.REPLICA)
+"""A rollback would not make up for these, but only disrupt the services again."""
+
+
+class JobResult(NamedTuple):
+    job: Job
+    identity: str
+    state: Status | State
+    why: str = ""
+    """Why it was not verified."""
+    worse: tuple[str, ...] = ()
+    """How the cluster differs from before, beyond what the user has accepted."""
+    backup: str = ""
+    interrupted: bool = False
+    resumed: bool = False
+    """Whether it is the rest of an interrupted run, and has reached its end."""
+
+    @property
+    def verified(self) -> bool:
+        kept = self.state in (Status.KEPT, State.DONE) and not self.why
+        return (kept or self.resumed) and not self.worse
+
+    def lines(self, undo: str) -> Iterator[str]:
+        """Yields the result for people. `undo`: the command for that."""
+        work, worse = self.job.work, "; ".join(self.worse)
+        final = isinstance(work, Repair) and not of_repair(work).open
+        way_back = "cannot be undone" if final else f"undo: {undo}"
+        if self.resumed:
+            # Not "verified": the record does not say which findings it was for.
+            yield self.state.value
+        elif self.state in (Status.KEPT, State.DONE) and not self.why:
+            yield f"done; {way_back}" if worse else f"done and verified; {way_back}"
+        elif self.state in (Status.UNDONE, State.UNDONE) and worse:
+            yield f"FAILED, and its steps were undone: {self.why}"
+        elif final and self.state is Status.STUCK:
+            yield f"FAILED and cannot be undone: {self.why}"
+        else:
+            yield f"{_FAILED.get(self.state, _OPEN)}: {self.why}"
+        if worse:
+            yield f"the cluster is not as before: {worse}"
+            yield "hadoctor changes nothing more; start with the first 'fix' line below"
+
+
+class JobRun:
+    """Records the state of the cluster when it is created, and leaves the planner with a new diagnosis."""
+
+    def __init__(self, job: Job, sessions: Sessions, planner: Planner, tell: Tell) -> None:
+        self._job, self._sessions, self._planner = job, sessions, planner
+        self._tell = paused()(tell)
+        self._nodes = [node.name for node in planner.diagnosis.snapshots.members]
+        self._before = planner.report_on(job.node)
+        # No running daemon notices a copy of a file.
+        copy = isinstance(job.work, Transfer)
+        self._baseline = None if copy else Baseline(sessions.access, self._tell)
+        self._losses: list[Loss] | None = None
+        self._during = Accepted(job.disruption, job.prediction.losses)
+
+    def carry_out(self, *, ask: bool) -> JobResult:
+        """`ask`: whether somebody can confirm that a repair has not cut the connection."""
+        job = self._job
+        if isinstance(job.work, Rollout):
+            how = self._sessions, self._during, self._tell, self._objection
+            return self._judged(JobResult(job, *rollouts.carry_out(job.title, job.work, *how)))
+        with working("  applying and verifying"):
+            return self._judged(self._on_node(job.work, ask=ask))
+
+    def resume(self, run: Run) -> JobResult:
+        result = JobResult(
+            self._job, *rollouts.resume(run, self._sessions, self._during, self._tell)
+        )
+        goal = State.UNDONE if run.state is State.UNDOING else State.DONE
+        worse = described(self._unaccepted()) if result.state is goal else ()
+        return result._replace(resumed=result.state is goal, worse=tuple(worse))
+
+    def _on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
+        session, failed, interrupted = self._sessions[self._job.node], False, False
+        with DeferSignals() as signals:
+            try:
+                with signals.shield():
+                    result = session.begin(work)
+                why = self._objection() if result.status is Status.WAITING else result.why
+                failed = bool(why)
+                risky = (
+                    isinstance(work, Repair) and work.cuts_off and result.status is Status.WAITING
+                )
+                if (
+                    not why
+                    and risky
+                    and ask
+                    and self._planner.scope is Scope.NODE
+                    and not still_there()
+                ):
+                    why = "nobody confirmed it"
+            except StoppedError as error:
+                why, interrupted = str(error), True
+            with signals.shield(check=False):
+                if (
+                    result.status is Status.WAITING
+                    and why
+                    and (harm := self._against_rollback(work))
+                ):
+                    result, why = session.decide(""), f"{why}; not rolled back, as {harm}"
+                elif result.status is Status.WAITING:
+                    result = session.decide(why if failed or not why else None)
+                    why = why if result.status is Status.UNDONE else result.why
+        return JobResult(
+            self._job, result.entry, result.status, why, (), result.backup, interrupted
+        )
+
+    def _objection(self) -> str:
+        """Returns why the change must not stay, or nothing."""
+        work = self._job.work
+        if isinstance(work, Transfer):
+            self._planner.diagnose_again()
+            return unverified(work, self._planner.hosts())
+        limit = work.settle if isinstance(work, Repair) else SETTLE
+        try:
+            why = unresolved(
+                self._job.cures, self._before, self._report, limit, self._reacting, self._tell
+            )
+        except RefusedError as error:
+            return str(error)
+        # The node's timer would not wait for a long transition.
+        if why or (isinstance(work, Repair) and work.cuts_off):
+            return why
+        return "; ".join(described(loss for loss in self._unaccepted() if loss.kind not in _STAYS))
+
+    def _report(self) -> Report:
+        self._planner.diagnose_again()
+        answering = {node.name for node in self._planner.diagnosis.snapshots.members}
+        for name in set(self._nodes) - answering:
+            raise RefusedError(f"{name} no longer answers")
+        return self._planner.report_on(self._job.node)
+
+    def _reacting(self) -> bool:
+        access, work, name = self._sessions.access, self._job.work, self._job.node
+        if not isinstance(work, Repair):
+            return poll(access, self._nodes).in_transition
+        (node,) = (node for node in self._planner.diagnosis.snapshots.members if node.name == name)
+        return unsettled(work, node.facts, access.world(name))
+
+    def _against_rollback(self, work: Repair | Transfer) -> str:
+        if isinstance(work, Transfer):
+            return ""
+        commands = [step.undo for step in reversed(work.steps) if isinstance(step, Command)]
+        prediction = Gate(self._sessions.access, self._nodes).undo(
+            self._job.node, work.cures, commands
+        )
+        return "; ".join(prediction.objections)
+
+    def _unaccepted(self) -> list[Loss]:
+        if self._losses is None and self._baseline:
+            lasting = frozenset(self._job.prediction.lasting)
+            self._losses = self._baseline.losses(Accepted(self._job.disruption, lasting))
+        return self._losses or []
+
+    def _judged(self, result: JobResult) -> JobResult:
+        if result.state in (Status.KEPT, State.DONE):
+            return result._replace(worse=tuple(described(self._unaccepted())))
+        unchanged = result.state in (Status.UNCHANGED, Status.NO_ROUTE, State.REFUSED)
+        worse = (
+            described(self._baseline.losses(Accepted())) if self._baseline and not unchanged else []
+        )
+        try:
+            worse += added_errors(self._before, self._report()) if not unchanged else ()
+        except RefusedError as error:
+            worse.append(str(error))
+        return result._replace(worse=tuple(worse))

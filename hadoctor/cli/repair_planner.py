@@ -1,0 +1,222 @@
+"""Keeps the latest diagnosis during `--fix` and `--fix-cluster`, and plans repairs from it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from enum import Enum, auto
+from functools import cache, partial
+
+from hadoctor.cli.observe import Looker
+from hadoctor.cli.parsed import Options
+from hadoctor.cli.progress import working
+from hadoctor.cli.target import parse
+from hadoctor.diagnosis.run import Diagnosis, diagnose
+from hadoctor.diagnosis.snapshots import this_node
+from hadoctor.engine.run import Report
+from hadoctor.engine.upgrade import with_upgrade
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.subject import SCOPES
+from hadoctor.finding import Reported, Severity
+from hadoctor.remote.running_nodes import running_nodes
+from hadoctor.repair import wanted
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.distribute.copies import Host
+from hadoctor.repair.distribute.plan import Proposal, proposals
+from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.elsewhere import plan_on
+from hadoctor.repair.failed_before import without_failed
+from hadoctor.repair.gate import Gate, opens_links, seen_from
+from hadoctor.repair.jobs import RepairPlan, repair_plan
+from hadoctor.repair.journal import Journal
+from hadoctor.repair.plan import Plan, plan
+from hadoctor.repair.sessions import reading, this_machine
+from hadoctor.repair.status import NodeAccess, poll
+from hadoctor.repair.step import Disruption, Repair
+from hadoctor.repair.urgency import by_urgency
+from hadoctor.repair.wait import wait
+
+REST = 20.0
+"""Seconds that a busy cluster gets to finish, before hadoctor plans for it."""
+
+
+class Scope(Enum):
+    """Which jobs of the plan a command line may carry out."""
+
+    NODE = auto()
+    """`--fix`: the repairs of this node."""
+    FILES = auto()
+    """`--all --fix`: copies of corosync.conf and the key."""
+    CLUSTER = auto()
+    """`--fix-cluster`: all of them."""
+
+
+class Planner:
+    def __init__(
+        self, options: Options, scope: Scope, on: Sequence[str], say: Callable[[str], None]
+    ) -> None:
+        self.scope, self._say = scope, say
+        # With selected rules, show and repair all their findings, also info findings.
+        infos = options.verbose or (bool(options.select) and scope is not Scope.FILES)
+        self.looker = Looker(options._replace(verbose=infos), None if scope is Scope.NODE else on)
+        # A finding can prevent a repair, or show its harm, even if its rule was not selected.
+        self._all_rules = Looker(options._replace(select=())) if options.select else self.looker
+        self._selected = {code for kind in SCOPES for code, _ in self.looker.rules.names(kind)}
+        self.installed: list[Transfer] = []
+        self._accept(self.looker.look(progress=True))
+        snapshots = self.diagnosis.snapshots
+        if scope is Scope.CLUSTER and (
+            more := running_nodes(snapshots.visits, snapshots.unreachable)
+        ):
+            self.looker.on = more
+            self.diagnose_again()
+
+    def diagnose_again(self) -> None:
+        local = self.scope is Scope.NODE
+        self._accept(self.looker.look() if local else self.looker.again(self.diagnosis))
+
+    def _accept(self, diagnosis: Diagnosis) -> None:
+        self.diagnosis = self.whole = diagnosis
+        if self._all_rules is not self.looker:
+            self.whole = self._all_rules.diagnose(diagnosis.snapshots)
+
+    @contextmanager
+    def access(self) -> Iterator[NodeAccess]:
+        """Gives a way to read from the nodes that needs no lock."""
+        if self.scope is Scope.NODE:
+            (node,) = self.diagnosis.snapshots.members
+            yield this_machine(node.name, node.targets)
+        else:
+            with reading(self.diagnosis.snapshots.visits) as access:
+                yield access
+
+    def hosts(self) -> list[Host]:
+        pythons = {visit.name: visit.python for visit in self.diagnosis.snapshots.visits}
+        members = (node for node in self.diagnosis.snapshots.members if node.name in pythons)
+        return [Host(n.name, n.facts, n.targets.corosync, pythons[n.name]) for n in members]
+
+    def report_on(self, node: str) -> Report:
+        """Returns the report by which a job on this node is judged; without a node, that of the
+        cluster. Raises RefusedError."""
+        if not node or self.scope is Scope.NODE:
+            return self.whole.report
+        snapshots, looker = self.diagnosis.snapshots, self._all_rules
+        for member, visit in zip(snapshots.members, snapshots.visits, strict=True):
+            if visit.name == node:
+                alone = diagnose(
+                    this_node(visit.node, member.targets), looker.rules, looker.settings
+                )
+                future = parse(looker.options.target)
+                if not future.distribution:
+                    return alone.report
+                return with_upgrade(alone.report, future, looker.rules, looker.settings)
+        raise RefusedError(f"{node} no longer answers")
+
+    def plan(self, access: NodeAccess, scope: Scope | None = None) -> RepairPlan:
+        """Plans for the cluster once it is idle, and returns the jobs of the scope."""
+        scope = scope or self.scope
+        if self.scope is not Scope.FILES:
+            self._wait_until_idle(access)
+        facts = {node.name: node.facts for node in self.diagnosis.snapshots.members}
+        gate = Gate(access, facts)
+        with working("planning repairs"):
+            if scope is Scope.NODE:
+                (name,) = facts
+                alike = cache(partial(seen_from, access, name, facts[name].get(RunningMap)))
+                plans = {name: self.plan_here(self.whole, access)}
+                planned = repair_plan((), (), plans, facts, gate, lambda r: alike().printed(r))
+                repairs = planned.by_node[name].repairs
+                return planned._replace(jobs=tuple(j for j in planned.jobs if j.work in repairs))
+            files = proposals(self.hosts(), everywhere=scope is Scope.CLUSTER)
+            files = tuple(proposal for proposal in files if proposal.code in self._selected)
+            plans = self._node_plans(files)
+            copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
+            repairs = tuple(repair for node in plans.values() for repair in node.repairs)
+            opened = {
+                s.key for repair in repairs if opens_links(repair.cures) for s in repair.cures
+            }
+            findings = [
+                f for f in self.whole.report.findings if (f.code, f.finding.about) not in opened
+            ]
+            joint = wanted.procedures(copies, self.hosts(), findings, self._selected)
+            planned = repair_plan(files, joint, plans, facts, gate, cache(gate.rollout))
+        if scope is Scope.FILES:
+            return planned._replace(
+                jobs=tuple(j for j in planned.jobs if isinstance(j.work, Transfer))
+            )
+        return planned
+
+    def plan_here(self, diagnosis: Diagnosis, access: NodeAccess) -> Plan:
+        """Plans for the findings that are shown, without the repairs that have failed before."""
+        (node,) = diagnosis.snapshots.members
+        report, options = diagnosis.report, self.looker.options
+
+        def shown(finding: Reported) -> bool:
+            return self._wants(finding) and (options.verbose or finding.severity > Severity.INFO)
+
+        planned = plan(report, node.facts, access.world(node.name), node.targets, shown)
+        return by_urgency(without_failed(planned, Journal()), report, selected=bool(options.select))
+
+    def causes(self) -> dict[str, set[str]]:
+        """Returns their codes by node, with those of info findings if these are shown."""
+        report = self.diagnosis.report
+        shown = [cause.finding for cause in report.causes]
+        if self.looker.options.verbose:
+            shown += (finding for finding in report.findings if finding.severity is Severity.INFO)
+        codes: dict[str, set[str]] = {}
+        for cause in filter(self._wants, shown):
+            for name in cause.on or [visit.name for visit in self.diagnosis.snapshots.visits]:
+                codes.setdefault(name, set()).add(cause.code)
+        return codes
+
+    def _wants(self, finding: Reported) -> bool:
+        """Without RES022, no stopped resource is started, not even a fence device."""
+        starts = finding.code == "FEN008" and finding.finding.fix and finding.finding.fix.edits
+        return finding.code in self._selected and (not starts or "RES022" in self._selected)
+
+    def _wait_until_idle(self, access: NodeAccess) -> None:
+        polls = []
+
+        def obstacle() -> str:
+            polls.append(poll(access, access.routes).in_transition)
+            return "the cluster is busy" * polls[-1]
+
+        wait(obstacle, REST, self._say)
+        if polls[0]:
+            self.diagnose_again()
+
+    def _node_plans(self, files: Collection[Proposal]) -> dict[str, Plan]:
+        """A node with a file in doubt might give the opposite advice on its own. With the wrong
+        corosync.conf it gets no plan, and with the wrong key only what is harmless."""
+        looker, snapshots, causes = self._all_rules, self.diagnosis.snapshots, self.causes()
+        doubts = {name: file.file for file in files for name in file.doubtful}
+        # Loading is not safe in several threads at once.
+        looker.rules.load(peers=False)
+        upgrade = self.diagnosis.report.upgrade if self.scope is Scope.CLUSTER else None
+        early = {finding.code for finding in upgrade.preparations} if upgrade else set()
+        future = parse(looker.options.target) if early else None
+        for_node = partial(plan_on, selected=bool(self.looker.options.select), future=future)
+        with ThreadPoolExecutor() as pool:
+            futures = {
+                node.name: pool.submit(
+                    for_node, visit, node.targets, codes, looker.rules, looker.settings
+                )
+                for node, visit in zip(snapshots.members, snapshots.visits, strict=True)
+                if (codes := causes.get(node.name, set()) | early)
+                and doubts.get(node.name, "authkey") == "authkey"
+            }
+        plans = {}
+        for name, future_plan in futures.items():
+            if (planned := future_plan.result()) is None:
+                self._say(
+                    f"{name} no longer answers; for its repairs, run 'hadoctor diagnose --fix' there"
+                )
+            else:
+                plans[name] = _harmless(planned) if name in doubts else planned
+        return plans
+
+
+def _harmless(planned: Plan) -> Plan:
+    repairs: Iterator[Repair] = (r for r in planned.repairs if r.disruption is Disruption.NONE)
+    return planned._replace(repairs=tuple(repairs), procedures=())

@@ -1,0 +1,245 @@
+"""The single steps of a rollout: files, daemons, and settings in Pacemaker. All raise RefusedError."""
+
+from __future__ import annotations
+
+import xml.etree.ElementTree as ET
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import partial
+
+from hadoctor.facts import Unknown
+from hadoctor.probe.corosync import running
+from hadoctor.probe.pacemaker import live_cib
+from hadoctor.probe.tasks import key_summary
+from hadoctor.repair import guards
+from hadoctor.repair.cib_status import MAINTENANCE, PROPERTIES
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.distribute.transfer import ADDRESSES_MAX
+from hadoctor.repair.drill import standby
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.rollout.actions import Copied, Edited, Install, Start, WhileStopped
+from hadoctor.repair.rollout.allowed import COROSYNC, PACEMAKER, TEXTS, is_value
+from hadoctor.repair.rollout.rescue import ONLINE, START
+from hadoctor.repair.rollout.store import staged
+from hadoctor.repair.rollout.watch import Watch
+from hadoctor.repair.status import DLM, ClusterStatus
+from hadoctor.repair.step import FILE
+from hadoctor.repair.wait import LONGEST, refuse
+
+START_LIMIT = 600.0
+"""Seconds; SBD may delay a start by some minutes."""
+
+# Files are staged and checked on all nodes, and only then replaced on each.
+
+
+def stage(watch: Watch, identity: str, number: int, action: Install) -> None:
+    """Puts the new version into the folder of the run, and changes nothing else."""
+    sessions, content = watch.sessions, action.content
+    if isinstance(content, Edited):
+        sessions.ask_all(action.nodes, "stage", identity, number, content.after)
+    elif isinstance(content, Copied):
+        origin = guards.source(action, content.sources, watch.access, watch.poll())
+        if origin is None:
+            raise RefusedError(f"no node on which corosync runs has a different {action.path}")
+        if action.path in TEXTS:
+            text = sessions.ask(origin, "text", action.path)
+            if not isinstance(text, bytes):
+                raise RefusedError(f"{origin} sent an invalid answer")
+            sessions.ask_all(action.nodes, "stage", identity, number, text)
+        else:
+            _fetch(watch, action.nodes, (identity, number), origin, action.path)
+    else:
+        sessions.ask(content.maker, "make_key", identity, number)
+        others = tuple(node for node in action.nodes if node != content.maker)
+        _fetch(watch, others, (identity, number), content.maker, staged(identity, number))
+
+
+def check(watch: Watch, identity: str, number: int, action: Install) -> None:
+    if isinstance(action.content, Edited):
+        watch.sessions.ask_all(action.nodes, "holds", action.path, action.content[:])
+    if action.check:
+        watch.sessions.ask_all(action.nodes, "check", identity, number, action.check, FILE)
+
+
+def put(watch: Watch, identity: str, number: int, action: Install) -> None:
+    mode = 0o644 if action.path in TEXTS else 0o400
+    watch.sessions.ask_all(action.nodes, "put", identity, number, action.path, mode)
+
+
+def put_back(watch: Watch, identity: str, number: int, action: Install) -> None:
+    for question in ("untouched", "put_back"):
+        watch.sessions.ask_all(action.nodes, question, identity, number, action.path)
+
+
+def _fetch(
+    watch: Watch, nodes: tuple[str, ...], task: tuple[str, int], origin: str, path: str
+) -> None:
+    """Lets each node get the key with its own ssh."""
+    world = watch.access.world(origin)
+    key, settings = world.on_node(key_summary, path), running(world)
+    if isinstance(key, Unknown) or not key.digest:
+        raise RefusedError(f"{origin} has no usable key in {path}")
+    addresses: list[str] = []
+    if not isinstance(settings, Unknown) and settings.own:
+        addresses += settings.addresses(settings.own).values()
+    place = (origin, path, addresses[:ADDRESSES_MAX])
+    watch.sessions.ask_all(nodes, "fetch_key", *task, place, key.digest)
+
+
+# Daemons
+
+
+def stop(watch: Watch, action: WhileStopped) -> None:
+    """Stops each unit on all of the nodes before the next one."""
+    # Unless Pacemaker keeps running elsewhere, it must find all nodes.
+    whole = set(watch.latest.running(PACEMAKER)) <= set(action.nodes)
+    members = len(watch.nodes) if whole else 2
+    watch.sessions.ask_all(action.nodes, "arm_start", action.units, members)
+    for unit in reversed(action.units):
+        if unit == COROSYNC:
+            refuse(guards.stopping(watch.latest, action))
+            refuse(_running(action, (PACEMAKER, DLM), watch.latest))
+            # Pacemaker may have taken long to stop, and a vote may be gone by now.
+            refuse(Gate(watch.access, watch.nodes, watch.latest).stop_of_corosync(action.nodes))
+        watch.sessions.execute(action.nodes, ("systemctl", "stop", unit), LONGEST)
+        watch.until(partial(_running, action, (unit,)))
+
+
+def start(watch: Watch, action: Start | WhileStopped, *, alone: bool = False) -> None:
+    """Starts the units. Pacemaker only starts on nodes that have joined the cluster. If they will stay
+    `alone`, it is left to the service that waits for that."""
+    sessions, nodes = watch.sessions, watch.sessions.reached(action.nodes)
+    for unit in action.units:
+        if unit == PACEMAKER and alone:
+            return
+        if unit == PACEMAKER:
+            refuse(guards.starting(watch.until(partial(_apart, action)), action))
+        # Fails for a unit that is not loaded.
+        with suppress(RefusedError):
+            sessions.execute(nodes, ("systemctl", "reset-failed", unit))
+        sessions.execute(nodes, ("systemctl", "start", unit), START_LIMIT)
+    if PACEMAKER in action.units:
+        watch.idle(obstacles=lambda now: _apart(action, now) or guards.offline(now, nodes))
+    elif not alone:
+        watch.until(partial(_apart, action))
+    sessions.ask_all(nodes, "disarm", START)
+
+
+def to_reload(watch: Watch, first: str, changed: frozenset[str]) -> list[str]:
+    """Returns one node of each partition to reload. `changed`: the nodes with new files; one that has
+    restarted meanwhile may be on its own."""
+    status = watch.latest
+    chosen: list[str] = []
+    for name in (first, *sorted(changed)):
+        if name in status.running(COROSYNC) and status.partition(name).isdisjoint(chosen):
+            refuse(guards.reloading(watch.access, status, name))
+            chosen.append(name)
+    return chosen
+
+
+def reload(watch: Watch, nodes: list[str]) -> None:
+    before = watch.poll()
+    for name in nodes:
+        watch.sessions.execute([name], ("corosync-cfgtool", "-R"))
+    watch.until(partial(_weaker, before), times=3)
+
+
+def _running(action: WhileStopped, units: tuple[str, ...], status: ClusterStatus) -> Iterator[str]:
+    for unit in units:
+        yield from (f"{unit} still runs on {n}" for n in status.running(unit) if n in action.nodes)
+
+
+def _apart(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
+    refuse(why for name, why in status.lost.items() if name in action.nodes)
+    down = (name for name in action.nodes if name not in status.running(COROSYNC))
+    refuse(f"corosync is not running on {name}" for name in down)
+    return list(guards.apart(status, action.nodes))
+
+
+def _weaker(before: ClusterStatus, after: ClusterStatus) -> Iterator[str]:
+    for name, node in before.nodes.items():
+        if left := sorted(before.partition(name) - after.partition(name)):
+            yield f"{left[0]} has left the cluster"
+        elif node.quorate and not after.nodes[name].quorate:
+            yield f"{name} has lost quorum"
+
+
+# Settings in Pacemaker; each function goes by the latest status of the watch.
+
+
+def value_of(watch: Watch, name: str) -> str:
+    """Returns the value of a property; empty if it is not set."""
+    cib = live_cib(watch.access.world(_pacemaker_node(watch)))
+    if isinstance(cib, Unknown):
+        raise RefusedError(cib.why)
+    try:
+        pairs = ET.fromstring(cib).iterfind(PROPERTIES)
+    except ET.ParseError as error:
+        raise RefusedError(f"cannot read the CIB: {error}") from error
+    values = [pair.get("value", "") for pair in pairs if pair.get("name") == name]
+    if len(values) > 1 or not all(map(is_value, values)):
+        raise RefusedError(f"{name} is set more than once, or to an unusual value")
+    return "".join(values)
+
+
+def set_property(watch: Watch, name: str, value: str) -> None:
+    change = (f"--update={value}",) if value else ("--delete",)
+    command = ("crm_attribute", "--type", "crm_config", "--name", name, *change)
+    watch.sessions.execute([_pacemaker_node(watch)], command)
+
+
+def begin_maintenance(watch: Watch) -> None:
+    if any(_managing(watch.latest)):
+        set_property(watch, MAINTENANCE, "true")
+        watch.idle(watch.nodes, _managing)
+
+
+def end_maintenance(watch: Watch, before: str) -> None:
+    """Restores the earlier value, unless the cluster would then fence a node or do unplanned harm."""
+    watch.poll()
+    if value_of(watch, MAINTENANCE) != before:
+        watch.admit(Gate.end_of_maintenance, patient=True)
+        set_property(watch, MAINTENANCE, before)
+    if not watch.lenient:
+        watch.idle()
+
+
+def begin_standby(watch: Watch, node: str) -> None:
+    """Begins a standby that lasts until Pacemaker restarts on the node, or the node loses hadoctor."""
+    if node in watch.latest.running(PACEMAKER):
+        name = watch.latest.uname(node)
+        watch.sessions.ask(node, "arm", ONLINE, standby.online(name))
+        watch.sessions.execute([_pacemaker_node(watch, node)], standby.away(name))
+        watch.idle([node], partial(_occupied, node))
+
+
+def end_standby(watch: Watch, node: str) -> None:
+    if watch.poll().running(PACEMAKER):
+        online = standby.online(watch.latest.uname(node))
+        watch.sessions.execute([_pacemaker_node(watch, node)], online)
+    watch.sessions.ask(node, "disarm", ONLINE)
+    if not watch.lenient:
+        watch.idle(obstacles=lambda now: guards.offline(now, [node]))
+
+
+def _pacemaker_node(watch: Watch, *avoid: str) -> str:
+    answer = watch.latest.pacemaker(avoid)
+    if answer is None:
+        raise RefusedError("Pacemaker does not answer on any node")
+    return answer[0]
+
+
+def _managing(status: ClusterStatus) -> Iterator[str]:
+    answer = status.pacemaker()
+    if answer is None or not answer[1].cluster.maintenance:
+        yield "the cluster is not in maintenance mode"
+
+
+def _occupied(node: str, status: ClusterStatus) -> Iterator[str]:
+    answer = status.pacemaker([node])
+    if answer is None:
+        yield "Pacemaker does not answer on any node"
+        return
+    for resource in answer[1].cluster.resources:
+        if resource.managed and status.uname(node) in resource.nodes:
+            yield f"'{resource.id}' still runs on {node}"

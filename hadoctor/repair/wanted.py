@@ -1,0 +1,337 @@
+"""Plans for the wanted state of the whole cluster: one membership of all nodes, each running with the
+right files. It starts from any mixture of files, and of stopped, outdated and sound daemons."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
+
+from hadoctor.command import joined
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.located import role
+from hadoctor.facts.interfaces import Interfaces, Local
+from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.routes import Route
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.stack import Stack
+from hadoctor.finding import Reported, Severity
+from hadoctor.model.address import parse
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.reload import Needs
+from hadoctor.phrase import listed
+from hadoctor.repair.context import symptoms_of
+from hadoctor.repair.distribute.copies import Host, conf_versions, encrypted, key_versions
+from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.procedures.actions import all_stopped, emptied, in_turn
+from hadoctor.repair.procedures.authkey import SECRET
+from hadoctor.repair.procedures.sbd_timeouts import levelled
+from hadoctor.repair.procedures.script import rollout
+from hadoctor.repair.procedures.shell_commands import Writer
+from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.rollout.actions import (
+    Action,
+    Copied,
+    Execute,
+    Install,
+    Need,
+    Reload,
+    Require,
+    Start,
+    WhileStopped,
+)
+
+_DOWN = ("RUN017", "RUN018", "RUN020", "RUN021")
+"""A daemon is not running."""
+_REJECTED = ("CLU025", "CLU029")
+"""The daemons of the nodes reject each other."""
+_OUTDATED = ("RUN016", "RUN061", "RUN062", "RUN294", *_REJECTED)
+"""A daemon runs with other settings than those in the files."""
+_SEPARATES = Condition.CUT_OFF | Condition.COROSYNC_DOWN
+
+
+class Remaining(NamedTuple):
+    """What must still happen before a node uses its new files."""
+
+    node: str
+    text: str
+    command: str = ""
+    """To run on that node."""
+
+
+class _Wanted(NamedTuple):
+    """The nodes, by how far they are from running with the right files."""
+
+    site: Site
+    members: dict[str, Needs | None]
+    """The main partition, with what makes each node use the files; None if its corosync does not say."""
+    outside: dict[str, Needs | None]
+    """The same for the other nodes on which corosync runs."""
+    down: tuple[str, ...]
+
+    @property
+    def full_stop(self) -> bool:
+        """Whether no member could join the others after a restart."""
+        return set(self.members.values()) == {Needs.FULL_STOP}
+
+
+def procedures(
+    transfers: Sequence[Transfer],
+    hosts: Sequence[Host],
+    findings: Sequence[Reported],
+    selected: Collection[str],
+) -> list[Procedure]:
+    """Returns rollouts in the order in which they run; these procedures have no lines. `transfers`: those
+    that were made or planned. `findings`: those of the whole cluster, without the ones that a harmless
+    repair removes first. `selected`: the codes that the user wants repaired."""
+    problems = [finding for finding in findings if finding.severity > Severity.INFO]
+    causes = [cause for cause in problems if not cause.follows_from and cause.code in selected]
+    planned = [*_netmasks(causes, hosts), *_two_keys(causes, hosts)]
+    if wanted := _wanted(transfers, hosts):
+        planned += _activation(wanted, {copy.node for copy in transfers}, problems, selected)
+    planned += (*_upgraded(causes, hosts), *_watchdogs(causes, hosts))
+    return [procedure for procedure in planned if procedure.rollouts]
+
+
+def remaining(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> Iterator[Remaining]:
+    """Yields for a human what `procedures` would do for the nodes that get files."""
+    wanted = _wanted(transfers, hosts) if transfers else None
+    for name in dict.fromkeys(transfer.node for transfer in transfers) if wanted else ():
+        assert wanted is not None
+        text, action = _step_by_hand(wanted, name)
+        writer = Writer(wanted.site._replace(own=name, complete=False))
+        yield Remaining(name, text, joined(" && ", writer.all_of([action] if action else [])))
+
+
+def _step_by_hand(wanted: _Wanted, name: str) -> tuple[str, Action | None]:
+    needs, units = (wanted.members | wanted.outside).get(name), wanted.site.units
+    if name in wanted.down:
+        return "corosync is not running. Start it there:", Start((name,), units)
+    if needs is None:
+        return "corosync does not answer, so it may still use the old file.", None
+    if name in wanted.members and needs is Needs.NOTHING:
+        return "no reload or restart is needed: corosync already runs with these files.", None
+    if name in wanted.members and needs is Needs.RELOAD:
+        return "corosync still runs with other settings. When all nodes have the file:", Reload(
+            name
+        )
+    if name in wanted.members and wanted.full_stop:
+        return "corosync must be stopped on all nodes at once to use the new file.", None
+    risk = ", and the other nodes must have quorum without it" * (name in wanted.members)
+    text = f"corosync must be restarted there. Services on this node move or stop{risk}:"
+    return text, WhileStopped((name,), units)
+
+
+def _wanted(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> _Wanted | None:
+    """Returns nothing if it is not decided which files are right."""
+    targets = {transfer.node for transfer in transfers if not transfer.is_key}
+    origins = {transfer.order.origin.node for transfer in transfers}
+    right = [host for host in hosts if host.name not in targets]
+    versions = conf_versions(right)
+    if not transfers and (len(versions) != 1 or versions[0].defect):
+        return None
+    sources = [host for host in right if isinstance(host.conf, Corosync)]
+    source = max(sources, key=lambda host: (host.name in origins, host.quorate), default=None)
+    if source is None or not isinstance(conf := source.conf, Corosync):
+        return None
+    if not transfers and (len(versions[0].nodes) < len(hosts) or _keys_differ(hosts)):
+        return None
+    running = [host for host in hosts if not _is_down(host)]
+    clustered = (host for host in running if len(_running(host).nodes) > 1)
+    main = max(clustered, key=lambda host: (host.quorate, len(_running(host).joined)), default=None)
+    members = [host for host in running if main and _together(host, main)]
+    # A node on its own, without quorum, has nothing to lose.
+    members = members if main and (main.quorate or members[1:]) else []
+    site = Site.derived((main if main in members and main else source).facts)
+    site = site._replace(
+        own=source.name,
+        peers=tuple(node.label for node in conf.nodes if node.label != source.name),
+        pacemaker=any(Site.derived(host.facts).pacemaker for host in hosts),
+    )
+    return _Wanted(
+        site,
+        {host.name: _needs(host, conf) for host in members},
+        {host.name: _needs(host, conf) for host in running if host not in members},
+        tuple(sorted(host.name for host in hosts if _is_down(host))),
+    )
+
+
+def _activation(
+    wanted: _Wanted, copied: set[str], problems: list[Reported], selected: Collection[str]
+) -> Iterator[Procedure]:
+    """Yields what makes the daemons use the files. A member that only has outdated settings is left to
+    the plan of its node, which can tell a mistake in the file from a change."""
+    site = wanted.site
+
+    def about(codes: tuple[str, ...], nodes: Collection[str]) -> list[Reported]:
+        return [f for f in problems if f.code in codes and {*f.on}.intersection(nodes)]
+
+    def asked(codes: tuple[str, ...], name: str) -> bool:
+        return name in copied or any(f.code in selected for f in about(codes, [name]))
+
+    # A node that a firewall or its own file keeps out would not join, and may have been serving.
+    blocked = {name for finding in problems if _separates(finding) for name in finding.on} - copied
+    restart = tuple(
+        name
+        for name, needs in sorted(wanted.outside.items())
+        if name not in blocked and asked(_OUTDATED, name)
+        if name in copied or (needs or 0) >= Needs.ROLLING_RESTART or about(_REJECTED, [name])
+    )
+    apart = bool(wanted.outside or wanted.down)
+    if wanted.full_stop and (
+        copied or (apart and any(asked(_OUTDATED, n) for n in wanted.members))
+    ):
+        cures = about((*_OUTDATED, *_DOWN), site.nodes)
+        if not blocked:
+            yield _procedure("restart the cluster on all nodes", cures, site, *all_stopped(site))
+        return
+    # Without a main partition the nodes start together: one alone has no quorum, or fences the others.
+    together = not wanted.members and not blocked and (restart or not wanted.outside)
+    start = tuple(
+        name for name in wanted.down if name in copied or (together and asked(_DOWN, name))
+    )
+    if restart:
+        nodes = tuple(sorted((*restart, *start * bool(together))))
+        actions = Require(Need.OUTSIDE, restart), WhileStopped(nodes, site.units)
+        cures = about((*_OUTDATED, *_DOWN), nodes)
+        yield _procedure(f"restart the cluster on {listed(nodes)}", cures, site, *actions)
+    if start and not (restart and together) and site.peers:
+        place = "all nodes" if start == site.nodes else listed(start)
+        begin = Require(Need.DOWN, start), Start(start, site.units)
+        yield _procedure(f"start the cluster on {place}", about(_DOWN, start), site, *begin)
+    yield from _for_members(wanted, copied)
+
+
+def _for_members(wanted: _Wanted, copied: set[str]) -> Iterator[Procedure]:
+    site = wanted.site
+    needs = {name: need for name, need in wanted.members.items() if need and name in copied}
+    restart = tuple(sorted(name for name, need in needs.items() if need > Needs.RELOAD))
+    complete = Require(Need.MEMBERS, site.nodes)
+    if restart and not site.can_spare_a_node:
+        yield _procedure("restart the cluster on all nodes", [], site, complete, *all_stopped(site))
+        return
+    if restart:
+        title = f"restart the cluster on {listed(restart)}"
+        yield _procedure(title, [], site, complete, *in_turn(site, restart))
+    if Needs.RELOAD in needs.values():
+        yield _procedure(
+            "reload corosync.conf on all nodes", [], site, complete, Reload(site.nodes[0])
+        )
+
+
+def _separates(finding: Reported) -> bool:
+    """Whether a fault of a host or its files keeps corosync from starting or joining."""
+    lasting = finding.severity is Severity.ERROR and not finding.code.startswith(("RUN", "CLU"))
+    return lasting and bool(finding.finding.blocks or role(finding).causes & _SEPARATES)
+
+
+def _needs(host: Host, conf: Corosync) -> Needs | None:
+    drift = host.drift(conf)
+    return (
+        None if drift is None else max((setting.needs for setting in drift), default=Needs.NOTHING)
+    )
+
+
+def _is_down(host: Host) -> bool:
+    stack = host.facts.get(Stack)
+    return isinstance(stack, Stack) and stack.corosync is None
+
+
+def _running(host: Host) -> RunningMap:
+    running = host.facts.get(RunningMap)
+    return running if isinstance(running, RunningMap) else RunningMap({})
+
+
+def _together(host: Host, other: Host) -> bool:
+    members = _running(host).joined
+    return host is other or (len(members) > 1 and members == _running(other).joined)
+
+
+def _keys_differ(hosts: Sequence[Host]) -> bool:
+    used = any(encrypted(host.conf) for host in hosts)
+    return used and (len(key_versions(hosts)) > 1 or any(host.key is None for host in hosts))
+
+
+def _upgraded(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
+    """All nodes have the same Pacemaker, but some have not restarted it since the upgrade."""
+    cures = [cause for cause in causes if cause.code == "RUN034"]
+    known = [host.facts.get(Identity) for host in hosts]
+    installed = {node.pacemaker if isinstance(node, Identity) else "" for node in known}
+    if cures and len(installed) == 1 and all(installed):
+        site = Site.derived(hosts[0].facts)
+        if len(hosts) == len(site.nodes) and site.can_spare_a_node:
+            restarts = (emptied(site, node) for node in site.nodes)
+            title = "restart the cluster on one node after the other"
+            yield _procedure(title, cures, site, Require(Need.MEMBERS, site.nodes), *restarts)
+
+
+def _watchdogs(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
+    cures = [cause for cause in causes if cause.code == "CLU019"]
+    if not cures:
+        return
+    site, pacemaker = Site.derived(hosts[0].facts), hosts[0].facts.get(Pacemaker)
+    settings = {host.name: host.facts.get(SbdFile) for host in hosts}
+    files = {node: file.sbd for node, file in settings.items() if isinstance(file, SbdFile)}
+    if isinstance(pacemaker, Pacemaker) and files.keys() == {*site.nodes}:
+        title = "give all nodes the longest SBD_WATCHDOG_TIMEOUT"
+        yield _procedure(title, cures, site, *levelled(site, pacemaker, files))
+
+
+def _two_keys(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
+    """Of two nodes neither has a majority, but the one without quorum has nothing to lose."""
+    cures = [cause for cause in causes if cause.code == "CLU002"]
+    quorate = [host for host in hosts if host.quorate]
+    if not cures or len(hosts) != 2 or len(quorate) != 1 or len(conf_versions(hosts)) != 1:
+        return
+    usable = all(not version.defect for version in key_versions(hosts))
+    site, key = Site.derived(quorate[0].facts), quorate[0].key
+    if usable and key is not None and len(site.peers) == 1 and site.missing:
+        copy = Install(site.peers, key.path, Copied((site.own,)), access=SECRET)
+        actions = Require(Need.OUTSIDE, site.peers), WhileStopped(site.peers, site.units, (copy,))
+        yield _procedure(f"give {site.peers[0]} the key of {site.own}", cures, site, *actions)
+
+
+def _netmasks(causes: list[Reported], hosts: Sequence[Host]) -> Iterator[Procedure]:
+    """An address has no network. That of the other end of the link contains it."""
+    for host in hosts:
+        for cause in causes:
+            route = cause.finding.data
+            if cause.code != "NET027" or not isinstance(route, Route) or route.forbidden:
+                continue
+            own = _local(host, route.own)
+            theirs = next(filter(None, (_local(other, route.peer) for other in hosts)), None)
+            if own and theirs and _lacks_the_netmask(own, theirs):
+                yield _with_netmask(cause, own, theirs.length, Site.derived(host.facts))
+
+
+def _lacks_the_netmask(own: Local, theirs: Local) -> bool:
+    if own.literal.family != 4 or not theirs.length < own.length == 32:
+        return False
+    return not (own.literal.value ^ theirs.literal.value) >> (32 - theirs.length)
+
+
+def _with_netmask(finding: Reported, own: Local, length: int, site: Site) -> Procedure:
+    """The address is never missing: IPv4 allows it twice, with different lengths."""
+
+    def command(verb: str, bits: int) -> tuple[str, ...]:
+        return "ip", "address", verb, f"{own.literal}/{bits}", "dev", own.interface
+
+    return _procedure(
+        f"give {own.literal} on {site.own} the netmask /{length} until the next reboot",
+        [finding],
+        site,
+        Execute((site.own,), command("replace", length), command("del", length)),
+        Execute((site.own,), command("del", own.length), command("replace", own.length)),
+    )
+
+
+def _local(host: Host, address: str) -> Local | None:
+    interfaces = host.facts.get(Interfaces)
+    return interfaces.own(parse(address)) if isinstance(interfaces, Interfaces) else None
+
+
+def _procedure(title: str, cures: list[Reported], site: Site, *actions: Action) -> Procedure:
+    made = rollout(site, *actions)
+    return Procedure(title, symptoms_of(tuple(cures)), "", (), rollouts=(made,) if made else ())
