@@ -1,0 +1,255 @@
+"""Builds clusters with features that a careless repair can damage: a quorum device, SBD, a ticket, a
+replica that needs time, and a rule on a transient attribute."""
+
+from __future__ import annotations
+
+import base64
+import re
+import subprocess
+import threading
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from tests.disks import disks, sbd, show
+from tests.required import require
+
+from . import cluster_files, qnetd
+from .cluster import Cluster
+from .faults import CONF, KEY
+from .inside import LabError
+from .lab import Lab
+from .plan import DESK, Plan, four
+from .polling import until
+
+CIB = "/var/lib/pacemaker/cib/cib.xml"
+TOKEN = 3000
+"""This is corosync's default, which survives a busy machine."""
+LIMIT = 120.0
+AGENT = "/usr/lib/ocf/resource.d/lab/replicated"
+DISK = "/dev/lab-sbd"
+_SBD_SETTINGS = f"""\
+SBD_DEVICE={DISK}
+SBD_PACEMAKER=yes
+SBD_STARTMODE=always
+SBD_SYNC_RESOURCE_STARTUP=yes
+SBD_WATCHDOG_DEV=/dev/null
+SBD_OPTS=-R
+"""
+_QUORUM_DEVICE = f"""\
+    device {{
+        model: net
+        votes: 1
+        net {{
+            host: {four(DESK, 0)}
+            tls: off
+        }}
+    }}
+"""
+_TICKET = '<rsc_ticket id="web-at-site" rsc="web" ticket="site" loss-policy="stop"/>'
+_WITH_PRIMARY = (
+    '<rsc_colocation id="web-with-primary" rsc="web" with-rsc="db-clone" with-rsc-role="Promoted"'
+    ' score="INFINITY"/>'
+    '<rsc_order id="web-after-primary" first="db-clone" first-action="promote" then="web"'
+    ' then-action="start"/>'
+)
+_WITH_STORAGE = (
+    '<rsc_location id="web-with-storage" rsc="web"><rule id="no-storage" score="-INFINITY">'
+    '<expression id="no-storage-test" attribute="storage_ok" operation="ne" value="true"/>'
+    "</rule></rsc_location>"
+)
+
+
+class Sbd(NamedTuple):
+    """The timeouts are in seconds. `reboot_timeout` is the fence device's own, if it has one."""
+
+    watchdog: int = 10
+    msgwait: int = 20
+    reboot_timeout: int | None = None
+
+
+SHORT_MSGWAIT = Sbd(msgwait=11, reboot_timeout=19)
+"""Fencing works, but it would not with the recommended msgwait of twice the watchdog timeout."""
+
+
+class Layout(NamedTuple):
+    """The group `web`, with the floating address, depends on the ticket, the primary and the
+    attribute. The hosts and the cluster's nodes are called `prefix` and a number."""
+
+    nodes: int = 2
+    links: int = 1
+    quorum_device: bool = False
+    sbd: Sbd | None = None
+    ticket: bool = False
+    replica: bool = False
+    attribute: bool = False
+    prefix: str = "n"
+
+    @property
+    def hosts(self) -> list[str]:
+        return [f"{self.prefix}{number}" for number in range(1, self.nodes + 1)]
+
+
+@contextmanager
+def built(lab: Lab, layout: Layout) -> Iterator[Cluster]:
+    """Yields a healthy cluster with a desk. Its daemons start only once, with all features in place."""
+    with ExitStack() as stack:
+        disk = stack.enter_context(disks(1))[0] if layout.sbd else None
+        plan = Plan(nodes=layout.nodes, links=layout.links, token=TOKEN, stack=lab.stack.name)
+        cluster = stack.enter_context(
+            blank(lab, layout.hosts, _files(layout, plan), links=layout.links, token=TOKEN)
+        )
+        units = ["corosync", "pacemaker"]
+        if layout.sbd and disk:
+            sbd(disk, f"-1{layout.sbd.watchdog}", f"-4{layout.sbd.msgwait}", "create")
+            stack.enter_context(_attached(cluster, disk))
+        if layout.quorum_device:
+            require(qnetd.why_not())
+            cluster.desk.sh("mkdir -p /run/corosync-qnetd; corosync-qnetd -s off", check=True)
+            units.append("corosync-qdevice")
+        key = base64.b64encode(cluster_files.authkey()).decode()
+        everywhere(
+            cluster,
+            f"echo {key} | base64 -d > {KEY}; chmod 400 {KEY}; chmod 755 {AGENT};"
+            f" {_enabling(*units, *['sbd'] * bool(disk))}; systemctl start {' '.join(units)}",
+        )
+        if layout.ticket:
+            _grant_ticket(cluster)
+        cluster.wait_sound(LIMIT)
+        yield cluster
+
+
+@contextmanager
+def blank(lab: Lab, hosts: list[str], files: dict[str, str], **options: int) -> Iterator[Cluster]:
+    """Yields hosts with these names, on which no daemon of the cluster runs. The desk knows the names,
+    and root can log in everywhere under any name or address."""
+    names = {f"n{number}:/etc/hostname": f"{host}\n" for number, host in enumerate(hosts, 1)}
+    kind = {"blank": True, "full": True, "pacemaker": True, "ssh": True, "desk": True}
+    with lab.cluster(wait=False, nodes=len(hosts), files=names | files, **kind, **options) as made:
+        made.desk.write("/etc/hosts", _host_table(hosts))
+        for machine in (*made.nodes, made.desk):
+            machine.sh("sed -i '2,$d; s/^[^ ]*/*/' /root/.ssh/known_hosts", check=True)
+        yield made
+
+
+def everywhere(cluster: Cluster, script: str) -> None:
+    """Runs a script on all nodes at the same time. Each of its commands must succeed."""
+    with ThreadPoolExecutor(len(cluster.nodes)) as pool:
+        strict = f"set -e; {script}"
+        list(pool.map(lambda node: node.sh(strict, timeout=LIMIT, check=True), cluster.nodes))
+
+
+@contextmanager
+def _attached(cluster: Cluster, disk: str) -> Iterator[None]:
+    """A node boots with an empty /dev, so it gets the disk again after each fencing. sbd waits for it."""
+    boots = {node.pid for node in cluster.nodes}
+    show(boots, disk, DISK)
+    ended = threading.Event()
+
+    def watch() -> None:
+        while not ended.wait(0.3):
+            for boot in {node.pid for node in cluster.nodes} - boots - {None}:
+                boots.add(boot)
+                with suppress(subprocess.CalledProcessError):
+                    show([boot], disk, DISK)
+
+    watcher = threading.Thread(target=watch, daemon=True)
+    watcher.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        watcher.join()
+
+
+def _enabling(*units: str) -> str:
+    """With the unit's file instead of its name, systemctl does not also run the slow update-rc.d."""
+    return "systemctl enable " + " ".join(f"/lib/systemd/system/{unit}.service" for unit in units)
+
+
+def _grant_ticket(cluster: Cluster) -> None:
+    """The first election would erase a ticket that is granted before it."""
+    first = cluster.nodes[0]
+    status = until(lambda: first.run("crm_mon", "-1").out, lambda said: "Online:" in said, LIMIT)
+    if "Online:" not in status:
+        raise LabError(f"no node is online: {status}")
+    first.run("crm_ticket", "--ticket", "site", "--grant", "--force", check=True)
+
+
+def _host_table(hosts: list[str]) -> str:
+    lines = (f"{four(f'n{number}', 0)} {host}\n" for number, host in enumerate(hosts, 1))
+    return "127.0.0.1 localhost\n::1 localhost\n" + "".join(lines)
+
+
+def _files(layout: Layout, plan: Plan) -> dict[str, str]:
+    conf = cluster_files.corosync_conf(plan).replace("name: n", f"name: {layout.prefix}")
+    if layout.quorum_device:
+        conf = conf.replace("    two_node: 1\n", "")
+        device = _QUORUM_DEVICE
+        if layout.nodes % 2:
+            device = device.replace("        votes: 1\n", "").replace(
+                "tls: off", "tls: off\n            algorithm: lms"
+            )
+        conf = conf.replace("corosync_votequorum\n", f"corosync_votequorum\n{device}")
+    files = {
+        CONF: conf,
+        CIB: _cib(layout, plan),
+        AGENT: Path(__file__).with_name("replicated.sh").read_text(encoding="utf-8"),
+        "/etc/hosts": _host_table(layout.hosts),
+    }
+    if layout.sbd:
+        files["/etc/default/sbd"] = _SBD_SETTINGS
+    return files
+
+
+def _cib(layout: Layout, plan: Plan) -> str:
+    resources, constraints = "", _TICKET * layout.ticket
+    # A cluster with a history has a newer CIB than a node that was just installed.
+    cib = cluster_files.cib(plan._replace(fencing=not layout.sbd)).replace(
+        'epoch="1"', 'epoch="99"'
+    )
+    cib = re.sub(r'node="n(\d)"', rf'node="{layout.prefix}\1"', cib)
+    if layout.prefix != "n":
+        mapped = rf'name="pcmk_host_map" value="{layout.prefix}\1:n\1"'
+        cib = re.sub(r'name="pcmk_host_list" value="n(\d)"', mapped, cib)
+    if layout.sbd:
+        cib = cib.replace('"stonith-enabled" value="false"', '"stonith-enabled" value="true"')
+        values = {"devices": DISK, "pcmk_host_list": " ".join(layout.hosts), "pcmk_delay_max": "2s"}
+        if layout.sbd.reboot_timeout:
+            values["pcmk_reboot_timeout"] = f"{layout.sbd.reboot_timeout}s"
+        resources += _primitive(
+            "fence-sbd", 'class="stonith" type="fence_sbd"', values, 'interval="600s"'
+        )
+    if layout.replica:
+        monitors = ('interval="10s" role="Promoted"', 'interval="4s" role="Unpromoted"')
+        database = _primitive("db", 'class="ocf" provider="lab" type="replicated"', {}, *monitors)
+        promotable = _pairs("meta_attributes", "db-clone", {"promotable": "true"})
+        resources += f'<clone id="db-clone">{promotable}{database}</clone>'
+        constraints += _WITH_PRIMARY
+    if layout.attribute:
+        agent = 'class="ocf" provider="pacemaker" type="attribute"'
+        values = {"name": "storage_ok", "active_value": "true", "inactive_value": "false"}
+        storage = _primitive("storage", agent, values, 'interval="10s"')
+        resources += f'<clone id="storage-clone">{storage}</clone>'
+        constraints += _WITH_STORAGE
+    cib = cib.replace("</resources>", f"{resources}</resources>")
+    return cib.replace("</constraints>", f"{constraints}</constraints>")
+
+
+def _primitive(name: str, agent: str, values: dict[str, str], *monitors: str) -> str:
+    operations = "".join(
+        f'<op id="{name}-monitor-{number}" name="monitor" timeout="20s" {monitor}/>'
+        for number, monitor in enumerate(monitors)
+    )
+    parameters = _pairs("instance_attributes", name, values) if values else ""
+    return f'<primitive id="{name}" {agent}>{parameters}<operations>{operations}</operations></primitive>'
+
+
+def _pairs(tag: str, owner: str, values: dict[str, str]) -> str:
+    pairs = "".join(
+        f'<nvpair id="{owner}-{name}" name="{name}" value="{value}"/>'
+        for name, value in values.items()
+    )
+    return f'<{tag} id="{owner}-{tag}">{pairs}</{tag}>'

@@ -1,0 +1,200 @@
+"""A repair either refuses or works, on clusters and faults that it was not written for. The cluster's
+own tools decide whether it did: see `judge`."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.extent import only_with_all
+
+from . import mishaps
+from .cluster import Cluster
+from .faults import CONF, KEY
+from .fixtures import lab
+from .judge import (
+    Observed,
+    false_claims,
+    fencing_failure,
+    harm_of_repair,
+    harm_of_undo,
+    observe,
+)
+from .lab import Lab
+from .layout import LIMIT, SHORT_MSGWAIT, Layout, blank, built, everywhere
+from .mishaps import CLOSE_PORTS, NEW_KEY, OTHER_PORT, starts_after
+from .plan import FLOATING
+
+__all__ = ["lab"]
+TUTORIAL = Path(__file__).parents[2] / "fixtures" / "tutorial"
+RESTART = ("--allow", "restart")
+FAILOVER = ("--allow", "failover")
+STOP_CLUSTER = ("--stop-cluster", "lab")
+
+
+def repair(cluster: Cluster, *options: str, on: str = "n1") -> Observed:
+    """The nodes have no time service, which is of no interest here."""
+    command = ("diagnose", "--on", on, "--fix-cluster", "--yes", "--ignore", "TIM")
+    return observe(cluster, cluster.desk, *command, *options)
+
+
+def assert_works(cluster: Cluster, repaired: Observed) -> None:
+    assert harm_of_repair(repaired, failover=True) == []
+    assert (cluster.sound(), repaired.after.answers) == ([], True)
+    assert "FAILED" not in repaired.said
+
+
+def test_a_stop_of_all_nodes_does_not_lose_a_ticket(lab: Lab) -> None:
+    with built(lab, Layout(ticket=True)) as cluster:
+        everywhere(cluster, OTHER_PORT)
+        assert harm_of_repair(repair(cluster, *RESTART, *STOP_CLUSTER), failover=False) == []
+
+
+@only_with_all
+def test_longer_timeouts_of_sbd_do_not_break_fencing(lab: Lab) -> None:
+    with built(lab, Layout(sbd=SHORT_MSGWAIT)) as cluster:
+        repaired = repair(cluster, *FAILOVER, *STOP_CLUSTER)
+        assert harm_of_repair(repaired, failover=True) == []
+        assert fencing_failure(cluster, repaired.after) == []
+
+
+@only_with_all
+def test_the_primary_stays_until_its_replica_has_caught_up(lab: Lab) -> None:
+    with built(lab, Layout(replica=True)) as cluster:
+        mishaps.not_restarted_since_upgrade(cluster, cluster["n1"])
+        repaired = repair(cluster, *FAILOVER)
+        assert repaired.outages(longer_than=8) == []
+        assert harm_of_repair(repaired, failover=True) == []
+
+
+@only_with_all
+def test_a_restart_does_not_move_what_depends_on_a_transient_attribute(lab: Lab) -> None:
+    with built(lab, Layout(links=2, attribute=True)) as cluster:
+        everywhere(cluster, OTHER_PORT)
+        assert harm_of_repair(repair(cluster, *RESTART), failover=False) == []
+
+
+@only_with_all
+def test_rolled_back_means_as_before(lab: Lab) -> None:
+    """Nothing shows in advance that the database will not start again."""
+    with built(lab, Layout(replica=True)) as cluster:
+        everywhere(cluster, "touch /var/lib/replicated/damaged")
+        mishaps.not_restarted_since_upgrade(cluster, cluster["n1"])
+        repaired = repair(cluster, *FAILOVER)
+        assert false_claims(repaired) == []
+        assert repaired.ran.code != 0
+        assert repaired.after.answers
+
+
+@only_with_all
+def test_only_the_reinstalled_node_is_restarted(lab: Lab) -> None:
+    """The only node of the package's sample has the name of the sound node."""
+    with built(lab, Layout(prefix="node")) as cluster:
+        mishaps.reinstalled(cluster, cluster["n2"])
+        daemons = cluster["n1"].run("pidof", "corosync", "pacemakerd").out
+        repaired = repair(cluster, *FAILOVER, on="node1")
+        assert_works(cluster, repaired)
+        assert cluster["n1"].run("pidof", "corosync", "pacemakerd").out == daemons
+        assert harm_of_repair(repaired, failover=False) == []
+
+
+@only_with_all
+def test_another_key_and_a_closed_firewall_are_repaired_in_one_run(lab: Lab) -> None:
+    with built(lab, Layout()) as cluster:
+        starts_after(f"{NEW_KEY}; {CLOSE_PORTS}")(cluster, cluster["n2"])
+        assert_works(cluster, repair(cluster, *FAILOVER, *STOP_CLUSTER))
+
+
+@only_with_all
+def test_a_comment_in_all_files_is_removed_while_one_node_runs(lab: Lab) -> None:
+    with built(lab, Layout()) as cluster:
+        mishaps.comment_behind_addresses(cluster, cluster["n2"])
+        assert cluster["n2"].run("pidof", "corosync").code == 1
+        assert_works(cluster, repair(cluster, *FAILOVER, *STOP_CLUSTER))
+        everywhere(cluster, f"! grep 'ring0_addr.*#' {CONF}")
+
+
+@only_with_all
+def test_an_address_that_a_reload_refused_takes_effect(lab: Lab) -> None:
+    with built(lab, Layout(nodes=3)) as cluster:
+        mishaps.address_refused_at_reload(cluster, cluster["n3"])
+        repaired = repair(cluster, *FAILOVER, *STOP_CLUSTER)
+        assert repaired.before.fencers == {"n1", "n2"}
+        assert_works(cluster, repaired)
+
+
+def test_undo_does_not_close_the_firewall_of_a_member(lab: Lab) -> None:
+    with built(lab, Layout()) as cluster:
+        starts_after(CLOSE_PORTS)(cluster, cluster["n2"])
+        repaired = repair(cluster, *FAILOVER)
+        assert_works(cluster, repaired)
+        for machine, where in ((cluster.desk, ("--on", "n1")), (cluster["n2"], ())):
+            undone = observe(cluster, machine, "undo", "--yes", *where, before=repaired.after)
+            assert (harm_of_undo(undone), undone.ran.code) == ([], 5)
+
+
+def test_fresh_maintenance_and_standby_end_only_on_request(lab: Lab) -> None:
+    with built(lab, Layout()) as cluster:
+        cluster["n1"].sh(
+            "crm_standby --node n2 --update on && crm_resource --wait"
+            " && crm_attribute --name maintenance-mode --update true",
+            timeout=LIMIT,
+            check=True,
+        )
+        assert repair(cluster, *FAILOVER).after.intent == {"maintenance mode", "standby of n2"}
+        assert repair(cluster, *FAILOVER, "--select", "PCM004").after.intent == {"standby of n2"}
+        assert repair(cluster, *FAILOVER, "--select", "PCM005").after.intent == set()
+
+
+def from_the_tutorial(name: str) -> str:
+    """Only the addresses are the lab's: eth0 is the public network, and eth1 the private one."""
+    text = (TUTORIAL / name).read_text(encoding="utf-8")
+    return text.replace("2.0.0.", "10.10.1.").replace("1.0.0.3", FLOATING)
+
+
+def follow_the_tutorial(cluster: Cluster) -> None:
+    """The packages start their sample cluster, so the tutorial's commands to start it do nothing."""
+    primary, secondary = cluster.nodes
+    everywhere(cluster, from_the_tutorial("firewall.sh"))
+    everywhere(cluster, "systemctl enable --now corosync pacemaker")
+    primary.run("corosync-keygen", check=True)
+    key = primary.run("base64", "-w0", KEY, check=True).out
+    secondary.sh(f"echo {key} | base64 -d > {KEY}; chown root: {KEY}; chmod 400 {KEY}", check=True)
+    for node in cluster.nodes:
+        node.run("mkdir", "-p", "/etc/corosync/service.d", check=True)
+        node.write(CONF, from_the_tutorial("corosync.conf"))
+        node.write("/etc/corosync/service.d/pcmk", from_the_tutorial("service.d/pcmk"))
+        node.write("/etc/default/corosync", from_the_tutorial("default/corosync"))
+    everywhere(
+        cluster,
+        "service corosync start; update-rc.d pacemaker defaults 20 01; service pacemaker start;"
+        " until crm_mon -1 | grep -q Online:; do sleep 1; done",
+    )
+    primary.sh(f"set -e; {from_the_tutorial('crm.sh')}", timeout=LIMIT, check=True)
+    primary.run("crm_resource", "--wait", timeout=LIMIT, check=True)
+
+
+@only_with_all
+@pytest.mark.parametrize("place", ["desk", "primary"])
+def test_the_tutorial_works_after_one_run(lab: Lab, place: str) -> None:
+    """chrony stands in for the tutorial's ntp."""
+    hosts = ["primary", "secondary"]
+    files = {CONF: mishaps.SAMPLE} | {
+        f"n{number}:/etc/hosts": from_the_tutorial("hosts").replace("primary", host)
+        for number, host in enumerate(hosts, 1)
+    }
+    with blank(lab, hosts, files, links=2, chrony=True, fencing=False) as cluster:
+        follow_the_tutorial(cluster)
+        machine, where = (
+            (cluster.desk, ("--on", "primary")) if place == "desk" else (cluster["n1"], ())
+        )
+        command = ("diagnose", *where, "--fix-cluster", "--yes", *FAILOVER)
+        repaired = observe(cluster, machine, *command, "--stop-cluster", "lbcluster")
+        after = repaired.after
+        assert (after.fencers, len(after.members), after.answers) == ({"n1", "n2"}, 6, True)
+        assert [resource for resource, _ in after.places] == ["virtual_public_ip"]
+        assert "FAILED" not in repaired.said
+        report, plan, _ = f"\n{repaired.ran.out}".partition("\nplan:")
+        assert plan
+        assert report.count("\n") <= 40
