@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 import json
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from typing import Any, TypeVar
 
 from hadoctor.facts import Missing, Unknown
@@ -117,6 +117,10 @@ class Frozen(Direct):
     def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown:
         found = self._answer("read", path)
         return found if isinstance(found, Unknown) else base64.b64decode(found)[:size]
+
+    def content(self, path: str) -> Iterator[bytes]:
+        data = self.read(path)
+        return iter(() if isinstance(data, Unknown) else (data,))
 
     def tail(self, path: str, size: int) -> bytes | Unknown:
         found = self._answer("tail", path)
