@@ -8,6 +8,7 @@ from typing import NamedTuple
 from hadoctor.cli.progress import paused, working
 from hadoctor.cli.prompts import still_there
 from hadoctor.cli.repair_planner import Planner, Scope
+from hadoctor.engine.fix import new_errors
 from hadoctor.engine.run import Report
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute.plan import unverified
@@ -171,11 +172,15 @@ class JobRun:
         return "; ".join(described(loss for loss in self._unaccepted() if loss.kind not in _STAYS))
 
     def _report(self) -> Report:
+        """Diagnoses again. Errors that the job has only revealed are left out."""
         self._planner.diagnose_again()
         answering = {node.name for node in self._planner.diagnosis.snapshots.members}
         for name in set(self._nodes) - answering:
             raise RefusedError(f"{name} no longer answers")
-        return self._planner.report_on(self._job.node)
+        report = self._planner.report_on(self._job.node)
+        revealed = new_errors(self._before, report) - {symptom.code for symptom in self._job.cures}
+        findings = (f for f in report.findings if not (f.code in revealed and self._job.reveals(f)))
+        return report._replace(findings=tuple(findings))
 
     def _reacting(self) -> bool:
         access, work, name = self._sessions.access, self._job.work, self._job.node

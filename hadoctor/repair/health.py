@@ -158,7 +158,8 @@ def resource_losses(before: Resources, after: Resources) -> Iterator[Loss]:
             yield Loss(LossKind.PRIMARY, resource, f"OUTAGE of {resource}: nothing is promoted")
         else:
             yield Loss(LossKind.OUTAGE, resource, f"OUTAGE of {resource}")
-    for move in moves(old, new, model):
+    # A clone that only gains an instance has not moved.
+    for move in (move for move in moves(old, new, model) if move.origin or move.promoted):
         verb = "is promoted on" if move.promoted else "moves to"
         text = f"{move.resource} {verb} {listed(move.to)}, with a short outage"
         yield Loss(LossKind.MOVE, move.resource, text)

@@ -6,7 +6,9 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from hadoctor.diagnosis.ranking import when
 from hadoctor.facts import Facts
+from hadoctor.finding import Reported
 from hadoctor.repair import intent
 from hadoctor.repair.distribute.plan import Proposal
 from hadoctor.repair.distribute.transfer import Transfer
@@ -25,6 +27,7 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.rollout.allowed import COROSYNC, PACEMAKER
 from hadoctor.repair.step import Disruption, Repair, Run, Symptom
 from hadoctor.repair.written_out import written_out
+from hadoctor.rule import When
 
 _FOR_ALL = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource", "stonith_admin")
 """Programs whose effect reaches the whole cluster."""
@@ -62,6 +65,13 @@ class Job(NamedTuple):
     def prepares(self) -> bool:
         """Whether nodes must not restart before it is done."""
         return isinstance(self.work, Transfer) or opens_links(self.cures)
+
+    def reveals(self, finding: Reported) -> bool:
+        """Whether a new error only became visible through this job. Packets that pass the firewall
+        show the faults behind it, and a node that joins brings its CIB."""
+        if opens_links(self.cures):
+            return not finding.code.startswith("FW")
+        return bool(self.prediction.joining) and when(finding) is When.SETUP
 
     def like(self, other: Job) -> bool:
         """Whether both do the same, with the same effect. Messages may differ, as some contain numbers."""
@@ -127,8 +137,12 @@ def repair_plan(
         else:
             left.setdefault(procedure.rollouts[0].nodes[0], []).append(job)
     turns: dict[Turn, list[Job]] = {turn: [] for turn in Turn}
+    judged: set[tuple[Rollout, ...]] = set()
     for name, plan in plans.items():
         for procedure in plan.procedures:
+            if procedure.rollouts and procedure.rollouts in judged:
+                continue  # Another node has planned the same change of the cluster.
+            judged.add(procedure.rollouts)
             job = procedure
             if procedure.turn is not Turn.LATER and procedure.repair:
                 job = _on_node(name, procedure.repair, plan, gate)

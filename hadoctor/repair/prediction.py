@@ -78,6 +78,8 @@ class Prediction(NamedTuple):
     """If not, another rollout of the procedure may."""
     alone: frozenset[str] = frozenset()
     """The nodes that start corosync, but do not join the others."""
+    joining: frozenset[str] = frozenset()
+    """The nodes that gain members."""
 
     @property
     def interrupts(self) -> bool:
@@ -111,8 +113,8 @@ class Simulation:
         self._alone: set[str] = set()
 
     def result(self) -> Prediction:
-        before = Health(self.membership.before, self._now and self._baseline)
-        lasting = list(losses(before, Health(self.membership.nodes, self._now)))
+        old, nodes = self.membership.before, self.membership.nodes
+        lasting = list(losses(Health(old, self._now and self._baseline), Health(nodes, self._now)))
         unshown = described(loss for loss in lasting if loss not in self._losses)
         return Prediction(
             tuple(dict.fromkeys((*self._lines, *(f"afterwards: {text}" for text in unshown)))),
@@ -120,6 +122,9 @@ class Simulation:
             tuple(lasting),
             tuple(dict.fromkeys(self._objections)),
             alone=frozenset(self._alone),
+            joining=frozenset(
+                name for name, node in nodes.items() if node.members > old[name].members
+            ),
         )
 
     def tasks(self, tasks: Iterable[Task]) -> None:

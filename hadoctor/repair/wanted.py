@@ -30,7 +30,7 @@ from hadoctor.repair.procedures.authkey import SECRET
 from hadoctor.repair.procedures.sbd_timeouts import levelled
 from hadoctor.repair.procedures.script import rollout
 from hadoctor.repair.procedures.shell_commands import Writer
-from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.procedures.site import Site, runs_sample
 from hadoctor.repair.rollout.actions import (
     Action,
     Copied,
@@ -70,6 +70,8 @@ class _Wanted(NamedTuple):
     outside: dict[str, Needs | None]
     """The same for the other nodes on which corosync runs."""
     down: tuple[str, ...]
+    samples: frozenset[str]
+    """The nodes whose corosync is a cluster of its own, on the loopback address."""
 
     @property
     def full_stop(self) -> bool:
@@ -148,13 +150,14 @@ def _wanted(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> _Wanted | N
     site = site._replace(
         own=source.name,
         peers=tuple(node.label for node in conf.nodes if node.label != source.name),
-        pacemaker=any(Site.derived(host.facts).pacemaker for host in hosts),
+        pacemaker=site.pacemaker or any(Site.derived(host.facts).pacemaker for host in running),
     )
     return _Wanted(
         site,
         {host.name: _needs(host, conf) for host in members},
         {host.name: _needs(host, conf) for host in running if host not in members},
         tuple(sorted(host.name for host in hosts if _is_down(host))),
+        frozenset(host.name for host in running if runs_sample(_running(host))),
     )
 
 
@@ -194,9 +197,12 @@ def _activation(
     )
     if restart:
         nodes = tuple(sorted((*restart, *start * bool(together))))
-        actions = Require(Need.OUTSIDE, restart), WhileStopped(nodes, site.units)
+        outside = [Require(Need.OUTSIDE, restart)] if restart != site.nodes else []
+        title = f"restart the cluster on {listed(nodes)}"
+        if wanted.samples.issuperset(nodes):
+            title += ", where corosync still runs with the package's sample file"
         cures = about((*_OUTDATED, *_DOWN), nodes)
-        yield _procedure(f"restart the cluster on {listed(nodes)}", cures, site, *actions)
+        yield _procedure(title, cures, site, *outside, WhileStopped(nodes, site.units))
     if start and not (restart and together) and site.peers:
         place = "all nodes" if start == site.nodes else listed(start)
         begin = Require(Need.DOWN, start), Start(start, site.units)

@@ -12,10 +12,9 @@ from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.inputs.installed import installed
 from hadoctor.probe import node
 from hadoctor.remote.survey import Visit
-from hadoctor.repair import proof, verification
-from hadoctor.repair.jobs import Job
 from hadoctor.repair.plan import plan
 from hadoctor.repair.step import Disruption
+from hadoctor.repair.verification import unresolved
 from tests.diagnosis.recorded import alone
 from tests.distributions import Constructed, differences
 from tests.probe.frozen import Frozen
@@ -51,7 +50,7 @@ def added(world, looked):
     return [one for one in both.procedures if one not in today.procedures]
 
 
-def test_a_new_agent_restarts_the_resource_and_is_verified_for_the_target(monkeypatch):
+def test_a_new_agent_restarts_the_resource_and_is_verified_for_the_target():
     world = with_agent("IPaddr")
     before, after = look(world), look(with_agent("IPaddr2"))
     (procedure,) = added(world, before)
@@ -59,11 +58,8 @@ def test_a_new_agent_restarts_the_resource_and_is_verified_for_the_target(monkey
     assert 'name="type" operation="set" value="IPaddr2"' in repair.steps[0].do[-1]
     assert (repair.disruption, "vip" in repair.preview[0]) == (Disruption.FAILOVER, True)
 
-    monkeypatch.setattr(proof, "PAUSE", 0)
-    job = Job("", repair._replace(settle=0), before.snapshots.visits[0].name, repair.cures)
-    how = chosen(), Settings(), SLES_16
-    assert "has dropped" in verification.why(job, before, lambda: before, *how)
-    assert verification.why(job, before, lambda: after, *how) == ""
+    assert "has dropped" in unresolved(repair.cures, before.report, lambda: before.report, 0)
+    assert unresolved(repair.cures, before.report, lambda: after.report, 0) == ""
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,6 @@
 """The previews of repairs are the same with the scheduler of each stack."""
 
-from hadoctor.repair.drill.status import with_standby
+from hadoctor.repair.cib_status import with_standby
 from hadoctor.repair.planners.transition import outlook
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.preview import settle

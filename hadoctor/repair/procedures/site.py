@@ -133,13 +133,17 @@ class Site(NamedTuple):
         )
 
 
+def runs_sample(running: RunningMap) -> bool:
+    """Whether the daemon is its only node, on the loopback address, as with the file of Debian's package."""
+    addresses = [parse(text) for node in running.nodes for text in running.addresses(node).values()]
+    return len(addresses) == 1 and isinstance(addresses[0], Literal) and addresses[0].loopback
+
+
 def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
-    """Whether the daemon takes this host for another node, as with the sample file of a package. The
-    names in its nodelist may then be those of other hosts."""
+    """Whether the daemon takes this host for another node. Its names may then be those of other hosts."""
     if isinstance(running, Unknown) or running.own is None:
         return False
-    addresses = [parse(text) for text in running.addresses(running.own).values()]
-    return running.own.name != name or any(isinstance(a, Literal) and a.loopback for a in addresses)
+    return running.own.name != name or runs_sample(running)
 
 
 def own_name(

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import pytest
-from hadoctor.repair.drill.sight import Sight
-from hadoctor.repair.rollout.look import Node, View
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.facts.node.quorum import QuorumState, Voter
-from hadoctor.repair.rollout import guards
+from hadoctor.repair import guards
+from hadoctor.repair.membership import Membership
 from hadoctor.repair.rollout.actions import Need, Require, Start, WhileStopped
+from hadoctor.repair.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
+from tests.probe.frozen import Frozen
 
 UNITS = ("corosync", "pacemaker")
 N1 = WhileStopped(("n1",), UNITS)
@@ -20,7 +21,7 @@ DLM = VIP._replace(id="dlm", agent="ocf:pacemaker:controld")
 
 def part(
     ids: str, needed: int, *flags: str, device: str = "", also: str = "", **cluster: object
-) -> dict[str, Node]:
+) -> dict[str, NodeStatus]:
     """One partition. `device`: its state on each node; `also`: more daemons."""
     voters = [Voter(int(one), 1, device) for one in ids] + [Voter(0, 1)] * bool(device)
     nodes = tuple(NodeState(f"n{one}", online=True, id=one) for one in ids)
@@ -30,13 +31,19 @@ def part(
     )
     running = frozenset((*UNITS, *also.split()))
     return {
-        f"n{one}": Node(running, quorum._replace(nodeid=int(one)), Sight(state, "S_IDLE"))
+        f"n{one}": NodeStatus(
+            running, quorum._replace(nodeid=int(one)), PacemakerStatus(state, "S_IDLE")
+        )
         for one in ids
     }
 
 
-def stop(nodes: dict[str, Node], action: WhileStopped = N1, *, maintenance: bool = False) -> str:
-    return "; ".join(guards.stopping(View(nodes, {}), action, maintenance=maintenance))
+def stop(
+    nodes: dict[str, NodeStatus], action: WhileStopped = N1, *, maintenance: bool = False
+) -> str:
+    status, access = ClusterStatus(nodes, {}), NodeAccess(lambda _: Frozen({}), {}, {})
+    votes = Membership(access, status).stop(action.nodes, action.units)
+    return "; ".join((*votes, *guards.stopping(status, action, maintenance=maintenance)))
 
 
 @pytest.mark.parametrize(
@@ -49,7 +56,7 @@ def stop(nodes: dict[str, Node], action: WhileStopped = N1, *, maintenance: bool
         part("1", 2) | part("2", 2),
     ],
 )
-def test_quorum_holds_or_was_lost_before(nodes: dict[str, Node]) -> None:
+def test_quorum_holds_or_was_lost_before(nodes: dict[str, NodeStatus]) -> None:
     assert stop(nodes) == ""
 
 
@@ -61,10 +68,10 @@ def test_quorum_holds_or_was_lost_before(nodes: dict[str, Node]) -> None:
         part("12", 2, "AutoTieBreaker"),
         part("12", 2, "Qdevice", device="A,NV,NMW"),
         part("12", 2, "Qdevice", device="NA,V,NMW"),
-        part("12", 2) | {"n3": Node()},
+        part("12", 2) | {"n3": NodeStatus()},
     ],
 )
-def test_quorum_would_be_lost(nodes: dict[str, Node]) -> None:
+def test_quorum_would_be_lost(nodes: dict[str, NodeStatus]) -> None:
     assert stop(nodes) == "without n1, n2 would lose quorum: 1 of 2 required votes"
 
 
@@ -110,7 +117,7 @@ def test_corosync_never_stops_under_pacemaker() -> None:
 def test_a_stuck_node_may_be_pending_but_not_unclean() -> None:
     def why(state: NodeState, *excused: str) -> list[str]:
         nodes = part("2", 1, nodes=(state, NodeState("n2", online=True)))
-        return list(guards.unsettled(View(nodes, {}), excused))
+        return list(guards.unsettled(ClusterStatus(nodes, {}), excused))
 
     one = NodeState("n1", online=True)
     assert why(one._replace(pending=True)) == ["node 'n1' is pending"]
@@ -119,21 +126,23 @@ def test_a_stuck_node_may_be_pending_but_not_unclean() -> None:
 
 
 def test_the_first_pacemaker_needs_all_members() -> None:
-    down = {"n1": Node(), "n2": Node(), "n3": Node()}
-    assert not any(guards.starting(View(down, {}), Start(("n1", "n2", "n3"), UNITS)))
-    assert "fence n3" in next(guards.starting(View(down, {}), Start(("n1", "n2"), UNITS)))
-    assert "fence n4" in next(guards.starting(View(down, {"n4": "off"}), Start((*down,), UNITS)))
-    assert not any(guards.starting(View(down | part("23", 2), {}), Start(("n1",), UNITS)))
+    down = {"n1": NodeStatus(), "n2": NodeStatus(), "n3": NodeStatus()}
+    assert not any(guards.starting(ClusterStatus(down, {}), Start(("n1", "n2", "n3"), UNITS)))
+    assert "fence n3" in next(guards.starting(ClusterStatus(down, {}), Start(("n1", "n2"), UNITS)))
+    assert "fence n4" in next(
+        guards.starting(ClusterStatus(down, {"n4": "off"}), Start((*down,), UNITS))
+    )
+    assert not any(guards.starting(ClusterStatus(down | part("23", 2), {}), Start(("n1",), UNITS)))
 
 
 def test_a_node_with_quorum_of_its_own_has_not_joined() -> None:
-    split = View(part("1", 1, "2Node") | part("2", 1, "2Node"), {})
+    split = ClusterStatus(part("1", 1, "2Node") | part("2", 1, "2Node"), {})
     assert list(guards.apart(split, ["n1"])) == ["n1 did not join n2"]
-    assert not any(guards.apart(View(part("12", 2) | part("3", 2), {}), ["n1"]))
+    assert not any(guards.apart(ClusterStatus(part("12", 2) | part("3", 2), {}), ["n1"]))
 
 
 def test_requirements() -> None:
-    view = View(part("12", 2) | part("3", 2) | {"n4": Node()}, {})
+    view = ClusterStatus(part("12", 2) | part("3", 2) | {"n4": NodeStatus()}, {})
 
     def holds(need: Need, *nodes: str) -> bool:
         return not any(guards.required(view, Require(need, nodes)))
