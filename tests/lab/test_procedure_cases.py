@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import takewhile
-
 import pytest
 
 from tests.disks import disks, sbd, show
@@ -67,6 +65,6 @@ def test_a_node_leaves_after_the_procedure_was_printed(lab: Lab) -> None:
     two.sh("systemctl stop pacemaker corosync", check=True, timeout=60)
     one.sh(WAIT, check=True, timeout=40)
     before = one.fingerprint()
-    first = list(takewhile(lambda command: not command.startswith("until"), procedure.commands))
-    assert [typed.result.code != 0 for typed in type_in(cluster, one, first)] == [True, True]
+    results = [typed.result for typed in type_in(cluster, one, procedure.commands)]
+    assert [(result.code, result.out) for result in results] == [(1, "a node is missing\n")] * 2
     assert changes(before, one.fingerprint()) == []

@@ -154,7 +154,7 @@ def test_a_missing_brace_is_shown_as_a_proposal() -> None:
     )
     (procedure,) = procedures(found)
     assert "  +}" in procedure.lines
-    commands = [line for line in procedure.lines if "root@$node" in line]
+    commands = [line for line in procedure.lines if "ssh root@" in line]
     # A guess is never pasted unread.
     assert [line.startswith("$ ") for line in commands] == [True, False, False]
     assert "for node in beta; do" in commands[0]
@@ -173,7 +173,7 @@ def test_a_key_that_nobody_has_is_created_with_the_transport_that_needs_it() -> 
     (procedure,) = procedures(found)
     assert [cure.code for cure in procedure.cures] == ["TOT005"]
     text = "\n".join(procedure.lines)
-    assert text.index("! pidof corosync") < text.index("corosync-keygen")
+    assert text.index("pidof corosync") < text.index("corosync-keygen")
     assert text.index("corosync-keygen") < text.rindex("transport: knet")
 
 

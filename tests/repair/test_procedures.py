@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.stack import Stack
 from hadoctor.model.corosync import Corosync
@@ -15,9 +16,12 @@ from hadoctor.model.reload import Needs
 from hadoctor.repair.context import Context
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.procedures import authkey
+from hadoctor.repair.procedures.actions import all_stopped
 from hadoctor.repair.procedures.conf_text import model_of
 from hadoctor.repair.procedures.new_conf import Change, changed, everywhere
+from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.rollout.actions import Need, Require
 from hadoctor.target import DEFAULT, DEFAULTS, TARGETS
 from tests.commands.renamed import check_names
 from tests.probe.frozen import Frozen
@@ -40,6 +44,7 @@ HOLDER = re.compile(
 )
 RECORDED = ["sound", "trouble", "unclean", "partition", "vip", "killed", "waiting", "hanging"]
 SITE = Site("n1", ("n2", "$(reboot)"), complete=True, pacemaker=True, device=True)
+QUORUM = QuorumState(True, total=2, quorum=1)
 TEXTS = b"totem {\n}\n", b"totem {\n    token: 5000\n}\n"
 
 
@@ -122,6 +127,60 @@ def test_words_of_the_shell_that_is_there() -> None:
     text = "\n".join(printed(SITE._replace(shell=Shell.PCS), Needs.FULL_STOP))
     assert "pcs property set maintenance-mode=true" in text
     assert "crm configure" not in text
+
+
+PAIR = Site("n1", ("n2",), complete=True, pacemaker=True, shell=Shell.PCS, quorum=QUORUM)
+NAMED = b"nodelist {\n node {\n name: n1\n }\n node {\n name: n2\n }\n}\n"
+
+
+def for_a_pair(site: Site, needs: Needs, after: bytes = NAMED + b"# new\n") -> str:
+    parts = changed(site, Change(NAMED, after, needs, DEFAULT))
+    return "\n".join(Context((), (), Frozen({}), DEFAULTS).procedure("", "", *parts).lines)
+
+
+@pytest.mark.parametrize("needs", [Needs.RELOAD, Needs.ROLLING_RESTART, Needs.FULL_STOP])
+def test_pcs_needs_no_ssh(needs: Needs) -> None:
+    text = for_a_pair(PAIR, needs)
+    assert "root@" not in text
+    assert text.index("pcs status pcsd n1 n2") < text.index("pcs cluster sync")
+
+
+@pytest.mark.parametrize(
+    ("site", "needs", "after"),
+    [
+        (PAIR._replace(shell=Shell.CRM), Needs.FULL_STOP, NAMED),
+        (PAIR._replace(unames=(("n2", "two"),)), Needs.FULL_STOP, NAMED),
+        (PAIR._replace(pacemaker=False), Needs.FULL_STOP, NAMED),
+        (PAIR, Needs.DEVICE_RESTART, NAMED),
+        (PAIR, Needs.RELOAD, NAMED.replace(b"n2", b"n3")),
+    ],
+)
+def test_ssh_does_all_if_pcs_cannot(site: Site, needs: Needs, after: bytes) -> None:
+    text = for_a_pair(site, needs, after + b"# new\n")
+    assert "pcs cluster" not in text
+    assert "ssh root@n2" in text
+    assert not re.search("root@n1|node in n1", text)
+
+
+def test_a_primary_needs_a_successor_before_each_standby() -> None:
+    text = for_a_pair(PAIR._replace(tied=True, primaries=1), Needs.ROLLING_RESTART)
+    steps = re.findall(r"(node-down|node standby) (n\d)", text)
+    assert steps == [(step, node) for node in PAIR.nodes for step in ("node-down", "node standby")]
+    assert "crm_simulate" not in for_a_pair(PAIR._replace(tied=True), Needs.ROLLING_RESTART)
+
+
+@pytest.mark.parametrize(
+    ("members", "said"), [(1, "a node is missing"), (2, "timed out waiting for all nodes")]
+)
+def test_a_line_that_stops_says_why(members: int, said: str) -> None:
+    """No node ever comes online, and each sleep counts as 100 seconds."""
+    line = script(PAIR, Require(Need.MEMBERS, PAIR.nodes), *all_stopped(PAIR)).lines[-1]
+    stand_ins = (
+        f"corosync-quorumtool() {{ echo Nodes: {members}; }}; sleep() {{ ((SECONDS+=100)); }};"
+        ' pcs() { echo "$@"; }; crm_mon() { :; }; crm_resource() { :; };'
+    )
+    ran = subprocess.run(["bash", "-c", stand_ins + line[2:]], capture_output=True, text=True)
+    assert (ran.returncode, ran.stdout.splitlines()[-1]) == (1, said)
 
 
 def test_maintenance_mode_that_was_on_stays_on() -> None:

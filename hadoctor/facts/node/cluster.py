@@ -230,6 +230,12 @@ class ClusterState(NamedTuple):
         """The nodes whose state the cluster knows."""
         return frozenset(n.name for n in self.nodes if n.online and not n.unclean)
 
+    @property
+    def primaries(self) -> int:
+        """How many clones have a promoted instance."""
+        promoted = (copy for copy in self.resources if copy.role in ("Promoted", "Master"))
+        return len({copy.parents[:1] or plain(copy.id) for copy in promoted})
+
     def name_of(self, nodeid: int) -> str | None:
         """Pacemaker's name for the node with a corosync ID, as the nodelist may have no names."""
         return next((n.name for n in self.nodes if nodeid and n.id == str(nodeid)), None)

@@ -7,7 +7,7 @@ from hadoctor.facts.node.qdevice import QdeviceState
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import Obstacle
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.on_nodes import on_each, remote, scp_host
+from hadoctor.repair.procedures.on_nodes import on_all, on_each, scp_host
 from hadoctor.repair.procedures.site import Site
 from hadoctor.thing import daemon
 
@@ -45,8 +45,8 @@ def certificates(context: Context, corosync: Corosync, site: Site) -> Repairs:
             "get the certificates for the quorum device",
             "its server, which is another host, must sign them",
             *certified(corosync, site),
-            "$ " + on_each(site.every, remote(sh("systemctl reset-failed corosync-qdevice"))),
-            "$ " + on_each(site.every, remote(sh("systemctl start corosync-qdevice"))),
+            "$ " + on_all(site.own, site.every, sh("systemctl reset-failed corosync-qdevice")),
+            "$ " + on_all(site.own, site.every, sh("systemctl start corosync-qdevice")),
             CONNECTED,
             cures=cures,
         )

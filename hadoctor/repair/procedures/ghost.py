@@ -7,7 +7,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.procedures.new_conf import PATH
-from hadoctor.repair.procedures.on_nodes import on_each, remote
+from hadoctor.repair.procedures.on_nodes import on_all
 from hadoctor.repair.procedures.site import Site
 
 
@@ -23,7 +23,7 @@ def ghost(context: Context, cluster: ClusterState | Unknown, site: Site) -> Repa
                 "the removal cannot be undone",
                 "It must not answer, and no corosync.conf may contain it:",
                 sh("$ ping -c 2 -- {}", name),
-                "$ " + on_each(site.every, remote(sh("grep -w -e {} {}", name, PATH))),
+                "$ " + on_all(site.own, site.every, sh("grep -w -e {} {}", name, PATH)),
                 sh(
                     "$ {} | grep -w -e {}    # its constraints and fence devices",
                     site.shell.show,

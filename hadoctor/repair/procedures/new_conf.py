@@ -10,7 +10,7 @@ from hadoctor.facts.node.proxmox import CONF as SHARED
 from hadoctor.model.reload import Needs
 from hadoctor.repair.context import Part, Script
 from hadoctor.repair.procedures.actions import in_effect
-from hadoctor.repair.procedures.on_nodes import all_or_nothing, on_each, remote, scp_host
+from hadoctor.repair.procedures.on_nodes import all_or_nothing, on_all, on_each, scp_host
 from hadoctor.repair.procedures.script import script, shown
 from hadoctor.repair.procedures.sed import sed
 from hadoctor.repair.procedures.shell_commands import THE_FILE, Writer
@@ -82,7 +82,7 @@ def spread(site: Site, corosync: Target) -> str:
         Writer(site).required(Require(Need.DOWN, site.nodes)),
         accepted(sh("$f"), corosync),
         *copy,
-        on_each(site.every, remote(site.start)),
+        on_all(site.own, site.every, site.start),
     )
 
 

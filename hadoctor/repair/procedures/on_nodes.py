@@ -9,6 +9,7 @@ from hadoctor.command import Command, as_word, is_plain, joined, sh
 
 EACH = sh("$node")
 """The node of `on_each`."""
+_NOTHING = sh("")
 
 
 def on_each(nodes: Sequence[str], *commands: Command) -> Command:
@@ -16,6 +17,17 @@ def on_each(nodes: Sequence[str], *commands: Command) -> Command:
     loop = sh("for node in {}; do {}; done", nodes, joined("; ", commands))
     # Otherwise the shell would split and expand $node.
     return loop if all(map(is_plain, nodes)) else sh("(IFS=; set -f; {})", loop)
+
+
+def on_all(own: str, nodes: Sequence[str], command: Command, then: Command = _NOTHING) -> Command:
+    """Runs a command on nodes, without ssh on this one. `then` follows each run, outside of ssh."""
+    others = [node for node in nodes if node != own]
+    parts = [sh("{}{}", command, then)] if own in nodes else []
+    if len(others) == 1:
+        parts.append(sh("{}{}", remote(command, others[0]), then))
+    elif others or not parts:
+        parts.append(on_each(others, sh("{}{}", remote(command), then)))
+    return joined("; ", parts)
 
 
 def remote(command: Command, node: str = EACH, *, timeout: int = 0) -> Command:

@@ -6,7 +6,7 @@ from hadoctor.command import sh
 from hadoctor.facts.node.sbd_disks import SbdDisks
 from hadoctor.facts.node.stack import Stack
 from hadoctor.repair.context import Context, Part, Repairs, repairs
-from hadoctor.repair.procedures.on_nodes import on_each, remote
+from hadoctor.repair.procedures.on_nodes import on_all
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.rollout.actions import (
@@ -39,7 +39,7 @@ def blank(context: Context, disks: SbdDisks, site: Site) -> Repairs:
         "initialize the SBD disk",
         "it erases the disks and stops the cluster on all nodes",
         "Are these the SBD disks, and are they the same on all nodes?",
-        "$ " + on_each(site.every, remote(sh("lsblk --fs -- {}", paths))),
+        "$ " + on_all(site.own, site.every, sh("lsblk --fs -- {}", paths)),
         "Only if they are, on one node:",
         script(site, *there, WhileStopped(site.nodes, site.units, (written,))).after_a_decision(),
         sh("  sbd {} list    # must list all nodes", [sh("-d {}", path) for path in paths]),

@@ -12,7 +12,7 @@ from hadoctor.command import Command, is_plain, sh
 from hadoctor.engine.fix import difference
 from hadoctor.repair.context import Script
 from hadoctor.repair.procedures.on_nodes import all_or_nothing
-from hadoctor.repair.procedures.shell_commands import THE_FILE, Writer, new_name
+from hadoctor.repair.procedures.shell_commands import STOPS_IF, THE_FILE, Writer, new_name
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.rollout.actions import (
     Action,
@@ -21,7 +21,6 @@ from hadoctor.repair.rollout.actions import (
     Expect,
     InMaintenance,
     Install,
-    Need,
     OnStandby,
     Reload,
     Require,
@@ -34,16 +33,12 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.shared_files import CONF
 from hadoctor.repair.step import Argv, Disruption
 
-_STOPS_IF = {
-    Need.MEMBERS: "a node is missing",
-    Need.DOWN: "corosync runs",
-    Need.OUTSIDE: "another node is a member",
-}
-
 
 def script(site: Site, *actions: Action, asking: str = "") -> Script:
     """`asking`: the node on which the cluster's tools run, if they may not work on this one."""
-    return Script(tuple(_lines(Writer(site, asking), actions)), rollout(site, *actions))
+    return Script(
+        tuple(_lines(Writer(site, asking).suiting(actions), actions)), rollout(site, *actions)
+    )
 
 
 def here(site: Site, do: Argv, undo: Argv = ()) -> Script:
@@ -94,6 +89,8 @@ def _lines(writer: Writer, actions: Sequence[Action]) -> Iterator[str]:
     name = [THE_FILE] if any(one.path == CONF for one in named) else []
     for one in files:
         yield from shown(one.path, one.content) if isinstance(one.content, Edited) else ()
+    if writer.by_pcsd:
+        yield "pcsd must run on all nodes, and know them (pcs host auth)."
     if files:
         yield _preparation(files, required)
         yield "$ " + all_or_nothing(
@@ -114,7 +111,7 @@ def _line(commands: list[Command]) -> Command:
 
 
 def _preparation(files: list[Install], required: list[Require]) -> str:
-    reasons = [_STOPS_IF[one.need] for one in required]
+    reasons = [STOPS_IF[one.need] for one in required]
     if any(isinstance(one.content, Edited) and one.nodes[1:] for one in files):
         reasons.append("the nodes have different files")
     text = f"Prepare the new {'files' if files[1:] else 'file'}"
@@ -132,6 +129,8 @@ def _announcement(site: Site, every: list[Action]) -> Iterator[str]:
             yield "If the next command stops halfway, end that mode once all nodes are back."
     elif OnStandby in kinds:
         yield "Services move away first. If the next command stops halfway, a node stays on standby."
+        if site.primaries:
+            yield "Before each standby, it waits until another node can take over every primary."
     elif whole and site.pacemaker:
         yield "This stops all services of the cluster."
     if whole:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+import re
+from collections.abc import Iterable, Iterator, Sequence
 from hashlib import sha256
 from typing import NamedTuple
 
-from hadoctor.command import Command, sh
-from hadoctor.repair.procedures.on_nodes import fetch, on_each, remote, scp_host, send
+from hadoctor.command import Command, is_plain, sh
+from hadoctor.facts.node.shell import Shell
+from hadoctor.repair.procedures.on_nodes import fetch, on_all, on_each, remote, scp_host, send
 from hadoctor.repair.procedures.sed import sed
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.rollout.actions import (
@@ -19,6 +21,7 @@ from hadoctor.repair.rollout.actions import (
     InMaintenance,
     Install,
     Need,
+    NewKey,
     OnStandby,
     Reload,
     Require,
@@ -32,10 +35,17 @@ from hadoctor.repair.step import for_file
 
 THE_FILE = sh("f={}", CONF)
 """Must come first in a line that installs corosync.conf. It keeps the line short."""
+STOPS_IF = {
+    Need.MEMBERS: "a node is missing",
+    Need.DOWN: "corosync runs",
+    Need.OUTSIDE: "another node is a member",
+}
+_LIMIT = 300
+"""Every wait ends after this many seconds."""
 _RUNS = sh("pidof corosync")
 _STATUS = sh("corosync-quorumtool -s")
 _MONITOR = sh("crm_mon --one-shot --output-as=xml")
-_SETTLED = sh("crm_resource --wait --timeout=300s")
+_SETTLED = sh("crm_resource --wait --timeout={}s", _LIMIT)
 
 
 def new_name(file: Install) -> str:
@@ -54,9 +64,25 @@ class Writer(NamedTuple):
     site: Site
     asking: str = ""
     """The node on which the cluster's tools run; empty for this one."""
+    by_pcsd: bool = False
+    """Whether pcs reaches the other nodes, instead of ssh."""
+
+    def suiting(self, actions: Sequence[Action]) -> Writer:
+        """Uses pcs only if it can do every step on other nodes: a line that needs both pcsd and ssh
+        could stop halfway. crmsh is never used, as it skips a node that does not answer a ping."""
+        site, steps = self.site, list(flattened(actions))
+        far = [step for step in steps if _is_far(step, site.own)]
+        named = all(is_plain(node) and site.uname(node) == node for node in site.nodes)
+        usable = site.shell is Shell.PCS and site.complete and named and not self.asking
+        reloads = any(isinstance(step, Reload) for step in steps)
+        able = all(_pcs_can(step, site, reloads) for step in far)
+        return self._replace(by_pcsd=bool(far) and usable and able)
 
     def all_of(self, actions: Iterable[Action]) -> Iterator[Command]:
-        """The new files exist on this node. Each is checked on all nodes before anything stops."""
+        """The new files exist on this node. Each is checked before anything stops: with ssh, on all
+        nodes."""
+        if self.by_pcsd:
+            yield sh("pcs status pcsd {}", self.site.nodes)
         for action in actions:
             for one in flattened([action]):
                 if isinstance(one, Install) and not one.only_compares:
@@ -68,28 +94,27 @@ class Writer(NamedTuple):
         if isinstance(require, Expect):
             found = sh(" | grep -F -e {}", require.text) if require.text else []
             return self._on(require.nodes, sh("{}{}", require.command, found))
+        why = _otherwise(STOPS_IF[require.need])
         if require.need is Need.DOWN:
             # `set -e` ignores a command that begins with `!`.
-            local = require.nodes == (self.site.own,)
-            return (
-                sh('test -z "$({})"', _RUNS)
-                if local
-                else self._on(require.nodes, sh("! {}", _RUNS))
-            )
-        members = require.need is Need.MEMBERS
-        status = self._asked(_STATUS) if members else self._on(require.nodes[:1], _STATUS)
-        return sh("{} | grep '^Nodes: *{}$'", status, len(require.nodes))
+            why = _otherwise("corosync runs, or ssh failed") if require.nodes[1:] else why
+            return on_all(self.site.own, require.nodes, sh('test -z "$({})"', _RUNS), why)
+        return sh("{}{}", self._members(require), why)
 
     def unchanged(self, file: Install) -> Iterator[Command]:
         """Fails if a node has a different file, or if this one has changed meanwhile."""
         if not isinstance(file.content, Edited):
             return
-        if file.content.before is None:
+        text = file.content.before
+        if text is None:
             yield self._on(file.nodes, sh("test ! -e {}", _name(file)))
-            return
-        digest = sha256(file.content.before).hexdigest()[:16]
-        same = sh("{} | grep ^{}", remote(sh("sha256sum {}", _name(file))), digest)
-        yield on_each(file.nodes, same)
+        elif self.by_pcsd and _is_far(file, self.site.own):
+            # pcs prints the file without blanks at its end.
+            same = _has_digest(text.rstrip() + b"\n")
+            yield on_each(file.nodes, sh("pcs cluster corosync $node | sha256sum{}", same))
+        else:
+            summed = sh("sha256sum {}", _name(file))
+            yield on_all(self.site.own, file.nodes, summed, _has_digest(text))
 
     def created(self, file: Install) -> Command:
         """Writes the new file on this node, next to the old one."""
@@ -110,7 +135,8 @@ class Writer(NamedTuple):
         new = new_name(file)
         check = [for_file(file.check, new)] if file.check else []
         yield from check or [sh("test -s {}", new)]
-        if others := [node for node in file.nodes if node != self.site.own]:
+        others = [node for node in file.nodes if node != self.site.own]
+        if others and not self.by_pcsd:
             plain = sh("scp {0} {1}:{0}", new, scp_host(others))
             copy = plain if file.path == CONF else send(others, new, _mode(file))
             yield on_each(others, copy, *map(remote, check))
@@ -122,9 +148,13 @@ class Writer(NamedTuple):
         elif isinstance(action, Install) and action.only_compares:
             yield from self.unchanged(action)
         elif isinstance(action, Install):
-            yield self._on(action.nodes, sh("mv -- {} {}", new_name(action), _name(action)))
+            yield from self._installed(action)
         elif isinstance(action, Reload):
             yield sh("corosync-cfgtool -R")
+        elif isinstance(action, Start) and self.by_pcsd and _is_far(action, self.site.own):
+            # pcs gives up after a minute, which SBD_DELAY_START can exceed.
+            patience = [f"--request-timeout={_LIMIT}"] * self.site.tied
+            yield sh("pcs cluster start {}", [*action.nodes, *patience])
         elif isinstance(action, Start):
             yield self._on(action.nodes, sh("systemctl start -- {}", action.units))
         elif isinstance(action, SetProperty):
@@ -134,53 +164,111 @@ class Writer(NamedTuple):
             yield self._on(action.nodes, sh("{}", action.do))
         elif isinstance(action, WhileStopped):
             yield from self._restarted(action)
+            if "corosync" in action.units and self.site.complete:
+                yield _until(self._members(Require(Need.MEMBERS, self.site.nodes)), "all members")
         else:
             yield from self._around(action)
+
+    def _installed(self, file: Install) -> Iterator[Command]:
+        move = sh("mv -- {} {}", new_name(file), _name(file))
+        if not self.by_pcsd or not _is_far(file, self.site.own):
+            yield self._on(file.nodes, move)
+        elif file.path == CONF:
+            yield from (move, sh("pcs cluster sync"))
+        else:
+            yield sh("pcs cluster authkey corosync {0}; rm {0}", new_name(file))
 
     def _around(self, action: InMaintenance | OnStandby) -> Iterator[Command]:
         shell = self.site.shell
         if isinstance(action, OnStandby):
             name = self.site.uname(action.node) or "NODE"
             begin, end = shell.standby(name), [shell.online(name)]
+            yield from self._promotable_without(name) if self.site.primaries else ()
         else:
             begin = shell.set_property("maintenance-mode", "true")
             end = [] if self.site.maintenance else [shell.set_property("maintenance-mode", "false")]
         yield from map(self._asked, (begin, _SETTLED))
         for one in action.actions:
-            yield from self._of(one)
             if isinstance(one, WhileStopped):
-                # systemctl returns before Pacemaker has rejoined the cluster.
-                yield self._rejoined(one)
+                yield from self._restarted(one)
+                yield from self._rejoined(one)
+            else:
+                yield from self._of(one)
         yield from map(self._asked, end)
 
-    def _rejoined(self, action: WhileStopped) -> Command:
-        if not self.site.complete:
-            return self._on(
-                action.nodes, _until(sh("{} | grep 'current_dc present=.true'", _MONITOR))
-            )
-        online = self._asked(sh("""{} | grep -c 'online="true".*type="member"'""", _MONITOR))
-        return _until(sh('test "$({})" = {}', online, len(self.site.nodes)))
+    def _promotable_without(self, node: str) -> Iterator[Command]:
+        """A replica starts long before its agent allows a promotion, so this asks the scheduler."""
+        future = self._asked(sh("crm_simulate -LS --node-down {}", node))
+        count = sh(r"{} | sed 1,/^Revised/d | grep -cE '\s(Promoted|Masters?)[: ]'", future)
+        yield self._asked(_SETTLED)
+        yield _until(sh('test "$({})" -ge {}', count, self.site.primaries), "a promotable replica")
+
+    def _rejoined(self, action: WhileStopped) -> Iterator[Command]:
+        """systemctl returns before Pacemaker has rejoined the cluster."""
+        if self.site.complete:
+            online = self._asked(sh("""{} | grep -c 'online="true".*type="member"'""", _MONITOR))
+            yield _until(sh('test "$({})" = {}', online, len(self.site.nodes)), "all nodes")
+            return
+        elected = sh("{} | grep 'current_dc present=.true'", _MONITOR)
+        yield from (_until(self._on((node,), elected), "a DC") for node in action.nodes)
+
+    def _members(self, require: Require) -> Command:
+        members = require.need is Need.MEMBERS
+        status = self._asked(_STATUS) if members else self._on(require.nodes[:1], _STATUS)
+        return sh("{} | grep '^Nodes: *{}$'", status, len(require.nodes))
 
     def _restarted(self, action: WhileStopped) -> Iterator[Command]:
         nodes, corosync = action.nodes, "corosync" in action.units
         units = [one for one in action.units[::-1] if not (corosync and one == "corosync-qdevice")]
-        # Pacemaker must have left all nodes before any of them loses quorum.
-        for some in [[one] for one in units] if nodes[1:] else [units]:
-            yield self._on(nodes, sh("systemctl stop -- {}", some))
+        if self.by_pcsd and _is_far(action, self.site.own):
+            # With --all, pcs would skip a member that the local corosync.conf lacks.
+            yield sh("pcs cluster stop {}", nodes)
+        else:
+            # Pacemaker must have left all nodes before any of them loses quorum.
+            for some in [[one] for one in units] if nodes[1:] else [units]:
+                yield self._on(nodes, sh("systemctl stop -- {}", some))
         for one in action.actions:
             yield from self._of(one)
         yield from self._of(Start(nodes, action.units))
-        if corosync and self.site.complete:
-            yield _until(self.required(Require(Need.MEMBERS, self.site.nodes)))
 
     def _on(self, nodes: tuple[str, ...], command: Command) -> Command:
-        if nodes == (self.site.own,):
-            return command
-        return remote(command, nodes[0]) if len(nodes) == 1 else on_each(nodes, remote(command))
+        return on_all(self.site.own, nodes, command)
 
     def _asked(self, command: Command) -> Command:
         return remote(command, self.asking) if self.asking else command
 
 
-def _until(condition: Command) -> Command:
-    return sh("until {}; do sleep 1; done", condition)
+def _is_far(step: Action, own: str) -> bool:
+    """Whether the step itself has to reach another node."""
+    if isinstance(step, Reload | SetProperty | InMaintenance | OnStandby):
+        return False
+    if isinstance(step, Require) and step.need is Need.MEMBERS:
+        return False
+    copied = isinstance(step, Install) and isinstance(step.content, Copied)
+    return copied or step.nodes != (own,)
+
+
+def _pcs_can(step: Action, site: Site, reloads: bool) -> bool:
+    if isinstance(step, Start | WhileStopped):
+        return step.units == site.units and site.pacemaker
+    if not isinstance(step, Install) or step.nodes != site.nodes:
+        return False
+    if isinstance(step.content, Edited) and step.path == CONF:
+        # pcs sends the file to the nodes that it names.
+        names = re.findall(r"(?m)^\s*name:\s*(\S+)", step.content.after.decode("latin-1"))
+        return tuple(sorted(names)) == site.nodes
+    # pcs always reloads corosync after it has sent a key.
+    return isinstance(step.content, NewKey) and step.path == "/etc/corosync/authkey" and reloads
+
+
+def _has_digest(text: bytes) -> Command:
+    return sh(" | grep ^{}{}", sha256(text).hexdigest()[:16], _otherwise("the file differs"))
+
+
+def _otherwise(why: str) -> Command:
+    return sh(" || (echo {}; false)", why)
+
+
+def _until(condition: Command, what: str) -> Command:
+    late = sh("((SECONDS<{})) || { echo {}; exit 1; }", _LIMIT, f"timed out waiting for {what}")
+    return sh("(SECONDS=0; until {}; do {}; sleep 1; done)", condition, late)

@@ -47,6 +47,8 @@ class Site(NamedTuple):
     unames: tuple[tuple[str, str], ...] = ()
     """Nodes, each with its name in Pacemaker."""
     quorum: QuorumState | None = None
+    primaries: int = 0
+    """How many clones have a promoted instance."""
 
     def uname(self, node: str) -> str:
         """The name for Pacemaker's tools: a nodelist may have only addresses."""
@@ -130,6 +132,7 @@ class Site(NamedTuple):
             else tuple((n.name, cluster.name_of(n.nodeid) or n.name) for n in listed),
             quorum=None if isinstance(quorum, Unknown) else quorum,
             shell=shell_of(facts.get(Identity)),
+            primaries=0 if isinstance(cluster, Unknown) else cluster.primaries,
         )
 
 

@@ -1,0 +1,133 @@
+"""With pcs, the usual procedures work on nodes that have pcsd but no ssh."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from hadoctor.facts.node.shell import Shell
+from hadoctor.model.reload import Needs
+from hadoctor.repair.procedures.actions import in_effect, in_turn
+from hadoctor.repair.procedures.authkey import SECRET
+from hadoctor.repair.procedures.new_conf import Change
+from hadoctor.repair.procedures.script import script
+from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.rollout.actions import Action, Install, NewKey
+from hadoctor.target import DEFAULT
+from tests.extent import only_with_all
+
+from .cluster import Cluster
+from .faults import CONF, KEY
+from .fixtures import lab
+from .inside import Result
+from .lab import Lab
+from .polling import until
+
+__all__ = ["lab"]
+pytestmark = only_with_all
+SITE = Site("n1", ("n2",), complete=True, pacemaker=True, shell=Shell.PCS)
+AGENT = """#!/bin/sh
+# A replica may only be promoted once the test has created /run/current.
+score() { crm_attribute --name master-db --lifetime reboot --update="$1"; }
+case $1 in
+meta-data) OCF_ROOT=/usr/lib/ocf /usr/lib/ocf/resource.d/pacemaker/Stateful meta-data;;
+start|demote) echo 0 > /run/role;;
+promote) echo 8 > /run/role;;
+stop) rm -f /run/role /run/current; score -1000;;
+monitor) test -e /run/role || exit 7; test -e /run/current && score 10; exit $(cat /run/role);;
+esac
+"""
+CLONE = """<clone id="db-clone"><meta_attributes id="db-meta">
+<nvpair id="db-promotable" name="promotable" value="true"/></meta_attributes>
+<primitive id="db" class="ocf" provider="heartbeat" type="Slow"><operations>
+<op id="db-primary" name="monitor" interval="3s" role="Promoted"/>
+<op id="db-replica" name="monitor" interval="2s" role="Unpromoted"/>
+</operations></primitive></clone>"""
+
+
+@pytest.fixture(scope="module")
+def cluster(lab: Lab) -> Iterator[Cluster]:
+    with lab.cluster(full=True, pacemaker=True) as made:
+        for node in made.nodes:
+            start = "echo hacluster:secret | chpasswd; mkdir -p /var/log/pcsd; systemctl start pcsd"
+            node.sh(start, timeout=90, check=True)
+        made["n1"].sh("pcs host auth n1 n2 -u hacluster -p secret", timeout=90, check=True)
+        yield made
+
+
+def typed(cluster: Cluster, site: Site, *actions: Action) -> list[Result]:
+    commands = [line[2:] for line in script(site, *actions).lines if line.startswith("$ ")]
+    return [cluster["n1"].run("bash", "-c", command, timeout=240) for command in commands]
+
+
+def followed(cluster: Cluster, site: Site, *actions: Action) -> None:
+    results = typed(cluster, site, *actions)
+    assert not any(result.code for result in results), results
+    cluster.wait_sound(60)
+
+
+def new_conf(cluster: Cluster, needs: Needs, comment: str) -> tuple[Action, ...]:
+    before = cluster["n1"].read(CONF)
+    change = Change(before.encode(), f"{before}# {comment}\n".encode(), needs, DEFAULT)
+    return in_effect(SITE, needs, change.on(SITE))
+
+
+@pytest.mark.parametrize("needs", [Needs.RELOAD, Needs.FULL_STOP])
+def test_a_new_file(cluster: Cluster, needs: Needs) -> None:
+    followed(cluster, SITE, *new_conf(cluster, needs, needs.name))
+    assert cluster["n1"].read(CONF) == cluster["n2"].read(CONF)
+    assert needs.name in cluster["n2"].read(CONF)
+
+
+def test_nothing_changes_if_a_file_differs_or_pcsd_is_down(cluster: Cluster) -> None:
+    peer, before = cluster["n2"], cluster["n1"].read(CONF)
+    actions = new_conf(cluster, Needs.FULL_STOP, "never")
+    peer.write(CONF, f"{before}# a colleague's change\n")
+    preparation, change = typed(cluster, SITE, *actions)
+    peer.write(CONF, before)
+    assert "the file differs" in preparation.out
+    assert change.code
+    peer.sh("systemctl stop pcsd", timeout=60, check=True)
+    results = typed(cluster, SITE, *actions) + typed(cluster, SITE, *in_turn(SITE, SITE.nodes))
+    peer.sh("systemctl start pcsd", timeout=60, check=True)
+    assert all(result.code for result in results), results
+    assert "true" not in peer.sh("crm_attribute --name maintenance-mode --query").out
+    assert cluster["n1"].read(CONF) == before
+
+
+def test_a_new_key(cluster: Cluster) -> None:
+    def keys() -> set[str]:
+        return {node.sh(f"sha256sum {KEY}; stat -c %a {KEY}").out for node in cluster.nodes}
+
+    before = keys()
+    key = Install(SITE.nodes, KEY, NewKey("n1"), access=SECRET)
+    followed(cluster, SITE, *in_effect(SITE, Needs.RELOAD, key))
+    assert len(keys()) == 1
+    assert keys() != before
+
+
+def test_a_primary_stays_until_its_replica_can_be_promoted(cluster: Cluster) -> None:
+    replica, primary = cluster.nodes
+    for node in cluster.nodes:
+        node.write("/usr/lib/ocf/resource.d/heartbeat/Slow", AGENT, 0o755)
+    primary.write("/run/current", "")
+    primary.run("cibadmin", "--create", "--scope", "resources", "--xml-text", CLONE, check=True)
+
+    def roles() -> list[str]:
+        return [node.sh("cat /run/role").out.strip() for node in cluster.nodes]
+
+    assert until(roles, ["0", "8"].__eq__) == ["0", "8"]
+    site, before = SITE._replace(tied=True, primaries=1), replica.sh("pidof corosync").out
+    with ThreadPoolExecutor() as pool:
+        restart = pool.submit(followed, cluster, site, *in_turn(site, site.nodes))
+        until(lambda: replica.sh("pidof corosync").out, lambda now: now not in ("", before), 90)
+        until(roles, ["0", "8"].__eq__, 90)
+        time.sleep(10)
+        waiting = roles(), restart.done()
+        replica.write("/run/current", "")
+        restart.result()
+    assert waiting == (["0", "8"], False)
+    assert roles()[0] == "8"
