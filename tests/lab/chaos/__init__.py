@@ -1,0 +1,9 @@
+"""The chaos test draws a cluster, its faults and a repair from a seed, and lets `judge` watch the repair
+and its undo.
+
+    python -m tests.lab.chaos 1 150 --jobs 6 --logs FOLDER    # as root
+    python -m tests.lab.chaos 1 150 --list                    # only shows what the seeds draw
+
+A seed fixes what is drawn, but not the timing of the cluster. A change to `draw` gives the seeds other
+meanings, so check those of `test_chaos.py` afterwards.
+"""

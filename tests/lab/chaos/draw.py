@@ -1,0 +1,139 @@
+"""Turns a seed into a cluster, its faults, and the options of a repair."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from random import Random
+from typing import NamedTuple
+
+from .. import mishaps
+from ..faults import KEY
+from ..layout import SHORT_MSGWAIT, TOKEN, Layout, Sbd
+from ..mishaps import (
+    CLOSE_PORTS,
+    NEW_KEY,
+    OTHER_PORT,
+    RELOAD,
+    STOP,
+    Mishap,
+    edit,
+    on_all_nodes,
+    on_the_node,
+    starts_after,
+)
+
+
+class Fault(NamedTuple):
+    """Two faults with the same `subject` would cancel or repeat each other."""
+
+    name: str
+    happen: Mishap
+    weight: int = 1
+    subject: str = ""
+    fits: Callable[[Layout], bool] = lambda _: True
+
+
+def _two_links(layout: Layout) -> bool:
+    return layout.links == 2
+
+
+def _two_votes(layout: Layout) -> bool:
+    return layout.nodes == 2 and not layout.quorum_device
+
+
+_LONGER_TOKEN = edit(f"s/token: {TOKEN}/token: {TOKEN + 1000}/")
+_BLOCK_LINK = "iptables -I INPUT -p udp --dport 5406 -j DROP"
+_MORE_VOTES = edit("s/two_node: 1/expected_votes: 5/")
+FAULTS = (
+    Fault("starts-with-another-key", starts_after(NEW_KEY), 2, "key"),
+    Fault("starts-with-another-cipher", starts_after(edit("s/aes256/aes128/")), 1, "cipher"),
+    Fault("starts-with-a-typo", starts_after(edit("s/aes256/rot13/")), 1, "cipher"),
+    Fault("starts-with-another-port", starts_after(OTHER_PORT), 1, "port"),
+    Fault("starts-behind-a-firewall", starts_after(CLOSE_PORTS), 2, "firewall"),
+    Fault("address-refused", mishaps.address_refused_at_reload, 1, "address"),
+    Fault("comment-behind-addresses", mishaps.comment_behind_addresses, 1, "address"),
+    Fault("sample-cluster", mishaps.reinstalled, 3, "daemons"),
+    Fault("weak-key", mishaps.key_of_zeros, 2, "key"),
+    Fault("wrong-votes", on_all_nodes(_MORE_VOTES, RELOAD), 1, "votes", _two_votes),
+    Fault("port-not-in-effect", on_all_nodes(OTHER_PORT), 4, "port"),
+    Fault("port-refused", on_all_nodes(OTHER_PORT, RELOAD), 2, "port"),
+    Fault("token-not-reloaded", on_all_nodes(_LONGER_TOKEN), 2, "token"),
+    Fault("token-differs", on_the_node(_LONGER_TOKEN), 1, "token"),
+    Fault("misspelt-option", on_all_nodes(edit("s/two_node:/two_nodes:/")), 1, "votes", _two_votes),
+    Fault("key-missing", on_the_node(f"rm {KEY}"), 1, "key"),
+    Fault("link-blocked", on_the_node(_BLOCK_LINK), 2, "firewall", _two_links),
+    Fault("interface-down", on_the_node("ip link set eth1 down"), 1, "interface", _two_links),
+    Fault("old-pacemaker", mishaps.not_restarted_since_upgrade, 4, "daemons"),
+    Fault("pacemaker-stopped", on_the_node("systemctl stop pacemaker"), 1, "daemons"),
+    Fault("node-stopped", on_the_node(STOP), 1, "daemons"),
+    Fault("all-stopped", on_all_nodes(STOP), 1, "daemons"),
+    # The cluster is built with this one.
+    Fault("short-msgwait", lambda *_: None, 6, "sbd", lambda layout: layout.sbd is not None),
+)
+"""They happen in this order, so that a restart for one fault does not put another into effect."""
+COLLEAGUES = {
+    "maintenance": "crm_attribute --name maintenance-mode --update true",
+    "standby": "crm_standby --update on",
+}
+ON_THE_NODE, COPY_FILES, WHOLE_CLUSTER = "--fix", "--on --fix", "--fix-cluster"
+
+
+class Draw(NamedTuple):
+    """`victim` is the node that the faults mainly concern. `colleague` is a key of `COLLEAGUES`."""
+
+    seed: int
+    layout: Layout
+    faults: tuple[Fault, ...]
+    victim: str
+    colleague: str | None
+    way: str
+    allow: str
+    stop_cluster: bool
+
+    def __str__(self) -> str:
+        layout = self.layout
+        features = ("quorum_device", "sbd", "ticket", "replica", "attribute")
+        cluster = [f"{layout.nodes} nodes", f"{layout.links} link{'s' * (layout.links > 1)}"]
+        cluster += [name.replace("_", " ") for name in features if getattr(layout, name)]
+        faults = f"{' + '.join(fault.name for fault in self.faults)} ({self.victim})"
+        colleague = f", a colleague's {self.colleague}" if self.colleague else ""
+        repair = f"{self.way} --allow {self.allow}{' --stop-cluster' * self.stop_cluster}"
+        return f"{', '.join(cluster)}; {faults}{colleague}; {repair}"
+
+
+def draw(seed: int) -> Draw:
+    dice = Random(seed)
+
+    def chance(percent: int) -> bool:
+        return dice.random() < percent / 100
+
+    layout = Layout(
+        nodes=3 if chance(25) else 2,
+        links=2 if chance(50) else 1,
+        quorum_device=chance(20),
+        sbd=Sbd() if chance(20) else None,
+        ticket=chance(30),
+        replica=chance(30),
+        attribute=chance(30),
+    )
+    faults = _faults(dice, layout, 2 if chance(35) else 1)
+    names = {fault.name for fault in faults}
+    if "short-msgwait" in names:
+        layout = layout._replace(sbd=SHORT_MSGWAIT)
+    if "sample-cluster" in names:
+        # The sample's only node is called node1, and so is the first node of many real clusters.
+        layout = layout._replace(prefix="node")
+    victim = "n1" if chance(30) else f"n{layout.nodes}"
+    colleague = dice.choice(sorted(COLLEAGUES)) if chance(20) else None
+    (way,) = dice.choices((WHOLE_CLUSTER, ON_THE_NODE, COPY_FILES), (8, 1, 1))
+    (allow,) = dice.choices(("none", "reload", "restart", "failover"), (1, 1, 4, 6))
+    stop_cluster = chance(60) and way == WHOLE_CLUSTER
+    return Draw(seed, layout, faults, victim, colleague, way, allow, stop_cluster)
+
+
+def _faults(dice: Random, layout: Layout, number: int) -> tuple[Fault, ...]:
+    possible, chosen = [fault for fault in FAULTS if fault.fits(layout)], []
+    for _ in range(number):
+        chosen += dice.choices(possible, [fault.weight for fault in possible])
+        possible = [fault for fault in possible if fault.subject != chosen[-1].subject]
+    return tuple(sorted(chosen, key=FAULTS.index))
