@@ -131,6 +131,8 @@ class RepairLoop(Console):
             if not result.verified and (
                 result.worse or result.interrupted or self.scope is not Scope.NODE
             ):
+                for left in (left for left in self.planned.jobs if left.key not in tried):
+                    self.say(f"- {self._name(left)}: not tried")
                 return
             self._plan(access)
 
