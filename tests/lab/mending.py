@@ -1,5 +1,6 @@
 """Checks what --fix does to a running cluster: the finding disappears, the cluster is healthy, a
 second --fix plans nothing, undo restores the old state, and nothing else has changed on any node.
+An undo that would cut the node off is refused until the cluster is stopped there.
 """
 
 from __future__ import annotations
@@ -23,6 +24,8 @@ SCHEMA = json.loads(
     resources.files("hadoctor.report").joinpath("report-v1.schema.json").read_text()
 )
 VALIDATOR = jsonschema.validators.validator_for(SCHEMA)(SCHEMA)
+_OF_DAEMONS = ("cib", "cmap", "processes", "list-units")
+"""The keys of a fingerprint that differ once the cluster is stopped on the node."""
 
 
 class Fixed:
@@ -53,8 +56,12 @@ def mended(cluster: Cluster, mend: Mend) -> None:
     if mend.persistent:
         persistent.unpack(one)
 
+    blocks = mend.code in ("FW001", "FW003") and (mend.every_link or cluster.plan.links == 1)
+    stopped: list[str] = []
+
     def changed(before: dict[str, str]) -> list[str]:
-        return [key for key in changes(before, one.fingerprint()) if key not in mend.notes]
+        expected = (*mend.notes, *(_OF_DAEMONS if stopped else ()))
+        return [key for key in changes(before, one.fingerprint()) if key not in expected]
 
     code = group(mend.code)
     peers = [node.fingerprint() for node in others]
@@ -65,17 +72,28 @@ def mended(cluster: Cluster, mend: Mend) -> None:
         assert code in planned.planned, planned.ran.out
         pasting.current.check(one, planned.codes)
         faulty = one.fingerprint()
-        if mend.allow or mend.hidden:
-            refused = Fixed(one, "--yes")
+        allowed = ("--allow", mend.allow) if mend.allow else ()
+        selected = ("--select", mend.select) if mend.select else ()
+        too_little = [selected] * bool(mend.allow or mend.hidden) + [allowed] * bool(selected)
+        for options in too_little:
+            refused = Fixed(one, "--yes", *options)
             assert refused.states == [], refused.ran
             assert changed(faulty) == []
-        done = Fixed(one, "--yes", *asked, *(("--allow", mend.allow) if mend.allow else ()))
+        done = Fixed(one, "--yes", *asked, *allowed, *selected)
         assert set(done.states) == {"kept"}, done.ran
         assert code not in done.codes, done.ran
         assert done.ran.code in (0, 1)
         cluster.wait_sound(30)
         again = Fixed(one, "--yes", "--allow", "failover")
         assert again.states == [], again.ran
+        if blocks:
+            repaired = one.fingerprint()
+            cutting_off = one.hadoctor("undo", [*done.undo_codes][0])
+            assert (cutting_off.code, changed(repaired)) == (5, []), cutting_off
+            assert "stop the cluster there first" in cutting_off.out + cutting_off.err
+            for service in ("pacemaker",) * cluster.plan.pacemaker + ("corosync",):
+                one.stop(service)
+                stopped.append(service)
         for identity, code in reversed(done.undo_codes.items()):
             undone = one.hadoctor("undo", identity)
             assert undone.code == code, undone
@@ -86,6 +104,10 @@ def mended(cluster: Cluster, mend: Mend) -> None:
             assert own == []
     finally:
         one.sh(mend.clear, timeout=30)
+        for service in reversed(stopped):
+            one.start(service)
+        if stopped:
+            cluster.wait_sound(60)
 
 
 def left_to_humans(cluster: Cluster, mend: Mend) -> None:

@@ -22,6 +22,10 @@ class Mend(NamedTuple):
     """Whether it needs netfilter-persistent, which the lab does not use itself."""
     hidden: bool = False
     """Whether `diagnose` shows the finding only with -v."""
+    select: str = ""
+    """A person may have wanted the state, so nothing may happen unless these codes are selected."""
+    every_link: bool = False
+    """Whether it closes the firewall for both links of a cluster that has two."""
 
 
 FILES = (
@@ -233,6 +237,7 @@ HOST = (
         "RUN001",
         "failover",
         ("cib", "cmap", "processes", "list-units"),
+        select="RUN001",
     ),
     Mend(
         "corosync-given-up",
@@ -342,6 +347,7 @@ FULL = (
         "RUN001",
         "failover",
         ("cib", "processes", "list-units"),
+        select="RUN001",
     ),
 )
 __all__ = [

@@ -19,9 +19,23 @@ LEFTOVERS = (
         "crm resource ban app n2; crm -F configure location z app 1: n1",
         "crm resource clear app; crm -F configure delete z",
         "CON002",
+        select="CON002",
     ),
-    Mend("moved", f"crm resource move app n2; {WAIT}", "crm resource clear app", "CON002"),
-    Mend("node-maintenance", "crm node maintenance n2", "crm node ready n2", "PCM004", "restart"),
+    Mend(
+        "moved",
+        f"crm resource move app n2; {WAIT}",
+        "crm resource clear app",
+        "CON002",
+        select="CON002",
+    ),
+    Mend(
+        "node-maintenance",
+        "crm node maintenance n2",
+        "crm node ready n2",
+        "PCM004",
+        "failover",
+        select="PCM004",
+    ),
     Mend(
         "all-stopped",
         f"crm configure property stop-all-resources=true; crm configure property cluster-delay=61s;"
@@ -30,6 +44,7 @@ LEFTOVERS = (
         " do crm_attribute --type crm_config --name $name --delete; done",
         "PCM004",
         "restart",
+        select="PCM004",
     ),
     Mend(
         "group-stopped",
@@ -37,6 +52,7 @@ LEFTOVERS = (
         "crm resource start web",
         "RES022",
         "restart",
+        select="RES022",
     ),
     Mend(
         "closed-to-a-node",
@@ -90,6 +106,7 @@ LEFTOVERS = (
         "crm resource clear web",
         "CON002",
         "restart",
+        select="CON002",
     ),
     Mend(
         "fence-device-stopped",
@@ -97,6 +114,7 @@ LEFTOVERS = (
         "crm resource start fence-n2",
         "FEN008",
         "restart",
+        select="FEN008,RES022",
     ),
     Mend(
         "standby-until-the-next-start",
@@ -104,13 +122,15 @@ LEFTOVERS = (
         "crm node online n2",
         "RUN014",
         "restart",
+        select="RUN014",
     ),
     Mend(
         "maintenance-until-the-next-start",
         "crm_attribute --node n1 --name maintenance --lifetime reboot --update true",
         "crm_attribute --node n1 --name maintenance --lifetime reboot --delete",
         "RUN014",
-        "restart",
+        "failover",
+        select="RUN014",
     ),
     Mend(
         "agent-not-executable",
@@ -120,7 +140,7 @@ LEFTOVERS = (
         "RUN100",
         "restart",
     ),
-    Mend("banned", "crm resource ban app n2", "crm resource clear app", "CON002"),
+    Mend("banned", "crm resource ban app n2", "crm resource clear app", "CON002", select="CON002"),
     Mend(
         "monitor-off",
         'cibadmin --modify --scope resources --xml-text \'<op id="app-monitor" enabled="false"/>\'',
@@ -128,16 +148,33 @@ LEFTOVERS = (
         "RES022",
         "restart",
     ),
-    Mend("standby", "crm node standby n2", "crm node online n2", "PCM005", "restart"),
+    Mend(
+        "standby", "crm node standby n2", "crm node online n2", "PCM005", "restart", select="PCM005"
+    ),
     Mend(
         "maintenance",
         "crm configure property maintenance-mode=true",
         "crm_attribute --type crm_config --name maintenance-mode --delete",
         "PCM004",
-        "restart",
+        "failover",
+        select="PCM004",
     ),
-    Mend("stopped", "crm resource stop app", "crm resource start app", "RES022", "restart"),
-    Mend("unmanaged", "crm resource unmanage app", "crm resource manage app", "RES022", "restart"),
+    Mend(
+        "stopped",
+        "crm resource stop app",
+        "crm resource start app",
+        "RES022",
+        "restart",
+        select="RES022",
+    ),
+    Mend(
+        "unmanaged",
+        "crm resource unmanage app",
+        "crm resource manage app",
+        "RES022",
+        "failover",
+        select="RES022",
+    ),
     Mend(
         "standby-after-a-failure",
         "crm -F configure primitive y Dummy op monitor interval=1s timeout=20s on-fail=standby;"

@@ -13,6 +13,7 @@ FIREWALL = (
         " ct state established,related accept; iif lo accept; }; }'",
         "nft delete table inet lab",
         "FW001",
+        every_link=True,
     ),
     Mend(
         "iptables-out",
@@ -56,12 +57,14 @@ FIREWALL = (
         "ufw default deny incoming; ufw allow 22/tcp; ufw allow 5405/tcp; ufw --force enable",
         "ufw disable; ufw --force reset; rm -f /etc/ufw/*.2*; nft flush ruleset",
         "FW003",
+        every_link=True,
     ),
     Mend(
         "ufw-without-the-port",
         "ufw default deny incoming; ufw allow 22/tcp; ufw --force enable",
         "ufw disable; ufw --force reset; rm -f /etc/ufw/*.2*; nft flush ruleset",
         "FW001",
+        every_link=True,
     ),
 )
 _KEEP = "cp -a /etc/hosts /tmp/hosts; "

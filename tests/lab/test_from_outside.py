@@ -38,6 +38,21 @@ LEFT = {
     "starts-behind-a-firewall": "FW100",
 }
 """Faults that it does not repair completely, and the finding that stays."""
+INTENDED = {
+    "maintenance": "PCM004",
+    "stop-all": "PCM004",
+    "both-in-standby": "PCM005",
+    "moved": "CON002",
+    "banned-everywhere": "CON002",
+    "stopped": "RES022",
+    "unmanaged": "RES022",
+    "fence-device-stopped": "FEN008,RES022",
+    "stack-is-down": "RUN001",
+    "pacemaker-is-down": "RUN001",
+    "all-stopped": "RUN001",
+    "masked": "RUN001",
+}
+"""A person may have wanted these, so they end only with these codes after --select."""
 DIAGNOSE = ("diagnose", "--on", "n1")
 
 
@@ -49,6 +64,10 @@ def test_one_command_repairs_it(lab: Lab, case: Case) -> None:
         # Without its nodelist, n1 does not lead a diagnosis to the other nodes.
         expected = 3 if case.name == "file-gone" else 1
         assert until(lambda: cluster.desk.hadoctor(*DIAGNOSE).code, bool) == expected
+        if case.name in INTENDED:
+            harmless(unasked := repair(cluster, *EVERYTHING_ALLOWED))
+            assert "this may be intentional" in unasked.ran.err
+            harmless(repair(cluster, *EVERYTHING_ALLOWED, "--select", INTENDED[case.name]))
         done = repair(cluster, *EVERYTHING_ALLOWED)
         harmless(done)
         if case.name in LEFT:
@@ -69,7 +88,7 @@ def test_only_the_new_option_does_more_than_copy_files(lab: Lab) -> None:
 
         shown = desk.hadoctor(*DIAGNOSE, "--fix-cluster", "--dry-run", timeout=180)
         print(shown.out)
-        titles = ("install the authkey", "start the cluster on n2", "on n1: restrict")
+        titles = ("install the authkey", "on n1: restrict", "start the cluster on n2")
         assert all(f"{n}. {title}" in shown.out for n, title in enumerate(titles, 1)), shown
         assert two.run("test", "-e", KEY).code == 1
 
@@ -79,6 +98,8 @@ def test_only_the_new_option_does_more_than_copy_files(lab: Lab) -> None:
 
         done = repair(cluster, "--yes", "--allow", "failover")
         assert (done.fenced, _mode(cluster)) == ([], "400"), done.ran.err
+        assert two.run("pidof", "corosync").out == "", "somebody has stopped it in an orderly way"
+        repair(cluster, "--yes", "--allow", "failover", "--select", "RUN001")
         cluster.wait_sound(60)
         (mended,) = (one for one in done.report["cluster_repair"]["results"] if one["node"] == "n1")
         undone = desk.hadoctor("undo", "--on", "n1", "--yes", mended["id"], timeout=180)
