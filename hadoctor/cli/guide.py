@@ -19,8 +19,8 @@ EXITS = {
     Exit.USAGE: "A mistake in the command line or the settings.",
     Exit.INPUT: "An input or the state of a node could not be read or checked.",
     Exit.INTERNAL: "hadoctor itself failed.",
-    Exit.UNDONE: "A fix or repair failed and was rolled back, a repair cannot be undone, or a drill"
-    " was aborted.",
+    Exit.UNDONE: "A fix or repair failed or left the cluster worse, a repair cannot be undone, or a"
+    " drill was aborted.",
 }
 _SETTINGS = {"Settings": "--config --no-config"}
 _NODES = {"Other nodes": "--all --on"}

@@ -1,14 +1,15 @@
-"""Repairs: planned from findings, applied, verified, and undone if they don't help.
+"""All that changes a cluster: it is planned from findings, predicted, applied, verified, and undone.
 
-* `planners` turns findings into repairs, `procedures` into instructions for a human.
-  Both get a `context` with the findings. `plan` runs them, with the limits for every planner
-  (`shared_files`, `failed_before`). `quiet_check` asks corosync about its file.
-* A repair consists of steps (`step`): data with the states before and after.
-  A `procedure` may have a `rollout`: the same change as data, which `hadoctor.repair.rollout` carries out.
-* `apply` runs one repair, `proof` checks that it helped, `idle` waits for the cluster to settle.
-* `executor`, with `disk` and `links`, is the only place that changes the machine.
-* `record` and `journal` save the state before a change, on disk and before it begins. `undo` restores it;
-  `deadman` does so if the operator loses the connection.
-* On another node, `elsewhere` plans, and `repairer` sends the steps to `agent`, which gives a `result`.
-  `unmask` keeps the stars of masked secrets from being written.
+* Planning: `planners` turns a node's findings into repairs, which consist of steps (`step`), and
+  `procedures` into instructions for a human. `plan` runs both with a `context`, and `elsewhere` does so
+  for another node. `distribute` chooses the correct files, and `wanted` plans for the whole cluster.
+  `jobs` puts all of it in order. `intent` says what a person may have set on purpose.
+* Predicting: every change passes `gate`. It follows the steps in `prediction` and `membership`, from
+  the `status` of the nodes; `guards` has what no simulation shows. `health` compares two states.
+* Applying: `sessions` connects to the `agent` on each node. There `apply` runs a repair, and only
+  `executor`, `disk` and `links` change the machine. `rollout` carries out a change on several nodes,
+  and `drill` a failover test.
+* Judging: `verification` compares the outcome with the state before. All waiting is done by `wait`.
+* Undoing: `record` and `journal` save the state before a change. `undo` restores it, and `deadman` does
+  so if the operator loses the connection.
 """

@@ -21,7 +21,7 @@ from hadoctor.thing import node
 _MISSING = ("RUN002", "RUN010", "RUN028", "RUN029")
 _LOCAL = ("COR", "FW", "NET", "SEC", "TOT")
 """Errors of these rules on this node may be the cause."""
-_INSTALL = "hadoctor can choose and copy the right files: hadoctor diagnose --all --fix"
+_INSTALL = "hadoctor can choose and copy the right files: hadoctor diagnose --fix-cluster"
 _TIMEOUT = 5
 """Seconds. If its packets are lost too, ssh would wait two minutes."""
 

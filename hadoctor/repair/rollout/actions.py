@@ -1,4 +1,4 @@
-"""A change on several nodes, as data. A procedure prints it, and `hadoctor.repair.rollout` carries it out.
+"""A change on several nodes, as data. A procedure prints it, and `walk` carries it out.
 
 Nodes have their names from the nodelist. An action that contains others restores, after them, the
 state that it found.
