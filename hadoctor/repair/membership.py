@@ -107,6 +107,9 @@ class Membership:
                         self._votes |= {m: self._votes[m]._replace(waits_for=0) for m in merged}
                     for member in merged:
                         self._form(member, merged)
+        for name in starting:
+            for other in self.partitions[name] - {name}:
+                self._connect(name, other)
 
     def joined(self, name: str) -> bool:
         """Whether a node is with all others that run, or with one that has quorum."""
@@ -223,6 +226,18 @@ class Membership:
         links, peer = self.before[name].links, self._status.nodes[other].nodeid
         known = [links[peer, link] for link in intact_links(old, new) if (peer, link) in links]
         return any(known) or not (were_together and known) or other in self._loaded
+
+    def _connect(self, name: str, other: str) -> None:
+        """A link that worked before works again, unless its ends now use other addresses or ports."""
+        new = self._loaded[name]
+        old = self._loaded.get(other) or self._running(other, new)
+        intact = intact_links(old, new) if old else set()
+        for end, peer in ((name, other), (other, name)):
+            nodeid, links = self._status.nodes[peer].nodeid, dict(self.nodes[end].links)
+            for key, worked in self.before[end].links.items():
+                if key[0] == nodeid:
+                    links[key] = worked and key[1] in intact
+            self.nodes[end] = self.nodes[end]._replace(links=links)
 
     def _runs_with(self, name: str, conf: Corosync) -> bool:
         old = self._running(name, conf)

@@ -93,6 +93,7 @@ def procedures(
     planned = [*_netmasks(causes, hosts), *_two_keys(causes, hosts)]
     if wanted := _wanted(transfers, hosts):
         planned += _activation(wanted, {copy.node for copy in transfers}, problems, selected)
+        planned += _for_members(wanted, {copy.node for copy in transfers if not copy.is_key})
     planned += (*_upgraded(causes, hosts), *_watchdogs(causes, hosts))
     return [procedure for procedure in planned if procedure.rollouts]
 
@@ -207,12 +208,15 @@ def _activation(
         place = "all nodes" if start == site.nodes else listed(start)
         begin = Require(Need.DOWN, start), Start(start, site.units)
         yield _procedure(f"start the cluster on {place}", about(_DOWN, start), site, *begin)
-    yield from _for_members(wanted, copied)
 
 
 def _for_members(wanted: _Wanted, copied: set[str]) -> Iterator[Procedure]:
+    """Yields what makes the members use a corosync.conf that one of them has received. All that still run
+    with the old one follow, or the links between them would stay down."""
     site = wanted.site
-    needs = {name: need for name, need in wanted.members.items() if need and name in copied}
+    needs = {name: need for name, need in wanted.members.items() if need}
+    if wanted.full_stop or copied.isdisjoint(needs):
+        return
     restart = tuple(sorted(name for name, need in needs.items() if need > Needs.RELOAD))
     complete = Require(Need.MEMBERS, site.nodes)
     if restart and not site.can_spare_a_node:

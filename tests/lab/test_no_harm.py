@@ -124,6 +124,16 @@ def test_an_address_that_a_reload_refused_takes_effect(lab: Lab) -> None:
         assert_works(cluster, repaired)
 
 
+@only_with_all
+def test_a_missing_key_does_not_restart_one_node_with_a_new_port(lab: Lab) -> None:
+    with built(lab, Layout(links=2)) as cluster:
+        everywhere(cluster, OTHER_PORT)
+        cluster["n1"].run("rm", "/etc/corosync/authkey", check=True)
+        repaired = repair(cluster, *RESTART)
+        assert_works(cluster, repaired)
+        assert repaired.after.links == repaired.before.links
+
+
 def test_undo_does_not_close_the_firewall_of_a_member(lab: Lab) -> None:
     with built(lab, Layout()) as cluster:
         starts_after(CLOSE_PORTS)(cluster, cluster["n2"])
