@@ -345,6 +345,8 @@ class RepairLoop(Console):
         )
         if problems and not advice:
             self.say(jobs.nothing_planned(self.planned))
+        elif left and (codes := jobs.postponed(self.planned)):
+            self.say(f"not planned, because it can wait: add --select {codes}")
         return {
             "cluster_repair": {
                 "files": [distribution.machine(file) for file in self.planned.proposals],

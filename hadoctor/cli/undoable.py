@@ -33,7 +33,8 @@ class Item(NamedTuple):
 
     @property
     def what(self) -> str:
-        return f"{self.title} on {self.node}" if self.node else self.title
+        place = f" on {self.node}" * bool(self.node)
+        return self.title.removesuffix(place) + place
 
     def __str__(self) -> str:
         return f"{self.name}  {self.state:<8}  {self.title}" + f" ({self.notes})" * bool(self.notes)

@@ -194,7 +194,9 @@ def _on_cluster(
         other = _with_standby(rollout) if prediction.applies and prediction.objections else None
         if other and not judge(other).objections:
             rollout, prediction = other, judge(other)
-        if later or not prediction.objections:
+        if later and prediction.objections:
+            prediction = Prediction(("nothing yet, as that depends on the changes above",))
+        if not prediction.objections:
             rollout = rollout._replace(disruption=max(rollout.disruption, prediction.disruption))
             stopped = next(filter(None, _orderly_stops(rollout, facts)), "")
             title = procedure.deed or procedure.title

@@ -49,12 +49,16 @@ def document(jobs: Sequence[Job], first: int = 1) -> Lines:
         yield []
 
 
-def nothing_planned(planned: RepairPlan) -> str:
-    """For a cluster that has problems. Procedures that can wait are only planned on request."""
+def postponed(planned: RepairPlan) -> str:
+    """Returns the codes for --select, as procedures that can wait are only planned on request."""
     procedures = (procedure for node in planned.by_node.values() for procedure in node.procedures)
     later = (procedure for procedure in procedures if procedure.turn is Turn.LATER)
-    codes = ",".join(dict.fromkeys(s.code for procedure in later for s in procedure.cures))
-    if codes:
+    return ",".join(dict.fromkeys(s.code for procedure in later for s in procedure.cures))
+
+
+def nothing_planned(planned: RepairPlan) -> str:
+    """For a cluster that has problems."""
+    if codes := postponed(planned):
         return f"nothing is planned: follow the 'fix' lines above, or add --select {codes}"
     return "--fix-cluster has no repair for this: follow the 'fix' lines above"
 

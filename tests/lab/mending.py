@@ -88,7 +88,7 @@ def mended(cluster: Cluster, mend: Mend) -> None:
         assert again.states == [], again.ran
         if blocks:
             repaired = one.fingerprint()
-            cutting_off = one.hadoctor("undo", [*done.undo_codes][0])
+            cutting_off = one.hadoctor("undo", next(iter(done.undo_codes)))
             assert (cutting_off.code, changed(repaired)) == (5, []), cutting_off
             assert "stop the cluster there first" in cutting_off.out + cutting_off.err
             for service in ("pacemaker",) * cluster.plan.pacemaker + ("corosync",):
