@@ -198,6 +198,8 @@ def _files(layout: Layout, plan: Plan) -> dict[str, str]:
         CIB: _cib(layout, plan),
         AGENT: Path(__file__).with_name("replicated.sh").read_text(encoding="utf-8"),
         "/etc/hosts": _host_table(layout.hosts),
+        # With PAM, each login would start a session and a user's own systemd.
+        "/etc/ssh/sshd_config.d/no-pam.conf": "UsePAM no\n",
     }
     if layout.sbd:
         files["/etc/default/sbd"] = _SBD_SETTINGS

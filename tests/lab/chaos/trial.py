@@ -71,14 +71,18 @@ def _repair_and_undo(cluster: Cluster, drawn: Draw, broken: State) -> Verdict:
     harm = harm_of_repair(repaired, failover=drawn.allow == "failover")
     violations = [f"repair: {what}" for what in harm]
 
-    undone = observe(cluster, machine, "undo", *shared, before=repaired.after)
-    violations += [f"undo: {what}" for what in harm_of_undo(undone)]
-
     # No fault touches a fence device, so every node with quorum could fence before the repair.
-    announced = "cannot be fenced" in undone.said and "nothing was undone" not in undone.said
-    if broken.fencers and not announced:
-        violations += [f"at the end: {what}" for what in fencing_failure(cluster, undone.after)]
-    return Verdict(_claim_of_repair(repaired), _claim_of_undo(undone), violations)
+    must_fence, last, undo = bool(broken.fencers), repaired.after, "no undo"
+    repair = _claim_of_repair(repaired)
+    if repair not in ("refused", "saw nothing") or repaired.after != broken:
+        undone = observe(cluster, machine, "undo", *shared, before=repaired.after)
+        violations += [f"undo: {what}" for what in harm_of_undo(undone)]
+        last, undo = undone.after, _claim_of_undo(undone)
+        if "cannot be fenced" in undone.said and undo != "undo refused":
+            must_fence = False
+    if must_fence:
+        violations += [f"at the end: {what}" for what in fencing_failure(cluster, last)]
+    return Verdict(repair, undo, violations)
 
 
 def _claim_of_repair(repaired: Observed) -> str:
