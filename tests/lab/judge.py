@@ -111,7 +111,8 @@ def _read_status(name: str, status: ET.Element, sets: dict[str, set]) -> None:
             sets["fencers"].add(name)
     if status.find("summary/cluster_options[@maintenance-mode='true']") is not None:
         sets["intent"].add("maintenance mode")
-    for member in status.iterfind("nodes/node[@standby='true']"):
+    # Pacemaker also shows a node that has not yet joined as being on standby.
+    for member in status.iterfind("nodes/node[@standby='true'][@pending='false']"):
         sets["intent"].add(f"standby of n{member.get('id')}")
     for ticket in status.iterfind("tickets/ticket[@status='granted']"):
         sets["tickets"].add(f"the ticket {ticket.get('id')}")

@@ -43,6 +43,7 @@ with Sessions(survey(["n1"]).visits) as sessions:
     print(carry_out("raise the token", rollout, sessions, Accepted(), print, lambda: os._exit(9)))
 """
 """Ends just before the change is confirmed."""
+LOST = "hadoctor was interrupted, or its connection was lost"
 AGENT = "hadoctor-is-read[y]"
 
 
@@ -102,7 +103,7 @@ def test_kept_listed_and_undone(cluster):
 def test_rolled_back_when_hadoctor_is_killed(cluster):
     with waiting(cluster):
         cluster.desk.run("pkill", "-KILL", "-f", "close the ke[y]", check=True)
-        assert rolled_back(cluster) == "the connection to hadoctor was lost"
+        assert rolled_back(cluster) == LOST
 
 
 def test_the_timer_rolls_back_when_the_agent_is_killed(cluster):
@@ -115,7 +116,7 @@ def test_the_timer_rolls_back_when_the_agent_is_killed(cluster):
 def test_rolled_back_when_the_network_is_cut(cluster):
     with waiting(cluster):
         cluster.switch.cut("n99")
-        assert rolled_back(cluster) == "the connection to hadoctor was lost"
+        assert rolled_back(cluster) == LOST
 
 
 @only_with_all

@@ -43,16 +43,17 @@ class TestFull:
             check=True,
             timeout=60,
         )
+        start = ("--yes", "--allow", "failover", "--select", "RUN001")
         try:
-            tried = Fixed(one, "--yes", "--allow", "failover")
+            tried = Fixed(one, *start)
             assert (tried.states, tried.ran.code) == (["stuck"], 5), tried.ran
-            again = Fixed(one, "--yes", "--allow", "failover")
+            again = Fixed(one, *start)
             assert (again.planned & {"RUN001"}, again.states) == (set(), []), again.ran
             assert "RUN001" in again.by_hand
         finally:
             time.sleep(5)  # what daemons write right after a repair does not count as a change
             one.sh(f"rm -r {folder}; systemctl daemon-reload; systemctl reset-failed corosync")
-        done = Fixed(one, "--yes", "--allow", "failover")
+        done = Fixed(one, *start)
         assert done.states == ["kept"], done.ran
 
     def test_afterwards_it_is_sound(self, cluster: Cluster) -> None:
