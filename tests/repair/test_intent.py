@@ -203,6 +203,12 @@ def test_which_stops_are_orderly(lines, expected):
     assert of_finding(looked.report.causes[0].finding, looked.facts) == expected
 
 
+def test_the_failed_stop_of_a_masked_unit_is_orderly():
+    masked = Service("corosync", state="masked", active="failed")
+    assert of_stop(stopped([RING, STOP, FAILED], masked).facts) == ORDERLY
+    assert of_stop(stopped([RING, FAILED], masked).facts) == ""
+
+
 def test_a_stop_does_not_count_after_a_day_a_boot_or_a_failure():
     assert not of_stop(stopped([STOP], age=DAY + 60).facts)
     assert not of_stop(stopped([STOP], boot=NOW - 60).facts)

@@ -102,12 +102,13 @@ def of_stops(node: NodeSnapshot, events: Sequence[Event], boot: float) -> Iterat
     if not isinstance(stack, Stack) or any(
         unit.active in ("failed", "activating") or unit.gave_up or unit.unmet_condition
         for unit in units
-        if unit.name in STOPS
+        if unit.name in STOPS and not unit.masked
     ):
         return
     events = [event for event in events if event.time >= boot]
     for name, process in (("corosync", stack.corosync), ("pacemaker", stack.pacemaker)):
-        if process is None and (time := _stopped(name, events)):
+        masked = any(unit.name == name and unit.masked for unit in units)
+        if process is None and (time := _stopped(name, events, masked=masked)):
             users = [
                 event.values["user"]
                 for event in events
@@ -118,8 +119,9 @@ def of_stops(node: NodeSnapshot, events: Sequence[Event], boot: float) -> Iterat
             yield Origin(STOPS[name].key, time, exact=True, user=users[-1] if users else "")
 
 
-def _stopped(name: str, events: Sequence[Event]) -> float | None:
-    """The first stop since the daemon was last started, unless a failure came with it."""
+def _stopped(name: str, events: Sequence[Event], *, masked: bool) -> float | None:
+    """The first stop since the daemon was last started, unless a failure came with it. The stop of a
+    masked unit always fails, as systemd then signals all of its processes at once."""
     working, stopping = _SIGNS[name]
     stop, ordered, running, failed = None, False, name == "pacemaker", False
     for event in events:
@@ -134,4 +136,4 @@ def _stopped(name: str, events: Sequence[Event]) -> float | None:
             stop, ordered = stop or event.time, ordered or verb == "Stopping"
         elif (own and not verb) or (event.kind in _FORCED and stop is None):
             failed = True
-    return None if failed else stop
+    return None if failed and not (masked and ordered) else stop
