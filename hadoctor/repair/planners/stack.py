@@ -123,7 +123,8 @@ def _with_company(
     """A rollout can see what the procedure leaves to a human: whether the other nodes run."""
     members = tuple(sorted(site.peers)) if "corosync" in names else site.nodes
     start = rollout(site, Require(Need.MEMBERS, members), *actions)
-    return procedure._replace(rollouts=(start,) if start and site.peers else ())
+    deed = f"start {' and '.join(names)} on {site.own}"
+    return procedure._replace(rollouts=(start,) if start and site.peers else (), deed=deed)
 
 
 def _outdated(log: Log | Unknown) -> bool:
