@@ -9,12 +9,14 @@ from typing import NamedTuple
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
+from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node import drift
 from hadoctor.facts.node.files import Authkey, FileState
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.sockets import Sockets
 from hadoctor.inputs.corosync import subject
+from hadoctor.model.address import Literal, parse
 from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.differences import SHARED, differences
@@ -82,6 +84,28 @@ def conf_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:
         )
         for conf, names in groups.items()
     )
+
+
+def with_addresses(version: Version, hosts: Sequence[Host]) -> Version:
+    """Returns a version of corosync.conf with a defect if it gives a node an address that the host lacks,
+    and no cluster runs with it."""
+    conf = next(host.conf for host in hosts if host.name in version.nodes)
+    if version.defect or version.running or not isinstance(conf, Corosync):
+        return version
+    known = {host.name: host.facts.get(Interfaces) for host in hosts}
+    for node in conf.nodes:
+        interfaces = known.get(node.label)
+        for entry in node.addresses.values() if isinstance(interfaces, Interfaces) else ():
+            assert isinstance(interfaces, Interfaces)
+            address = parse(entry.text)
+            # An interface that is down, or has lost its address, is not the fault of the file.
+            if (
+                isinstance(address, Literal)
+                and interfaces.near(address)
+                and not interfaces.own(address)
+            ):
+                return version._replace(defect=f"{node.label} does not have the address {address}")
+    return version
 
 
 def key_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:

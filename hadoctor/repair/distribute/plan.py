@@ -10,7 +10,7 @@ from hadoctor.facts.node.proxmox import CONF as PROXMOX
 from hadoctor.facts.node.proxmox import Proxmox
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.repair.distribute.choice import Chosen, Undecided, Version, choose
-from hadoctor.repair.distribute.copies import Host, conf_versions, key_versions
+from hadoctor.repair.distribute.copies import Host, conf_versions, key_versions, with_addresses
 from hadoctor.repair.distribute.transfer import (
     Transfer,
     Unfit,
@@ -68,7 +68,8 @@ class Proposal(NamedTuple):
 def proposals(hosts: Sequence[Host], *, everywhere: bool = False) -> tuple[Proposal, ...]:
     """The key comes first, because corosync cannot test a configuration without it.
 
-    `everywhere`: also install on nodes with an old Python or corosync 2, as --fix-cluster does.
+    `everywhere`: also install on nodes with an old Python or corosync 2, and let the hosts' addresses
+    decide a tie, as --fix-cluster does.
     """
     inline = any(host.conf and host.conf.entry("totem.key") for host in hosts)
     found = (_proposal(file, hosts, everywhere) for file in ((_CONF,) if inline else (_KEY, _CONF)))
@@ -97,7 +98,12 @@ def _proposal(file: _File, hosts: Sequence[Host], everywhere: bool) -> Proposal 
     seen = {*missing, *(name for one in versions for name in one.nodes)}
     listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
     # corosync does not reveal its key, and the file may have changed since it was read.
-    choice = choose(versions, max((len(hosts), *listed)) - len(seen), proven=file is _CONF)
+    unseen = max((len(hosts), *listed)) - len(seen)
+    choice = choose(versions, unseen, proven=file is _CONF)
+    if isinstance(choice, Undecided) and file is _CONF and everywhere:
+        fit = tuple(with_addresses(version, hosts) for version in versions)
+        if isinstance(by_addresses := choose(fit, unseen, proven=True), Chosen):
+            versions, choice = fit, by_addresses
     proposal = Proposal(file.name, file.code, versions, missing, choice)
     known = {host.name: host for host in hosts if host.name in seen}
     if isinstance(choice, Undecided):

@@ -1,14 +1,18 @@
 """Which version is chosen, who gets it, and what is left to do."""
 
+import json
+
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from hadoctor.facts.interfaces import read as interfaces
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.repair.distribute.choice import Chosen, Undecided, Version, choose
 from hadoctor.repair.distribute.plan import proposals, unverified
 from hadoctor.repair.step import Disruption
 from hadoctor.repair.wanted import remaining
+from hadoctor.source import Source
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host
 
@@ -56,6 +60,26 @@ UNDECIDED = {
 @pytest.mark.parametrize(("texts", "runs", "expected"), CHOSEN.values(), ids=CHOSEN)
 def test_chosen(texts, runs, expected):
     assert moves(cluster(*texts, runs=runs)) == expected
+
+
+def with_address(number, text, address):
+    listed = [{"ifname": "eth0", "flags": ["UP"], "addr_info": []}]
+    listed[0]["addr_info"] += [{"family": "inet", "local": address, "prefixlen": 24}]
+    return host(
+        number, text, also=[interfaces(Source("ip-addr.json", json.dumps(listed).encode()))]
+    )
+
+
+@pytest.mark.parametrize(
+    ("address", "expected"),
+    [("192.0.2.2", ["n2"]), ("192.0.2.22", ["n1"]), ("192.0.2.9", []), ("198.51.100.2", [])],
+)
+def test_the_address_of_a_host_decides_a_tie(address, expected):
+    other = PAIR.replace(b"192.0.2.2", b"192.0.2.22")
+    hosts = [with_address(1, PAIR, "192.0.2.1"), with_address(2, other, address)]
+    (proposal,) = proposals(hosts, everywhere=True)
+    assert [transfer.node for transfer in proposal.transfers] == expected
+    assert moves(hosts) == ""
 
 
 @pytest.mark.parametrize(("texts", "runs", "why"), UNDECIDED.values(), ids=UNDECIDED)
