@@ -43,7 +43,7 @@ class Consent(NamedTuple):
         if cost > self.allowed and (self.yes or cost is Disruption.FAILOVER):
             missing.append(f"--allow {cost.word}")
         if job.intent and self.yes and not self._selects(job):
-            codes = ",".join(dict.fromkeys(symptom.code for symptom in job.cures))
+            codes = job.selection
             missing.append(f"--select {codes}" if codes else "a confirmation without --yes")
         intent = f"; this may be intentional: {job.intent}" * bool(job.intent)
         if missing:

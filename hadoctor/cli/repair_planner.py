@@ -28,7 +28,7 @@ from hadoctor.repair.distribute.transfer import Transfer
 from hadoctor.repair.elsewhere import plan_on
 from hadoctor.repair.failed_before import without_failed
 from hadoctor.repair.gate import Gate, opens_links, seen_from
-from hadoctor.repair.jobs import RepairPlan, repair_plan
+from hadoctor.repair.jobs import SELECTED_WITH, RepairPlan, repair_plan
 from hadoctor.repair.journal import Journal
 from hadoctor.repair.plan import Plan, plan
 from hadoctor.repair.sessions import reading, this_machine
@@ -171,9 +171,9 @@ class Planner:
         return codes
 
     def _wants(self, finding: Reported) -> bool:
-        """Without RES022, no stopped resource is started, not even a fence device."""
-        starts = finding.code == "FEN008" and finding.finding.fix and finding.finding.fix.edits
-        return finding.code in self._selected and (not starts or "RES022" in self._selected)
+        fix = finding.finding.fix
+        also = SELECTED_WITH.get(finding.code, finding.code) if fix and fix.edits else finding.code
+        return self._selected >= {finding.code, also}
 
     def _wait_until_idle(self, access: NodeAccess) -> None:
         polls = []

@@ -31,6 +31,8 @@ from hadoctor.rule import When
 
 _FOR_ALL = ("cibadmin", "corosync-cfgtool", "crm_attribute", "crm_resource", "stonith_admin")
 """Programs whose effect reaches the whole cluster."""
+SELECTED_WITH = {"FEN008": "RES022"}
+"""Without RES022, no stopped resource is started, not even a fence device."""
 _WARNING = "Do not follow these steps until the reason above is resolved."
 
 
@@ -56,6 +58,12 @@ class Job(NamedTuple):
     @property
     def preview(self) -> tuple[str, ...]:
         return self.work.preview if isinstance(self.work, Repair) else self.prediction.lines
+
+    @property
+    def selection(self) -> str:
+        """Returns the value of --select that plans this job."""
+        codes = [symptom.code for symptom in self.cures]
+        return ",".join(dict.fromkeys((*codes, *filter(None, map(SELECTED_WITH.get, codes)))))
 
     @property
     def stops_cluster(self) -> bool:

@@ -32,3 +32,8 @@ def test_no_level_and_no_other_code_ends_a_recent_one(select: tuple[str, ...]) -
 def test_its_own_code_ends_it_within_the_level() -> None:
     assert refusal(RECENT, Disruption.RESTART, "SEC003,PCM005") == ""
     assert "needs --allow restart" in refusal(RECENT, Disruption.NONE, "PCM005")
+
+
+def test_the_advice_for_a_stopped_fence_device_names_both_codes() -> None:
+    device = RECENT._replace(cures=(Symptom("FEN008", "it is stopped"),))
+    assert "needs --select FEN008,RES022;" in refusal(device, Disruption.RESTART)
