@@ -55,8 +55,8 @@ def test_inputs_continue_where_the_backups_end(store):
     store("pe-input-1.bz2", version(5, 82), 103)
     store("cib.xml", version(6, 83), 200)
     assert [
-        (one.time - T, one.text, *one.details)
-        for one in cib.changes(cib.versions(Machine(), 0), None)
+        (change.time - T, change.text, *change.details)
+        for change in cib.changes(cib.versions(Machine(), 0), None)
     ] == [
         (2, "the CIB was changed by alice", "'db': port changes from '80' to '81'"),
         (5, "the CIB was changed, last by alice", "'db': port changes from '81' to '82'"),

@@ -121,12 +121,16 @@ def _command(one: Event, uses: Uses) -> Change | None:
 
 
 def _units(every: Sequence[Event], uses: Uses) -> Iterator[Change]:
-    said = [(one.time, one.values["verb"], unit_of(one)) for one in every if one.kind == "unit"]
+    said = [
+        (event.time, event.values["verb"], unit_of(event))
+        for event in every
+        if event.kind == "unit"
+    ]
     if not any(name == "corosync" for _, _, name in said):
         said += [
             (one.time, _FROM_LOG[one.kind], "corosync") for one in every if one.kind in _FROM_LOG
         ]
-    revived = [(one.time, unit_of(one)) for one in every if one.kind == "unit-revived"]
+    revived = [(event.time, unit_of(event)) for event in every if event.kind == "unit-revived"]
     of_corosync = [time for time, _, name in said if name == "corosync"]
     for name, group in groupby(sorted(said, key=lambda one: (one[2], one[0])), lambda one: one[2]):
         area, about = topic(name), (thing.unit(f"{name}.service"), *uses.of_unit(name))

@@ -53,7 +53,7 @@ def changes(
     unread = {name: one for name, one in sources.items() if isinstance(one, Unknown)}
     found = list(logged.changes(events, uses))
     found += (one for some in sources.values() if not isinstance(some, Unknown) for one in some)
-    found = [one for one in _with_boot(found, boot, events) if one.time >= since]
+    found = [change for change in _with_boot(found, boot, events) if change.time >= since]
     hidden = Masks([stored]).line
     found.sort(key=lambda one: one.time)
     relevant = [one for one in found if one.topic is not Topic.OTHER or one.of_resources]

@@ -111,7 +111,7 @@ def _line(commands: list[Command]) -> Command:
 
 
 def _preparation(files: list[Install], required: list[Require]) -> str:
-    reasons = [STOPS_IF[one.need] for one in required]
+    reasons = [STOPS_IF[condition.need] for condition in required]
     if any(isinstance(one.content, Edited) and one.nodes[1:] for one in files):
         reasons.append("the nodes have different files")
     text = f"Prepare the new {'files' if files[1:] else 'file'}"

@@ -225,7 +225,7 @@ class Writer(NamedTuple):
             yield sh("pcs cluster stop {}", nodes)
         else:
             # Pacemaker must have left all nodes before any of them loses quorum.
-            for some in [[one] for one in units] if nodes[1:] else [units]:
+            for some in [[unit] for unit in units] if nodes[1:] else [units]:
                 yield self._on(nodes, sh("systemctl stop -- {}", some))
         for one in action.actions:
             yield from self._of(one)

@@ -50,7 +50,7 @@ def runs(sessions: Sessions) -> list[Run]:
             stored[name] = load(dict[str, bytes], sessions.ask(name, "records"), "the records")
     return [
         run._replace(doubt=run.doubt or f"the records on {silent[0]} cannot be read")
-        if (silent := [one for one in sessions.reached(run.rollout.nodes) if one not in stored])
+        if (silent := [node for node in sessions.reached(run.rollout.nodes) if node not in stored])
         else run
         for run in agreed(stored)
     ]
@@ -122,7 +122,7 @@ def _unfinished(sessions: Sessions) -> Iterator[str]:
 
 def _hindrance(run: Run, sessions: Sessions) -> str:
     """A node that is missing may have the latest record."""
-    missing = [one for one in run.rollout.nodes if not sessions.reached([one])]
+    missing = [node for node in run.rollout.nodes if not sessions.reached([node])]
     if run.doubt or not missing:
         return run.doubt
     return "; ".join((f"{listed(missing)} cannot be reached", *_left(run)))
