@@ -252,7 +252,7 @@ class Simulation:
                         + next((f": {why}" for why in whys), "")
                     )
                 elif why := stays_down(before.pacemaker.resources[resource]):
-                    text = f"{resource} does not come back on {name} by itself: {why}"
+                    text = f"{resource} does not come back on {name} automatically: {why}"
                     self._lines.append(text)
                     self._losses.add(Loss(LossKind.REPLICA, resource, text))
                     score = score_attribute(resource)

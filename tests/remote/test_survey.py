@@ -155,6 +155,8 @@ import sys
 import threading
 def watch(event, arguments):
     remote = event == "import" and arguments[0].startswith("hadoctor.remote")
+    # A repair of this node uses the agent too, as a child process.
+    remote = remote and "--fix" not in sys.argv
     sends = event == "subprocess.Popen" and arguments[0].endswith(("ssh", "ping"))
     if remote or sends or event in ("socket.connect", "socket.sendto"):
         print("CONNECTS", file=sys.stderr)

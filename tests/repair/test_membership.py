@@ -71,7 +71,7 @@ def test_packets_that_arrive_need_no_test_of_the_network() -> None:
     (procedure,) = [one for one in found.procedures if COMPARE in one.lines]
     assert [cure.code for cure in procedure.cures] == ["RUN010"]
     assert len(procedure.lines) == 4
-    assert procedure.lines[-1].endswith("hadoctor diagnose --all --fix")
+    assert procedure.lines[-1].endswith("hadoctor diagnose --fix-cluster")
 
 
 @pytest.mark.parametrize(
