@@ -28,11 +28,10 @@ BLOCK = """nft 'add table inet filter
     add chain inet filter input { type filter hook input priority 0; policy drop; }
     add rule inet filter input iif lo accept'"""
 KILLED_DURING_REPAIR = """{} diagnose --fix --yes --select FW001 &
-    until nft list ruleset | grep -q hadoctor; do sleep 0.02; done; kill -KILL $!"""
-TIMER_EXPIRES = r"""set -e; cd /; timer=$(pgrep -f 'repair[.]unattended')
-    env -i $(xargs -0 < /proc/$timer/environ) $(xargs -0 < /proc/$timer/cmdline | sed 's/ 120 / 0 /')
-    kill $timer"""
-"""Runs the timer's own command without its two minutes of waiting."""
+    until nft list ruleset | grep -q hadoctor; do sleep 0.02; done
+    kill -STOP $!; pkill -KILL -f 'hadoctor-is-read[y]'; kill -KILL $!
+    while pgrep -f 'timer[.]py'; do sleep 0.2; done"""
+"""The agent is killed too, so that only the timer can roll the repair back."""
 
 
 # tests/packages installs the .deb too. The zip is the harder case, as the timer must run from it.
@@ -70,9 +69,8 @@ def test_from_installation_to_removal(form, lab, dist):
         node.sh(BLOCK, check=True)
         blocking = rules()
         node.sh(KILLED_DURING_REPAIR.format(program), timeout=60, check=True)
-        assert rules() != blocking
-        node.sh(TIMER_EXPIRES, timeout=60, check=True)
         assert rules() == blocking
+        assert "hadoctor ended unexpectedly" in hadoctor("undo --list")
 
         node.sh(f"{remove} && rm /run/h.{form}", timeout=60, check=True)
         assert {path for path in written(node) if "/dpkg" not in path} == set()
