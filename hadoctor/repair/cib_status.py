@@ -5,6 +5,8 @@ from __future__ import annotations
 import xml.etree.ElementTree as ET
 from collections.abc import Callable, Collection
 
+from hadoctor.model.pacemaker.values import boolean
+
 STANDBY, MAINTENANCE = "standby", "maintenance-mode"
 PROPERTIES = "configuration/crm_config/cluster_property_set/nvpair"
 _TRANSIENT = "transient_attributes/instance_attributes"
@@ -62,6 +64,11 @@ def without_tickets(cib: bytes) -> bytes:
     for section in root.iterfind("status/tickets"):
         section.clear()
     return ET.tostring(root)
+
+
+def in_maintenance(cib: bytes) -> bool:
+    pairs = ET.fromstring(cib).iterfind(f"{PROPERTIES}[@name='{MAINTENANCE}']")
+    return any(boolean(pair.get("value", "")) for pair in pairs)
 
 
 def without_maintenance(cib: bytes) -> bytes:

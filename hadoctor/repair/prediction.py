@@ -203,7 +203,9 @@ class Simulation:
     def _settled(self, state: Resources, *event: str) -> Resources:
         transition = settle(self._scheduler, state.cib, *event)
         self._objections += (f"the scheduler would fence '{n}'" for n in sorted(transition.fenced))
-        return state._replace(cluster=transition.state, cib=transition.cib)
+        # The scheduler's output does not have the cluster's options.
+        cluster = transition.state._replace(maintenance=cib_status.in_maintenance(state.cib))
+        return state._replace(cluster=cluster, cib=transition.cib)
 
     def _step(self, when: str, changed: Resources, *event: str) -> None:
         before, self._now = self._state(), self._settled(changed, *event)
