@@ -44,7 +44,7 @@ _FAILED: dict[Status | State, str] = {
     State.STUCK: "FAILED, and rollback failed too",
 }
 _OPEN = "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
-_STAYS = (LossKind.MOVE, LossKind.REPLICA)
+_STAYS = (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED)
 """A rollback would not make up for these, but only disrupt the services again."""
 
 

@@ -45,6 +45,8 @@ class LossKind(Enum):
     REPLICA = auto()
     """An instance can no longer be promoted."""
     MOVE = auto()
+    UNCHECKED = auto()
+    """Pacemaker answered before the change, but its CIB could not be read."""
 
 
 class Loss(NamedTuple):
@@ -128,6 +130,9 @@ def losses(before: Health, after: Health) -> Iterator[Loss]:
         yield from resource_losses(before.resources, after.resources)
     elif isinstance(before.resources, Resources):
         yield Loss(LossKind.MEMBER, "", "Pacemaker does not answer")
+    elif isinstance(before.resources, Unknown):
+        why = f"the resources cannot be compared with before: {before.resources.why}"
+        yield Loss(LossKind.UNCHECKED, "", why)
 
 
 def node_losses(
@@ -144,6 +149,8 @@ def node_losses(
             yield Loss(LossKind.MEMBER, name, text)
         elif old.quorate and not new.quorate:
             yield Loss(LossKind.MEMBER, name, f"{name} has no quorum")
+        elif old.links and not new.links and new.members == old.members:
+            yield Loss(LossKind.LINK, name, f"the links of {name} cannot be read")
         else:
             down = {key[1] for key, up in new.links.items() if not up and old.links.get(key)}
             for link in sorted(down):

@@ -17,6 +17,8 @@ from hadoctor.repair.wait import Tell, wait
 
 RECOVERY = 20.0
 """Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""
+_FINAL = (LossKind.MOVE, LossKind.UNCHECKED)
+"""No wait makes up for these."""
 _REACTING = "the cluster is still reacting"
 
 
@@ -39,7 +41,7 @@ class Baseline:
             worse[:] = [loss for loss in lost if not accepted.covers(loss)]
             busy = status.in_transition
             reacting = "the cluster is busy" * (busy and bool(accepted.disruption))
-            return next((loss.text for loss in worse if loss.kind is not LossKind.MOVE), reacting)
+            return next((loss.text for loss in worse if loss.kind not in _FINAL), reacting)
 
         def progressing() -> bool:
             catching_up = {loss.kind for loss in worse} - {LossKind.MOVE} == {LossKind.REPLICA}

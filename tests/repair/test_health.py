@@ -51,6 +51,7 @@ def with_node(**changes: object) -> Health:
         (with_node(quorate=False), {LossKind.MEMBER}),
         (with_node(daemons=frozenset({"corosync"})), {LossKind.MEMBER}),
         (with_node(links={(2, 0): True, (2, 1): False}), {LossKind.LINK}),
+        (with_node(links={}), {LossKind.LINK}),
     ],
 )
 def test_each_way_to_be_worse(after: Health, kinds: set[LossKind]) -> None:
@@ -79,3 +80,8 @@ def test_a_failover_covers_any_move_but_only_the_outages_that_were_shown() -> No
     shown = Accepted(Disruption.FAILOVER, frozenset({outage}))
     assert shown.covers(outage)
     assert not shown.covers(outage._replace(subject="db"))
+
+
+def test_resources_that_could_not_be_read_before_are_not_as_before() -> None:
+    before = running()._replace(resources=Unknown("cibadmin timed out"))
+    assert [loss.kind for loss in losses(before, running())] == [LossKind.UNCHECKED]
