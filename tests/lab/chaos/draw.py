@@ -117,6 +117,9 @@ def draw(seed: int) -> Draw:
         attribute=chance(30),
     )
     faults = _faults(dice, layout, 2 if chance(35) else 1)
+    if faults[1:] and faults[-1].name == "all-stopped":
+        # Pacemaker does not stop on a node that the first fault has separated: it waits for a fencing.
+        faults = faults[-1:] if faults[0].name.startswith(("starts-", "address-")) else faults
     names = {fault.name for fault in faults}
     if "short-msgwait" in names:
         layout = layout._replace(sbd=SHORT_MSGWAIT)
