@@ -180,25 +180,24 @@ class _Session(Console):
         sys.exit(Exit.INPUT if refusals else Exit.FINDINGS if down else Exit.CLEAN)
 
     def _drilled(self, plan: Plan) -> Outcome:
+        from hadoctor.remote.connection import LostError
+        from hadoctor.remote.route import Route
         from hadoctor.repair.disk import RefusedError
         from hadoctor.repair.drill.run import drill as carry_out
-        from hadoctor.repair.journal import Journal, State
-        from hadoctor.repair.undo import recover
+        from hadoctor.repair.journal import State
+        from hadoctor.repair.sessions import NodeSession
 
-        journal = Journal()
-        with contextlib.ExitStack() as held:
-            try:
-                held.enter_context(journal.lock())
-                left = recover(journal)
-            except RefusedError as error:
-                fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
-            for entry in left:
-                undone = entry.state is State.UNDONE
-                done = "rolled back" if undone else "rollback failed"
+        try:
+            session = NodeSession(Route())
+        except (RefusedError, LostError) as error:
+            fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
+        with session:
+            for entry in session.recovered:
+                done = "rolled back" if entry.state is State.UNDONE else "rollback failed"
                 self._say(f"interrupted earlier, {done}: {entry.title}")
-            if left:
+            if session.recovered:
                 fail("nothing was changed: try again when the cluster has settled", Exit.INPUT)
-            return carry_out(self.world, journal, plan, self._say)
+            return carry_out(self.world, session, plan, self._say)
 
     def _told(self, plan: Plan, outcome: Outcome) -> None:
         from hadoctor.report.drill import outcome_lines, outcome_object

@@ -21,7 +21,7 @@ from hadoctor.probe.process_list import ProcessList
 from hadoctor.probe.procfs import details
 from hadoctor.remote.agent import questions as probes
 from hadoctor.repair import disk
-from hadoctor.repair.apply import Applied, apply
+from hadoctor.repair.apply import apply
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute.install import Order, Origin, fetched, installation
 from hadoctor.repair.journal import Entry, Journal, State, Unreadable
@@ -72,14 +72,14 @@ class Node:
             for one in listed(self.journal)
         ]
 
-    def begin(self, sent: Any, timer: bytes | None = None) -> Result:
-        """`timer`: the program of the dead man's timer, for a repair that can cut the connection."""
+    def begin(self, sent: Any, *timer: Any) -> Result:
+        """`timer`: the program and seconds of the dead man's timer, as for `apply`."""
         repair: Repair = load(Repair, sent, "the repair")
         try:
             steps = tuple(map(unmasked, repair.steps))
         except RefusedError as error:
             return Result(Status.UNCHANGED, str(error))
-        return self.run(repair._replace(steps=steps), timer)
+        return self.run(repair._replace(steps=steps), *timer)
 
     def install(self, ordered: Any, data: bytes | None) -> Result:
         """Installs the file of another node. `data` is None for a key, which this node fetches itself."""
@@ -93,11 +93,11 @@ class Node:
         except RefusedError as error:
             return Result(Status.UNCHANGED, str(error))
 
-    def run(self, repair: Repair, timer: bytes | None = None) -> Result:
+    def run(self, repair: Repair, *timer: Any) -> Result:
         """WAITING if all steps are done."""
         if self._held is None or self._waiting:
             return Result(Status.UNCHANGED, "the node is not ready for a repair")
-        threading.Thread(target=self._work, args=(repair, timer), daemon=True).start()
+        threading.Thread(target=self._work, args=(repair, *timer), daemon=True).start()
         return self._next()
 
     def decide(self, objection: str | None) -> Result:
@@ -141,11 +141,11 @@ class Node:
         self._waiting = result.status is Status.WAITING
         return result
 
-    def _work(self, repair: Repair, timer: bytes | None) -> None:
+    def _work(self, repair: Repair, *timer: Any) -> None:
         with self._busy:
             try:
-                applied = apply(self.journal, repair, self._verdict, watched=True, timer=timer)
-                result = self._applied(applied)
+                entry, why = apply(self.journal, repair, self._verdict, *timer)
+                result = self._result(entry) if entry else Result(Status.UNCHANGED, why)
             except Exception as error:  # a bug; `apply` has tried to roll back
                 result = Result(Status.STUCK, _masked(f"{type(error).__name__}: {error}"))
         self._results.put(result)
@@ -157,11 +157,6 @@ class Node:
             # Not an objection: the repair has not failed, and may be tried again.
             raise StoppedError("hadoctor was interrupted, or its connection was lost")
         return objection
-
-    def _applied(self, applied: Applied) -> Result:
-        if applied.entry is None:
-            return Result(Status.UNCHANGED, applied.why)
-        return self._result(applied.entry)
 
     def _result(self, entry: Entry) -> Result:
         backups = (

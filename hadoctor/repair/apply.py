@@ -19,7 +19,6 @@ CONFIRMED_WITHIN = 120
 class Applied(NamedTuple):
     """The result. `entry` is None if nothing was started."""
 
-    repair: Repair
     entry: Entry | None
     why: str = ""
     """Why it was not kept."""
@@ -33,40 +32,33 @@ def apply(
     journal: Journal,
     repair: Repair,
     verify: Callable[[], str],
-    confirm: Callable[[], bool] | None = None,
+    timer: bytes = b"",
     within: int = CONFIRMED_WITHIN,
-    *,
-    watched: bool = False,
-    timer: bytes | None = None,
 ) -> Applied:
-    """`verify` returns why the repair has not helped, or nothing. If the repair could have cut the
-    connection, `confirm` asks the operator whether it still works; None if nobody can be asked.
-    `within`: seconds after which the timer rolls such a repair back; `watched`: also as soon as
-    this process ends. `timer`: its program, where hadoctor is not installed."""
+    """`verify` returns why the repair has not helped, or nothing. A repair that could cut the
+    connection needs `timer`, the program that rolls it back after `within` seconds, or as soon as this
+    process ends."""
     try:
         entry = journal.begin(repair)
     except RefusedError as error:
-        return Applied(repair, None, str(error))
+        return Applied(None, str(error))
     deadman = Timer(entry.identity, journal, timer)
     with DeferSignals() as ends:
         try:
             try:
                 if repair.cuts_off:
-                    deadman.start(within, watched=watched)
+                    deadman.start(within)
                 entry = _steps(journal, repair, entry, ends)
                 why = verify()
                 failed = bool(why)
-                if not why and repair.cuts_off and confirm is not None and not confirm():
-                    why = "nobody confirmed it"
                 with ends.shield():
                     entry = journal.get(entry.identity) or entry
                     if not why and entry.state is State.APPLIED:
-                        return Applied(repair, journal.save(entry._replace(state=State.KEPT)))
+                        return Applied(journal.save(entry._replace(state=State.KEPT)))
             except (RefusedError, StoppedError) as error:
                 why, failed = str(error), isinstance(error, RefusedError)
             with ends.shield(check=False):
-                undone = _undone(journal, entry.identity, why, failed=failed)
-                return Applied(repair, undone, why)
+                return Applied(_undone(journal, entry.identity, why, failed=failed), why)
         except BaseException as error:
             with ends.shield(check=False):
                 _undone(journal, entry.identity, f"{type(error).__name__}: {error}")

@@ -10,14 +10,16 @@ the state that a step expects. If nothing can be done, the function yields nothi
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterator
-from typing import NamedTuple
+from typing import NamedTuple, get_type_hints
 
+from hadoctor.facts import Unknown
 from hadoctor.finding import Reported
 from hadoctor.probe.world import World
 from hadoctor.repair.procedure import Procedure, conditional
 from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.step import Disruption, Repair, Step, Symptom
+from hadoctor.repair.step import Disruption, MakeFolder, Repair, Step, Symptom, WriteFile
 from hadoctor.rule import fact_kinds
 from hadoctor.target import Targets
 
@@ -78,6 +80,14 @@ class Context(NamedTuple):
             rollouts=tuple(one.rollout for one in scripts if one.rollout),
         )
 
+    def exists(self, path: str) -> bool:
+        return not isinstance(self.world.stat(path), Unknown)
+
+    def new_file(self, path: str, text: bytes) -> tuple[Step, ...]:
+        """Returns the steps that create a file, and its folder if that is missing."""
+        folder, write = os.path.dirname(path), WriteFile(path, None, text)
+        return (write,) if self.exists(folder) else (MakeFolder(folder), write)
+
     def by_data(self) -> Iterator[tuple[object, tuple[Reported, ...]]]:
         """The findings to repair, grouped by their data."""
         groups: dict[object, list[Reported]] = {}
@@ -107,7 +117,7 @@ class Maker(NamedTuple):
 
 def repairs(*codes: str, upgrade: bool = False) -> Callable[[Callable[..., Repairs]], Maker]:
     def maker(make: Callable[..., Repairs]) -> Maker:
-        asked = {name: kind for name, kind in make.__annotations__.items() if name != "context"}
+        asked = {name: kind for name, kind in get_type_hints(make).items() if name != "context"}
         needs, optional = fact_kinds(asked)
         return Maker(codes, make, needs, optional, upgrade)
 

@@ -20,6 +20,7 @@ from hadoctor.repair import cib_status
 from hadoctor.repair.membership import file_version, has_two_node
 from hadoctor.repair.procedures.site import TIED
 from hadoctor.repair.rollout.actions import (
+    CONF,
     Action,
     Copied,
     Edited,
@@ -37,7 +38,6 @@ from hadoctor.repair.rollout.actions import (
 )
 from hadoctor.repair.rollout.allowed import COROSYNC, DEVICE, PACEMAKER
 from hadoctor.repair.rollout.tasks import Task, every
-from hadoctor.repair.shared_files import CONF
 from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess, trouble
 
 

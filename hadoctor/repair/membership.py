@@ -22,8 +22,8 @@ from hadoctor.probe.world import World
 from hadoctor.repair.distribute.copies import rejection
 from hadoctor.repair.health import node_health
 from hadoctor.repair.procedures.conf_text import model_of
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.rollout.allowed import COROSYNC, DEVICE, TEXTS
-from hadoctor.repair.shared_files import CONF
 from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 
 TWO_NODE = "2Node"

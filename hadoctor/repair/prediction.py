@@ -63,7 +63,7 @@ _FAILS_PROBE = "ocf:pacemaker:attribute"
 _SCORES_IN_PROBE = ("drbd", "galera", "mysql", "pgsql", "redis", "SAPHana", "Stateful")
 """The beginnings of the names of agents that are known to set their promotion score in a probe."""
 _TEMPORARY = (LossKind.PAUSE, LossKind.INSTANCE, LossKind.REPLICA)
-"""These are the meaning of a standby, and no news."""
+"""Every standby causes these, so the plan does not list them."""
 
 
 class Prediction(NamedTuple):

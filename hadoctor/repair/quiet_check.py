@@ -2,7 +2,8 @@
 
 from hadoctor.facts import Unknown
 from hadoctor.probe.world import Ran, World
-from hadoctor.repair.procedures.new_conf import PATH, tested
+from hadoctor.repair.procedures.new_conf import tested
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.target import Target
 
 _OFF = "to_logfile: no\nto_syslog: no\n"
@@ -14,7 +15,7 @@ _NOT_STARTED = (126, 127)
 """Exit codes of the shell."""
 
 
-def command(corosync: Target, path: str = PATH) -> tuple[str, ...]:
+def command(corosync: Target, path: str = CONF) -> tuple[str, ...]:
     return "sh", "-c", _APPEND, path, QUIET, *tested("/dev/stdin", corosync)
 
 

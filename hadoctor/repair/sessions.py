@@ -15,6 +15,7 @@ from hadoctor.remote.connection import AgentError, Connection, LostError, connec
 from hadoctor.remote.failure import last_line
 from hadoctor.remote.route import Route
 from hadoctor.remote.world import SLACK, Remote
+from hadoctor.repair.apply import CONFIRMED_WITHIN
 from hadoctor.repair.deadman import UNATTENDED
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute.transfer import Transfer
@@ -60,15 +61,16 @@ class NodeSession:
     def __exit__(self, *_: object) -> None:
         self.connection.close()
 
-    def begin(self, work: Repair | Transfer) -> Result:
-        """Runs the steps. WAITING: the node rolls them back unless `decide` confirms them."""
+    def begin(self, work: Repair | Transfer, within: int = CONFIRMED_WITHIN) -> Result:
+        """Runs the steps. WAITING: the node rolls them back unless `decide` confirms them; those that can
+        cut the connection also after `within` seconds."""
         if isinstance(work, Transfer):
             return self._result("install", work.order, work.new, limit=STEP)
         # Each command may run once, and its undo twice.
         limits = (step.limit if isinstance(step, Run) else 0 for step in work.steps)
         self._limit = STEP + sum(3 * (STEP + limit) for limit in limits)
-        timer = program.script(UNATTENDED) if work.cuts_off else None
-        return self._result("begin", work, timer, limit=self._limit)
+        timer = program.script(UNATTENDED) if work.cuts_off else b""
+        return self._result("begin", work, timer, within, limit=self._limit)
 
     def decide(self, objection: str | None) -> Result:
         """Keeps the waiting repair, or rolls it back if there is an objection or an interruption (None)."""

@@ -9,10 +9,10 @@ from hadoctor.facts import Facts
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import SAME_FILE
 from hadoctor.repair.procedure import Procedure
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Repair, Run, Step, WriteFile
 from hadoctor.repair.written_out import written_out
 
-CONF = "/etc/corosync/corosync.conf"
 KEYS = ("/etc/corosync/authkey", "/etc/pacemaker/authkey")
 PROXMOX = "/etc/pve/"
 """The file system that Proxmox VE shares between its nodes."""

@@ -1,6 +1,5 @@
-"""`python -m hadoctor.repair.unattended ID SECONDS BASE [watched]`: run by the dead man's timer.
-Rolls a repair back if nobody has confirmed it in time; `watched`: also as soon as standard input
-closes, which happens when the repairing process ends."""
+"""The program of the dead man's timer. It rolls a repair back if nobody has confirmed it in time;
+`watched`: also as soon as standard input closes, which happens when the repairing process ends."""
 
 from __future__ import annotations
 
@@ -45,7 +44,3 @@ def main(identity: str, seconds: str, base: str, *watched: str) -> None:
             if undo_or_stuck(journal, entry, why).state is not State.STUCK:
                 return
             time.sleep(BETWEEN)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:5])

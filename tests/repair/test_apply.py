@@ -12,7 +12,9 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.remote.program import script
 from hadoctor.repair.apply import apply
+from hadoctor.repair.deadman import UNATTENDED
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.journal import Journal, State
 from hadoctor.repair.step import Access, Repair, Run, SetAccess, WriteFile
@@ -23,6 +25,8 @@ from .conftest import CONF, GROUP, USER
 from .tree import Seen, seen
 
 MOMENTS = rounds(60, with_all=200)
+
+TIMER = script(UNATTENDED)
 
 
 def fine() -> str:
@@ -308,19 +312,14 @@ def test_the_timer_takes_back_what_nobody_confirms(
 ) -> None:
     before = seen(files)
 
-    def work() -> None:
-        def confirm() -> bool:
-            os.kill(os.getpid(), signal.SIGKILL)
-            return True
+    def hang() -> str:
+        deadline = time.monotonic() + 20
+        while journal.entries()[-1].state is not State.UNDONE and time.monotonic() < deadline:
+            time.sleep(0.1)
+        return ""
 
-        apply(journal, repair._replace(cuts_off=True), fine, confirm, within=1)
-
-    os.waitpid(_child(work), 0)
-    assert seen(files) != before
-    deadline = time.monotonic() + 20
-    while journal.entries()[-1].state is not State.UNDONE and time.monotonic() < deadline:
-        time.sleep(0.1)
-    assert journal.entries()[-1].state is State.UNDONE
+    done = apply(journal, repair._replace(cuts_off=True), hang, TIMER, 1)
+    assert (done.entry.state, done.entry.why) == (State.UNDONE, "nobody confirmed it in time")
     assert seen(files) == before
 
 
@@ -330,11 +329,11 @@ def test_a_watched_repair_does_not_outlive_its_process(
     before = seen(files)
 
     def work() -> None:
-        def confirm() -> bool:
+        def die() -> str:
             os.kill(os.getpid(), signal.SIGKILL)
-            return True
+            return ""
 
-        apply(journal, repair._replace(cuts_off=True), fine, confirm, within=3600, watched=True)
+        apply(journal, repair._replace(cuts_off=True), die, TIMER, 3600)
 
     os.waitpid(_child(work), 0)
     deadline = time.monotonic() + 20
@@ -346,7 +345,7 @@ def test_a_watched_repair_does_not_outlive_its_process(
 
 
 def test_what_is_confirmed_stays(journal: Journal, files: Path, repair: Repair) -> None:
-    done = apply(journal, repair._replace(cuts_off=True), fine, lambda: True, within=1)
+    done = apply(journal, repair._replace(cuts_off=True), fine, TIMER, 1)
     after = seen(files)
     time.sleep(1.5)
     assert done.kept
@@ -355,7 +354,7 @@ def test_what_is_confirmed_stays(journal: Journal, files: Path, repair: Repair) 
 
 def test_no_answer_takes_it_back(journal: Journal, files: Path, repair: Repair) -> None:
     before = seen(files)
-    done = apply(journal, repair._replace(cuts_off=True), fine, lambda: False, within=60)
+    done = apply(journal, repair._replace(cuts_off=True), lambda: "nobody confirmed it", TIMER)
     assert not done.kept
     assert "confirmed" in done.why
     assert seen(files) == before

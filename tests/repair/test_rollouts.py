@@ -15,7 +15,7 @@ from hadoctor.model.pacemaker.sbd import read
 from hadoctor.model.reload import Needs
 from hadoctor.repair.planners.sbd import DROP_IN
 from hadoctor.repair.procedures.actions import in_effect
-from hadoctor.repair.procedures.new_conf import PATH, Change
+from hadoctor.repair.procedures.new_conf import Change
 from hadoctor.repair.procedures.sbd import in_stored_cib
 from hadoctor.repair.procedures.sbd_timeouts import levelled
 from hadoctor.repair.procedures.script import script
@@ -101,7 +101,7 @@ def test_steps_show_the_difference_without_secrets() -> None:
     told = steps(rollout)
     assert [one.text for one in told[1:4]] == [
         "stop pacemaker and corosync on all nodes",
-        f"change {PATH} on all nodes",
+        "change /etc/corosync/corosync.conf on all nodes",
         "start corosync and pacemaker on all nodes",
     ]
     assert "+totem {" in told[2].difference

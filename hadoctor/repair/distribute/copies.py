@@ -21,7 +21,7 @@ from hadoctor.model.clusters import Cluster
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.differences import SHARED, differences
 from hadoctor.repair.distribute.choice import Version
-from hadoctor.repair.shared_files import CONF
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Target
 from hadoctor.util.masking import KEY_MIN

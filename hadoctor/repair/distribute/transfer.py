@@ -15,7 +15,7 @@ from hadoctor.repair.distribute.copies import Host, rejection
 from hadoctor.repair.distribute.install import Content, Order, Origin
 from hadoctor.repair.procedures.conf_text import reads_it
 from hadoctor.repair.procedures.new_conf import tested
-from hadoctor.repair.shared_files import CONF
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import FILE, Disruption
 from hadoctor.util.masking import KEY_MIN, Masks
 

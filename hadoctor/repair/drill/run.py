@@ -15,7 +15,6 @@ from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.query import ask
 from hadoctor.probe.world import World
 from hadoctor.repair import cib_status
-from hadoctor.repair.apply import Applied, apply
 from hadoctor.repair.drill import guard
 from hadoctor.repair.drill.floating import Floating, holders
 from hadoctor.repair.drill.outcome import Gap, Leg, Outcome, Trip
@@ -25,11 +24,10 @@ from hadoctor.repair.drill.settle import Settled, UnsettledError, settle
 from hadoctor.repair.drill.standby import online, standby
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
-from hadoctor.repair.journal import Journal, State
-from hadoctor.repair.sessions import this_machine
+from hadoctor.repair.result import Result, Status
+from hadoctor.repair.sessions import NodeSession, this_machine
 from hadoctor.repair.signals import DeferSignals, StoppedError
 from hadoctor.repair.status import pacemaker_status
-from hadoctor.repair.undo import undo
 from hadoctor.scheduler.moves import down, moves, stopped
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.target import Targets
@@ -79,14 +77,13 @@ def replica_risks(plan: Plan) -> tuple[list[str], list[str]]:
     return list(prediction.objections), sorted(loss.text for loss in stay_down)
 
 
-def drill(world: World, journal: Journal, plan: Plan, say: Say) -> Outcome:
-    """The caller holds the journal's lock. Whatever happens, the node is back online at the end, or
-    `stuck` says why not."""
+def drill(world: World, session: NodeSession, plan: Plan, say: Say) -> Outcome:
+    """Whatever happens, the node is back online at the end, or `stuck` says why not."""
     before = _before(world, plan)
     if isinstance(before, str):
         return Outcome(plan.node, refused=before)
     with DeferSignals() as ends, contextlib.ExitStack() as stack:
-        run = _Drill(world, journal, plan, before, say)
+        run = _Drill(world, session, plan, before, say)
         try:
             for one in plan.addresses:
                 run.pollers[one] = stack.enter_context(Poller(one.address))
@@ -121,10 +118,10 @@ def _before(world: World, plan: Plan) -> _Before | str:
 
 class _Drill:
     def __init__(
-        self, world: World, journal: Journal, plan: Plan, before: _Before, say: Say
+        self, world: World, session: NodeSession, plan: Plan, before: _Before, say: Say
     ) -> None:
         self.world = world
-        self.journal = journal
+        self.session = session
         self.plan = plan
         self.before = before
         self.say = say
@@ -134,25 +131,22 @@ class _Drill:
         """The start of the last change, by time.monotonic()."""
         self._spans: list[tuple[float, float]] = []
         self._away: Settled | None = None
-        self._broken = ""
 
     def whole(self, ends: DeferSignals) -> Outcome:
         node = self.plan.node
         self._changed = first = time.monotonic()
-        done = apply(
-            self.journal,
-            standby(node),
-            self._there,
-            within=int(self.plan.limit) + SPARE,
-            watched=True,
-        )
-        if done.entry is None:
-            return self.outcome._replace(refused=done.why)
+        result = Result(Status.UNCHANGED)
+        try:
+            with ends.shield():
+                result = self.session.begin(standby(node), int(self.plan.limit) + SPARE)
+            broken = self._there() if result.status is Status.WAITING else result.why
+        except StoppedError as error:
+            broken = str(error)
+        if result.status is Status.UNCHANGED:
+            return self.outcome._replace(refused=broken)
         with ends.shield(check=False):
-            stuck = self._until_online(done)
-        if stuck:
-            return self.outcome._replace(stuck=stuck)
-        broken = self._broken or ("" if done.why == OVER else done.why)
+            if stuck := self._until_online(result, broken or OVER):
+                return self.outcome._replace(stuck=stuck)
         if broken:
             self.outcome = self.outcome._replace(aborted=broken)
             self.say(f"aborted: {broken}")
@@ -163,34 +157,32 @@ class _Drill:
         return self.outcome._replace(problems=tuple(self._problems()))
 
     def _there(self) -> str:
-        """Runs while the node is on standby; returns why it ends."""
+        """Runs while the node is on standby; returns why the drill is aborted, or nothing."""
         node, start, cluster = self.plan.node, self._changed, self.before.cluster
         self.say(f"'{node}' is on standby")
         try:
             away = settle(self.world, node, cluster, self.plan.limit, start, standby=True)
         except UnsettledError as error:
-            self._broken = str(error)
-            return self._broken
+            return str(error)
         finally:
             self._changed = time.monotonic()
         self._spans.append((start, away.ended))
-        leg = self._leg(away, cluster)
-        self.outcome = self.outcome._replace(away=leg)
+        self.outcome = self.outcome._replace(away=self._leg(away, cluster))
         self._away = away
         self.say(f"settled after {away.seconds:.1f} s; bringing '{node}' back online")
-        return OVER
+        return ""
 
-    def _until_online(self, done: Applied) -> str:
-        """Retries if the standby could not be ended. Returns the reason for the failure, or nothing."""
-        entry = done.entry
+    def _until_online(self, result: Result, why: str) -> str:
+        """Ends the standby, with retries. Returns the reason for the failure, or nothing."""
+        result = self.session.decide(why) if result.status is Status.WAITING else result
         for _ in range(TRIES):
-            if entry is None or entry.state is not State.STUCK:
-                return ""
-            self.say(f"'{self.plan.node}' cannot be brought online: {entry.why}")
+            if result.status is not Status.STUCK:
+                break
+            self.say(f"'{self.plan.node}' cannot be brought online: {result.why}")
             time.sleep(BETWEEN)
-            entry = undo(self.journal, entry, OVER)
+            result = self.session.undo(result.entry)
         by_hand = sh("{}", online(self.plan.node))
-        return f"{entry.why if entry is not None else ''}; by hand: {by_hand}"
+        return "" if result.status is Status.UNDONE else f"{result.why}; by hand: {by_hand}"
 
     def _back(self, limit: float, *, broken: bool) -> None:
         node, start = self.plan.node, self._changed

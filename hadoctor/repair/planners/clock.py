@@ -29,7 +29,7 @@ from hadoctor.repair.planners.systemd import (
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.procedures.on_nodes import on_each, remote
 from hadoctor.repair.procedures.packages import for_host
-from hadoctor.repair.procedures.restart import while_stopped
+from hadoctor.repair.procedures.script import while_stopped
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Disruption, Run, Step, WriteFile
 

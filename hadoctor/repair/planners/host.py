@@ -17,7 +17,7 @@ from hadoctor.probe.files import AGENTS, SHARED
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.planners.systemd import framed
 from hadoctor.repair.procedures.packages import for_host
-from hadoctor.repair.procedures.restart import while_stopped
+from hadoctor.repair.procedures.script import while_stopped
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.step import Access, Disruption, MakeFolder, Run, SetAccess, WriteFile
 from hadoctor.thing import file
@@ -146,12 +146,11 @@ def room(context: Context, storage: Storage) -> Repairs:
 def journal_on_disk(context: Context, journal: LogStorage) -> Repairs:
     cures = tuple(r for r in context.found if r.code == "SYS014")
     path = f"{_JOURNALD}/99-hadoctor.conf"
-    if not cures or not isinstance(context.world.stat(path), Unknown):
+    if not cures or context.exists(path):
         return
-    made = [MakeFolder(_JOURNALD)] if isinstance(context.world.stat(_JOURNALD), Unknown) else []
     yield context.repair(
         "store the journal on disk",
-        *framed(_AGAIN, *made, WriteFile(path, None, _PERSISTENT)),
+        *framed(_AGAIN, *context.new_file(path, _PERSISTENT)),
         # A journal that started in memory moves to disk only on request.
         Run(("journalctl", "--flush"), ("journalctl", "--version"), limit=60.0, harmless=True),
         cures=cures,
@@ -168,9 +167,7 @@ def upgrades_by_hand(context: Context, upgrades: Upgrades, site: Site) -> Repair
     risk = "you must then install their security updates by hand, node by node"
     names = " ".join(f'"^{name}";' for name in upgrades.packages)
     text = f"// hadoctor:SYS005\nUnattended-Upgrade::Package-Blacklist {{ {names} }};\n"
-    if upgrades.program == UNATTENDED_UPGRADES.program and isinstance(
-        context.world.stat(_APT), Unknown
-    ):
+    if upgrades.program == UNATTENDED_UPGRADES.program and not context.exists(_APT):
         yield context.repair(
             _EXCLUDE,
             WriteFile(_APT, None, text.encode()),

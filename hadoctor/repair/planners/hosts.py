@@ -19,8 +19,8 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.hosts_edit import Entry, same, with_lines, without
 from hadoctor.model.nodes import Node
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.new_conf import PATH as CONF
 from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import WriteFile
 from hadoctor.source import Source
 

@@ -11,7 +11,7 @@ from hadoctor.probe import dropins
 from hadoctor.probe.identity import runs_systemd
 from hadoctor.probe.world import World
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
+from hadoctor.repair.step import Disruption, Run
 from hadoctor.thing import option
 
 FOLDER = "/etc/sysctl.d"
@@ -65,7 +65,7 @@ def _one(context: Context, setting: Setting, sysctls: Sysctls) -> Repairs:
     if not cures or sysctls.get(name) != "0":
         return
     others = list(_set(context.world, name))
-    if others or not isinstance(context.world.stat(path), Unknown):
+    if others or context.exists(path):
         yield context.procedure(
             setting.title,
             f"{others[0] if others else path} sets it, probably on purpose",
@@ -75,11 +75,9 @@ def _one(context: Context, setting: Setting, sysctls: Sysctls) -> Repairs:
             cures=cures,
         )
         return
-    made = [MakeFolder(FOLDER)] if isinstance(context.world.stat(FOLDER), Unknown) else []
     yield context.repair(
         setting.title,
-        *made,
-        WriteFile(path, None, f"# hadoctor:{setting.code}\n{name} = 1\n".encode()),
+        *context.new_file(path, f"# hadoctor:{setting.code}\n{name} = 1\n".encode()),
         Run(("sysctl", "-w", f"{name}=1"), ("sysctl", "-w", f"{name}=0"), harmless=True),
         cures=cures,
         disruption=setting.disruption,

@@ -63,5 +63,5 @@ def _without(context: Context, mounts: list[BootMount]) -> WriteFile | None:
 
 def _read_by_systemd(context: Context, step: WriteFile) -> tuple[Step, ...]:
     """systemd generates its mount units from fstab."""
-    runs = not isinstance(context.world.stat("/run/systemd/system"), Unknown)
+    runs = context.exists("/run/systemd/system")
     return framed(RELOAD, step) if runs else (step,)

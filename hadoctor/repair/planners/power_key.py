@@ -3,15 +3,13 @@
 import os
 
 from hadoctor.command import sh
-from hadoctor.facts import Unknown
 from hadoctor.facts.node.power_key import PowerKey
 from hadoctor.model.distributions import EDITOR
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.planners.systemd import framed
-from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
+from hadoctor.repair.step import Disruption, Run
 
-_FOLDER = "/etc/systemd/logind.conf.d"
-_FILE = f"{_FOLDER}/99-hadoctor.conf"
+_FILE = "/etc/systemd/logind.conf.d/99-hadoctor.conf"
 _IGNORE = b"# hadoctor:FEN024\n[Login]\nHandlePowerKey=ignore\n"
 _AGAIN = ("systemctl", "kill", "--kill-who=main", "--signal=HUP", "systemd-logind.service")
 """It reloads its files and keeps its sessions."""
@@ -33,9 +31,7 @@ def ignored(context: Context, key: PowerKey) -> Repairs:
         )
         return
     later = os.path.dirname(key.origin).endswith(".d") and os.path.basename(key.origin)
-    if not isinstance(context.world.stat(_FILE), Unknown) or (later or "") > os.path.basename(
-        _FILE
-    ):
+    if context.exists(_FILE) or (later or "") > os.path.basename(_FILE):
         yield context.procedure(
             _TITLE,
             f"{key.origin} overrides the setting",
@@ -43,10 +39,9 @@ def ignored(context: Context, key: PowerKey) -> Repairs:
             sh("$ {}", _AGAIN),
         )
         return
-    made = [MakeFolder(_FOLDER)] if isinstance(context.world.stat(_FOLDER), Unknown) else []
     yield context.repair(
         _TITLE,
-        *framed(_AGAIN, *made, WriteFile(_FILE, None, _IGNORE)),
+        *framed(_AGAIN, *context.new_file(_FILE, _IGNORE)),
         disruption=Disruption.RELOAD,
         risk=_RISK,
     )

@@ -20,11 +20,12 @@ from hadoctor.repair.context import Context, Part, Repairs, Script, repairs
 from hadoctor.repair.disk import digest
 from hadoctor.repair.procedures.conf import needs_of
 from hadoctor.repair.procedures.conf_text import DRIFT, FAMILIES, as_it_runs, is_drift, reads_it
-from hadoctor.repair.procedures.new_conf import PATH, Change, changed, copied
+from hadoctor.repair.procedures.new_conf import Change, changed, copied
 from hadoctor.repair.procedures.on_nodes import on_each, scp_host
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.quiet_check import verdict
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Disruption, Run
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Section
@@ -47,10 +48,10 @@ def reload(
     found = differences(corosync, running, sockets)
     refused = [r for r in context.found if isinstance(r.finding.data, RefusedReload)]
     cures = (*filter(is_drift, context.found), *refused)
-    if not cures or corosync.source.name != PATH or not reads_it(stack) or not site.complete:
+    if not cures or corosync.source.name != CONF or not reads_it(stack) or not site.complete:
         return
     text = corosync.source.data
-    if context.world.read(PATH) != text or _wrong(context, corosync):
+    if context.world.read(CONF) != text or _wrong(context, corosync):
         return
     if as_it_runs(context, text, running):
         return  # The difference is a mistake in the file: `procedures/conf.py`.
@@ -69,7 +70,7 @@ def reload(
         )
     elif doubt or shared or needs is not Needs.RELOAD:
         yield context.procedure(
-            f"decide which is right: {PATH} or the running configuration",
+            f"decide which is right: {CONF} or the running configuration",
             "hadoctor cannot know whether this change is wanted",
             *(f"  {one}" for one in found[:5]),
             *([f"First see {doubt.code}."] if doubt else []),
@@ -77,7 +78,7 @@ def reload(
                 site, Change(text, text, needs, context.targets.corosync), doubted=bool(doubt)
             ),
             cures=cures,
-        )._replace(deed=f"make {PATH} and the running configuration agree")
+        )._replace(deed=f"make {CONF} and the running configuration agree")
 
 
 def _harmless(option: Option | None) -> bool:
@@ -115,14 +116,14 @@ def _either(site: Site, change: Change, *, doubted: bool) -> Iterator[Part]:
     """hadoctor takes a file with a warning for a mistake. Any other one is wanted if all nodes have
     it, which the rollout requires."""
     if site.proxmox:
-        yield sh("If it differs from {0}, only run: cp {0} {1}", site.conf, PATH)
+        yield sh("If it differs from {0}, only run: cp {0} {1}", site.conf, CONF)
         yield "If they are the same, reload it: corosync-cfgtool -R"
     elif site.peers:
         back = script(site, copied(site, change.corosync))
         yield "If the file is wrong, only copy it from another node."
         yield back.after_a_check() if doubted else back.after_a_decision()
         yield "If the file is right, copy it to all nodes and continue below:"
-        yield "  " + on_each(site.peers, sh("scp {0} {1}:{0}", PATH, scp_host(site.peers)))
+        yield "  " + on_each(site.peers, sh("scp {0} {1}:{0}", CONF, scp_host(site.peers)))
     for part in changed(site, change):
         yield part._replace(rollout=None) if doubted and isinstance(part, Script) else part
 

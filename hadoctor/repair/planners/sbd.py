@@ -12,15 +12,12 @@ from hadoctor.model.distributions import EDITOR
 from hadoctor.phrase import IF_WANTED, is_masked
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.planners.systemd import RELOAD, enable, framed
-from hadoctor.repair.procedures.restart import while_stopped
+from hadoctor.repair.procedures.script import while_stopped
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.step import Disruption, MakeFolder, WriteFile
+from hadoctor.repair.rollout.actions import DROP_IN
+from hadoctor.repair.step import Disruption
 
-_FOLDER = "/etc/modules-load.d"
-_FILE = f"{_FOLDER}/hadoctor-watchdog.conf"
-_DROP_INS = "/etc/systemd/system/sbd.service.d"
-DROP_IN = f"{_DROP_INS}/zz-hadoctor.conf"
-"""Sorts after crmsh's sbd_delay_start.conf."""
+_FILE = "/etc/modules-load.d/hadoctor-watchdog.conf"
 _SOFTDOG = b"# hadoctor:FEN023\nsoftdog\n"
 _TITLE = "start sbd together with corosync"
 _LOADED = "load softdog at boot"
@@ -91,11 +88,10 @@ def time_to_start(
     wait = settings.sbd.delay(first.msgwait if first is not None else None)
     if not cures or not wait or not services.systemd:
         return
-    if isinstance(context.world.stat(DROP_IN), Unknown):
-        made = [MakeFolder(_DROP_INS)] if isinstance(context.world.stat(_DROP_INS), Unknown) else []
+    if not context.exists(DROP_IN):
         yield context.repair(
             "raise the start timeout of sbd above its start delay",
-            *framed(RELOAD, *made, WriteFile(DROP_IN, None, start_timeout(wait))),
+            *framed(RELOAD, *context.new_file(DROP_IN, start_timeout(wait))),
             cures=cures,
         )
 
@@ -111,7 +107,7 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
     cures = tuple(r for r in context.found if isinstance(r.finding.data, Softdog))
     if not cures or not softdog.loaded:
         return
-    if softdog.denied or not isinstance(context.world.stat(_FILE), Unknown):
+    if softdog.denied or context.exists(_FILE):
         yield context.procedure(
             _LOADED,
             f"{softdog.denied} prevents it, probably on purpose"
@@ -126,8 +122,7 @@ def softdog_at_boot(context: Context, softdog: Softdog) -> Repairs:
             cures=cures,
         )
         return
-    made = [MakeFolder(_FOLDER)] if isinstance(context.world.stat(_FOLDER), Unknown) else []
-    yield context.repair(_LOADED, *made, WriteFile(_FILE, None, _SOFTDOG), cures=cures)
+    yield context.repair(_LOADED, *context.new_file(_FILE, _SOFTDOG), cures=cures)
 
 
 @repairs("FEN023")

@@ -24,7 +24,7 @@ from hadoctor.repair.procedures.actions import unmask
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.rollout.actions import Execute
-from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
+from hadoctor.repair.step import Disruption, Run, WriteFile
 from hadoctor.thing import Kind, resources
 from hadoctor.thing import unit as unit_of
 
@@ -92,11 +92,10 @@ def wait_for_the_network(context: Context, services: Services) -> Repairs:
 
 def _ordered(context: Context, one: Reported) -> Repairs:
     path = f"{_DROP_IN}/50-hadoctor-network.conf"
-    if isinstance(context.world.stat(path), Unknown):
-        made = [MakeFolder(_DROP_IN)] if isinstance(context.world.stat(_DROP_IN), Unknown) else []
+    if not context.exists(path):
         yield context.repair(
             "start corosync only after the network is up",
-            *framed(RELOAD, *made, WriteFile(path, None, _WAIT)),
+            *framed(RELOAD, *context.new_file(path, _WAIT)),
             cures=(one,),
         )
 
@@ -173,11 +172,10 @@ def restarted_by_the_cluster_alone(
         cures = tuple(r for r in context.found if unit_of(unit) in r.finding.about)
         if found is None or not cures or found.path.startswith("/run/"):
             continue
-        if isinstance(context.world.stat(path), Unknown):
-            made = [MakeFolder(folder)] if isinstance(context.world.stat(folder), Unknown) else []
+        if not context.exists(path):
             yield context.repair(
                 f"let only the cluster restart {unit}",
-                *framed(RELOAD, *made, WriteFile(path, None, _NO_RESTART)),
+                *framed(RELOAD, *context.new_file(path, _NO_RESTART)),
                 cures=cures,
                 disruption=Disruption.RELOAD,
                 risk=f"{INTENTIONAL}; if not, {EVERY_NODE}",

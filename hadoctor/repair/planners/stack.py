@@ -25,11 +25,10 @@ from hadoctor.repair.procedures.script import rollout
 from hadoctor.repair.procedures.shell_commands import Writer
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.quiet_check import verdict
-from hadoctor.repair.rollout.actions import Action, Execute, Need, Require, Start
+from hadoctor.repair.rollout.actions import CONF, Action, Execute, Need, Require, Start
 from hadoctor.repair.step import Disruption, Run, Step
 from hadoctor.thing import daemon
 
-CONF = "/etc/corosync/corosync.conf"
 PROGRAMS = {
     "corosync": "/usr/sbin/corosync",
     "corosync-qdevice": "/usr/sbin/corosync-qdevice",

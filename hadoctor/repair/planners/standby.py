@@ -2,7 +2,6 @@
 the CIB."""
 
 import re
-import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 
 from hadoctor.command import sh
@@ -13,6 +12,7 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.finding import Reported
 from hadoctor.phrase import INTENTIONAL
 from hadoctor.probe.pacemaker import live_cib
+from hadoctor.repair.cib_status import without_attributes
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.idle import busy
 from hadoctor.repair.planners import cib_elements
@@ -44,7 +44,7 @@ def taken_back(
         if not isinstance(one.finding.data, SetAside):
             continue
         node, name = one.finding.data
-        after = _without(cib, node, name)
+        after = without_attributes(cib, [node], name.__eq__)
         steps = tuple(_steps(context, cib, after, node, name))
         expected = busy(context.world, cluster) or outlook(cib, after, context.world)
         why = expected if isinstance(expected, str) else _against(context, one, expected)
@@ -107,14 +107,3 @@ def _steps(context: Context, before: bytes, after: bytes, node: str, name: str) 
     command = ("crm_attribute", *words, "--lifetime", "reboot")
     yield Run((*command, "--delete"), (*command, "--update", value[1]), limit=30.0, harmless=True)
     yield cib_elements.at_rest()
-
-
-def _without(cib: bytes, node: str, name: str) -> bytes:
-    """The CIB without an attribute in its status section."""
-    root = ET.fromstring(cib)
-    for state in root.iterfind("status/node_state"):
-        for pairs in state.iterfind("transient_attributes/instance_attributes"):
-            for pair in list(pairs) if state.get("uname") == node else ():
-                if pair.get("name") == name:
-                    pairs.remove(pair)
-    return ET.tostring(root)

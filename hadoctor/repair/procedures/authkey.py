@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.stack import Stack
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Needs
@@ -12,7 +13,6 @@ from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.rollout.actions import Copied, Install, Need, NewKey, Require, Start
 from hadoctor.repair.step import Access
 
-KEY = "/etc/corosync/authkey"
 SECRET = Access(0o400)
 
 
@@ -58,4 +58,4 @@ def new_key(corosync: Corosync, site: Site) -> Install:
 
 
 def _path(corosync: Corosync) -> str:
-    return corosync.text("totem.keyfile") or KEY
+    return corosync.text("totem.keyfile") or AUTHKEY

@@ -34,7 +34,6 @@ from hadoctor.repair.procedures.conf_text import (
 from hadoctor.repair.procedures.device import certified
 from hadoctor.repair.procedures.new_conf import (
     NEW,
-    PATH,
     Change,
     accepted,
     changed,
@@ -45,9 +44,9 @@ from hadoctor.repair.procedures.new_conf import (
 from hadoctor.repair.procedures.on_nodes import fetch
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site, own_name
-from hadoctor.repair.rollout.actions import Need, Require, Start
+from hadoctor.repair.rollout.actions import CONF, Need, Require, Start
 
-_FROM_NODE = fetch((), PATH, NEW, "NODE")
+_FROM_NODE = fetch((), CONF, NEW, "NODE")
 _POSSIBLE = frozenset({Applicability.SAFE, Applicability.UNSAFE})
 
 
@@ -63,7 +62,7 @@ def errors(
     names: Names | Unknown,
 ) -> Repairs:
     data = conf.source.data
-    if conf.source.name != PATH or context.world.read(PATH) != data or not reads_it(stack):
+    if conf.source.name != CONF or context.world.read(CONF) != data or not reads_it(stack):
         return
     if stack.corosync is None:
         found = tuple(one for one in of_file(context, conf, Severity.ERROR) if one.finding.blocks)
@@ -76,7 +75,7 @@ def errors(
                 others = tuple(one.label for one in model.nodes if one.label != own)
                 site = site._replace(own=own, peers=others if own else ())
             yield context.procedure(
-                f"restore a valid {PATH}",
+                f"restore a valid {CONF}",
                 SAME_FILE,
                 *_to_start(context, after, found, site),
                 cures=found,
@@ -100,7 +99,7 @@ def _while_it_runs(
         yield on_all_nodes(context, after, cures, running, stack, site, *other)
     elif found:
         yield context.procedure(
-            f"correct {PATH}",
+            f"correct {CONF}",
             "hadoctor cannot know the right values",
             *_from_another(context, site),
             f"If all nodes have this error, correct {site.edited} by hand.",
@@ -111,9 +110,9 @@ def _while_it_runs(
 def _from_another(context: Context, site: Site) -> Iterator[Part]:
     if site.proxmox:
         yield f"If {SHARED} does not have this error, only run:"
-        yield f"  cp {SHARED} {PATH}"
+        yield f"  cp {SHARED} {CONF}"
     elif site.peers:
-        yield f"If another node has a {PATH} without this error, copy it from there:"
+        yield f"If another node has a {CONF} without this error, copy it from there:"
         yield script(site, copied(site, context.targets.corosync))
     else:
         yield "If this node belongs to a larger cluster, copy the file of another node and restart:"
@@ -127,7 +126,7 @@ def of_file(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Repo
     source = conf.source
     here = [one for one in context.found if one.finding.at.source.name == source.name]
     here = [one for one in here if one.severity >= least]
-    check = checker(PATH, chosen((), ()), context.targets)
+    check = checker(CONF, chosen((), ()), context.targets)
     told = {one.code for one in check(source.data).findings} if here else set()
     return tuple(one for one in here if one.code in told)
 
@@ -219,9 +218,9 @@ def _to_start(
 ) -> Iterator[Part]:
     """Corosync rejects this file. If it runs on another node, it accepts the file there."""
     if site.proxmox:
-        yield f"$ diff {SHARED} {PATH}"
+        yield f"$ diff {SHARED} {CONF}"
         yield "If they differ, use the one from Proxmox VE:"
-        yield f"  cp {SHARED} {PATH} && {site.start}"
+        yield f"  cp {SHARED} {CONF} && {site.start}"
         yield f"If not, correct {site.edited} on a node that has quorum. Then copy it here as above."
         return
     if not site.every:
@@ -241,7 +240,7 @@ def _to_start(
             yield "If it runs on no node, this change is probably right. Check it, then change all nodes:"
             yield change.after_a_decision()
         return
-    yield f"If it runs on no node, correct {PATH} here:"
+    yield f"If it runs on no node, correct {CONF} here:"
     yield from dict.fromkeys(
         f"  line {one.finding.at.line}: {one.finding.fix.title}" for one in found if one.finding.fix
     )
@@ -267,4 +266,4 @@ def started_with_a_copy(context: Context, site: Site) -> tuple[str, Script]:
 
 
 def _taken(context: Context) -> Command:
-    return sh("{} && mv {} {}", accepted(NEW, context.targets.corosync), NEW, PATH)
+    return sh("{} && mv {} {}", accepted(NEW, context.targets.corosync), NEW, CONF)

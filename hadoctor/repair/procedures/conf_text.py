@@ -22,7 +22,7 @@ from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.inputs.corosync import subject as conf_subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.context import Context
-from hadoctor.repair.procedures.new_conf import PATH
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.source import Source, Span
 from hadoctor.target import Targets
 
@@ -55,7 +55,7 @@ def as_it_runs(context: Context, data: bytes, running: RunningMap) -> Corrected 
     different = _different(context.targets, running)
     if different(data) == frozenset() and not any(one.finding.blocks for one in context.every):
         return None
-    check = checker(PATH, chosen((), ()), context.targets)
+    check = checker(CONF, chosen((), ()), context.targets)
     before = check(data)
     wrong = frozenset(
         _line(one.finding.at) for one in context.every if one.severity is Severity.ERROR
@@ -71,7 +71,7 @@ def as_it_runs(context: Context, data: bytes, running: RunningMap) -> Corrected 
 def reads_it(stack: Stack | Unknown) -> bool:
     """Whether the running corosync uses the default file, as far as is known."""
     process = None if isinstance(stack, Unknown) else stack.corosync
-    return process is None or process.configuration in ("", PATH)
+    return process is None or process.configuration in ("", CONF)
 
 
 def is_drift(one: Reported) -> bool:
@@ -79,7 +79,7 @@ def is_drift(one: Reported) -> bool:
 
 
 def model_of(text: bytes, targets: Targets) -> Corosync | None:
-    found = conf_subject(Source(PATH, text), targets.corosync).facts.get(Corosync)
+    found = conf_subject(Source(CONF, text), targets.corosync).facts.get(Corosync)
     return found if isinstance(found, Corosync) else None
 
 

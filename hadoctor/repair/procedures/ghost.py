@@ -6,9 +6,9 @@ from hadoctor.defect import ForgottenNode
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.repair.procedures.on_nodes import on_all
 from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.rollout.actions import CONF
 
 
 @repairs("PCM006")
@@ -23,7 +23,7 @@ def ghost(context: Context, cluster: ClusterState | Unknown, site: Site) -> Repa
                 "the removal cannot be undone",
                 "It must not answer, and no corosync.conf may contain it:",
                 sh("$ ping -c 2 -- {}", name),
-                "$ " + on_all(site.own, site.every, sh("grep -w -e {} {}", name, PATH)),
+                "$ " + on_all(site.own, site.every, sh("grep -w -e {} {}", name, CONF)),
                 sh(
                     "$ {} | grep -w -e {}    # its constraints and fence devices",
                     site.shell.show,

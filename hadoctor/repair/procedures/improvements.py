@@ -10,8 +10,8 @@ from hadoctor.model.corosync import CorosyncFile
 from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.procedures.conf import fixed, of_file, on_all_nodes, with_next_version
 from hadoctor.repair.procedures.conf_text import FAMILIES, Corrected, reads_it
-from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.rollout.actions import CONF
 
 _NOW = ("RUN", "FW")
 """Codes of rules about the present state, not about the configuration."""
@@ -64,4 +64,4 @@ def _may_change(context: Context, conf: CorosyncFile, stack: Stack, site: Site) 
     )
     if broken or not site.complete or not reads_it(stack):
         return False
-    return conf.source.name == PATH and context.world.read(PATH) == conf.source.data
+    return conf.source.name == CONF and context.world.read(CONF) == conf.source.data

@@ -4,10 +4,9 @@ from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.stack import DAEMONS, Stack
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.repair.procedures.script import here, script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout.actions import Edited, Execute, Install, Need, Require
+from hadoctor.repair.rollout.actions import CONF, Edited, Execute, Install, Need, Require
 from hadoctor.thing import daemon
 
 _CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")
@@ -32,7 +31,7 @@ def suspended(context: Context, stack: Stack, site: Site) -> Repairs:
 @repairs("RUN103")
 def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, site: Site) -> Repairs:
     """All nodes are members. With the same file they have the same nodelist."""
-    if site.complete and conf.source.name == PATH:
+    if site.complete and conf.source.name == CONF:
         expect, text = ("corosync-quorumtool", "-e"), conf.source.data
         yield context.procedure(
             f"expect {quorum.total} votes",
@@ -40,7 +39,7 @@ def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, site: Site)
             script(
                 site,
                 Require(Need.MEMBERS, site.nodes),
-                Install(site.nodes, PATH, Edited(text, text)),
+                Install(site.nodes, CONF, Edited(text, text)),
                 Execute(
                     site.nodes[:1], (*expect, str(quorum.total)), (*expect, str(quorum.expected))
                 ),

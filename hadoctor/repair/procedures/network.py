@@ -11,10 +11,9 @@ from hadoctor.facts.node.sockets import UdpSocket
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.context import Context, Part, Repairs, Script, repairs
-from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.repair.procedures.script import here, script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout.actions import Execute, Expect
+from hadoctor.repair.rollout.actions import CONF, Execute, Expect
 
 _AFAR = "a mistake can cut your connection: work at the console"
 _LOOK = "$ corosync-cfgtool -s    # all links must be connected"
@@ -40,11 +39,11 @@ def address_of_a_link(context: Context, site: Site) -> Repairs:
             )
         elif not isinstance(interface, WrongHosts):
             yield context.procedure(
-                f"make the addresses of this host and {PATH} match",
+                f"make the addresses of this host and {CONF} match",
                 _AFAR,
                 "Which of them is right?",
                 "$ ip -brief address",
-                f"$ grep -e ring._addr -e name: {PATH}",
+                f"$ grep -e ring._addr -e name: {CONF}",
                 "$ getent hosts $(uname -n)",
                 f"If the host is right, correct {site.edited}, then restart corosync.",
                 "If the file is right, set the address in the network configuration of this host.",
@@ -241,14 +240,14 @@ def not_in_the_nodelist(
             "hadoctor cannot know which node this host should be",
             "$ hostname",
             "$ ip -brief address",
-            f"$ grep -e name: -e ring._addr {PATH}",
+            f"$ grep -e name: -e ring._addr {CONF}",
             f"Addresses of this host: {', '.join(map(str, own[:8])) or 'none'}",
-            f"If the host has the wrong name or address, correct the host, not {PATH}.",
+            f"If the host has the wrong name or address, correct the host, not {CONF}.",
             *(
                 ["If this is a new node, add it with: pvecm add ADDRESS"]
                 if site.proxmox
                 else [
-                    f"If {PATH} is outdated or from another cluster, copy it from a cluster member.",
+                    f"If {CONF} is outdated or from another cluster, copy it from a cluster member.",
                     "If this is a new node, add it there on all nodes. Then, on one: corosync-cfgtool -R",
                 ]
             ),

@@ -15,12 +15,20 @@ from hadoctor.repair.procedures.script import script, shown
 from hadoctor.repair.procedures.sed import sed
 from hadoctor.repair.procedures.shell_commands import THE_FILE, Writer
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout.actions import Action, Copied, Edited, Install, Need, Require, Start
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    Action,
+    Copied,
+    Edited,
+    Install,
+    Need,
+    Require,
+    Start,
+)
 from hadoctor.repair.step import FILE, Argv, for_file
 from hadoctor.target import Target
 
-PATH = "/etc/corosync/corosync.conf"
-NEW = f"{PATH}.new"
+NEW = f"{CONF}.new"
 
 
 class Change(NamedTuple):
@@ -35,7 +43,7 @@ class Change(NamedTuple):
 
     def on(self, site: Site) -> Install:
         content = Edited(self.before, self.after)
-        return Install(site.nodes, PATH, content, tested(FILE, self.corosync))
+        return Install(site.nodes, CONF, content, tested(FILE, self.corosync))
 
 
 def accepted(path: str, corosync: Target) -> Command:
@@ -70,7 +78,7 @@ def everywhere(site: Site, change: Change) -> Script:
 
 
 def copied(site: Site, corosync: Target) -> Install:
-    return Install((site.own,), PATH, Copied(site.peers), tested(FILE, corosync))
+    return Install((site.own,), CONF, Copied(site.peers), tested(FILE, corosync))
 
 
 def spread(site: Site, corosync: Target) -> str:

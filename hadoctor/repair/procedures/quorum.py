@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.routes import Route, Routes
@@ -12,10 +13,9 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.procedures.authkey import KEY
-from hadoctor.repair.procedures.new_conf import PATH
 from hadoctor.repair.procedures.on_nodes import remote
 from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.thing import node
 
 _MISSING = ("RUN002", "RUN010", "RUN028", "RUN029")
@@ -73,9 +73,9 @@ def missing_nodes(
 
 
 def _compared(name: str, corosync: Corosync) -> Iterator[str]:
-    key = corosync.text("totem.keyfile") or KEY
+    key = corosync.text("totem.keyfile") or AUTHKEY
     yield "Compare the files. These commands print nothing if they are the same:"
-    yield sh("$ {} | diff {} -", remote(sh("cat {}", PATH), name, timeout=_TIMEOUT), PATH)
+    yield sh("$ {} | diff {} -", remote(sh("cat {}", CONF), name, timeout=_TIMEOUT), CONF)
     if corosync.crypto.on:
         yield sh("$ {} | cmp -- {} -", remote(sh("cat -- {}", key), name, timeout=_TIMEOUT), key)
     yield "If they differ, correct the wrong file and restart corosync only on that node."
@@ -139,7 +139,7 @@ def _without(silent: list[str], site: Site, quorum: QuorumState) -> Iterator[str
             "  pvecm expected 1"
             if site.proxmox
             else (
-                f"  remove it from {PATH} on all remaining nodes; then, on one: corosync-cfgtool -R"
+                f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
             )
         )
     if site.pacemaker:

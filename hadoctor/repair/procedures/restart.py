@@ -6,20 +6,12 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
-from hadoctor.repair.context import Context, Repairs, Script, repairs
+from hadoctor.repair.context import Context, Repairs, repairs
 from hadoctor.repair.procedures.actions import all_stopped, emptied, in_turn
 from hadoctor.repair.procedures.on_nodes import remote
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout.actions import Action, Execute, Need, Require, WhileStopped
-from hadoctor.repair.step import Argv
-
-
-def while_stopped(site: Site, *commands: Argv) -> Script:
-    """Runs commands while the cluster is stopped on this node. They are shown after a condition,
-    and so without `$`. They do nothing if another node is missing."""
-    restart = emptied(site, site.own, *(Execute((site.own,), one) for one in commands))
-    return script(site, Require(Need.MEMBERS, site.nodes), restart).after_a_decision()
+from hadoctor.repair.rollout.actions import Action, Need, Require, WhileStopped
 
 
 @repairs("RUN001")

@@ -16,13 +16,14 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.sbd import Sbd, read
 from hadoctor.model.pacemaker.watchdog import fencing_timeout, watchdog_timeout
 from hadoctor.repair.context import Context, Repairs, repairs
-from hadoctor.repair.planners.sbd import DROP_IN, start_timeout
+from hadoctor.repair.planners.sbd import start_timeout
 from hadoctor.repair.planners.systemd import RELOAD
 from hadoctor.repair.procedures.actions import all_stopped, in_turn
 from hadoctor.repair.procedures.sbd import create, in_stored_cib
 from hadoctor.repair.procedures.script import script
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.rollout.actions import (
+    DROP_IN,
     Action,
     Edited,
     Execute,

@@ -11,26 +11,28 @@ from collections.abc import Iterator, Sequence
 from hadoctor.command import Command, is_plain, sh
 from hadoctor.engine.fix import difference
 from hadoctor.repair.context import Script
+from hadoctor.repair.procedures.actions import emptied
 from hadoctor.repair.procedures.on_nodes import all_or_nothing
 from hadoctor.repair.procedures.shell_commands import STOPS_IF, THE_FILE, Writer, new_name
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.rollout.actions import (
+    CONF,
     Action,
     Edited,
     Execute,
     Expect,
     InMaintenance,
     Install,
+    Need,
     OnStandby,
     Reload,
     Require,
     Rollout,
-    SetProperty,
     Start,
     WhileStopped,
     flattened,
 )
-from hadoctor.repair.shared_files import CONF
+from hadoctor.repair.rollout.allowed import nodes_of
 from hadoctor.repair.step import Argv, Disruption
 
 
@@ -46,10 +48,17 @@ def here(site: Site, do: Argv, undo: Argv = ()) -> Script:
     return script(site, Execute((site.own,), do, undo))
 
 
+def while_stopped(site: Site, *commands: Argv) -> Script:
+    """Runs commands while the cluster is stopped on this node. They are shown after a condition,
+    and so without `$`. They do nothing if another node is missing."""
+    restart = emptied(site, site.own, *(Execute((site.own,), command) for command in commands))
+    return script(site, Require(Need.MEMBERS, site.nodes), restart).after_a_decision()
+
+
 def rollout(site: Site, *actions: Action) -> Rollout | None:
     """None on Proxmox VE, which has its own watchdog and copies corosync.conf itself, if a node has
     no name, and if a command has an unusual name in it."""
-    named = {node for one in flattened(actions) for node in _nodes(one)}
+    named = {node for one in flattened(actions) for node in nodes_of(one)}
     words = [word for one in flattened(actions) if isinstance(one, Execute) for word in one.do]
     unusual = not all(is_plain(word.lstrip("-")) for word in words)
     if site.proxmox or unusual or not site.nodes or not named <= {*site.nodes}:
@@ -60,12 +69,6 @@ def rollout(site: Site, *actions: Action) -> Rollout | None:
 def shown(path: str, edit: Edited) -> list[str]:
     changes = difference(edit.before or b"", edit.after, path, f"{path}.new", 1)
     return [f"  {line}" for line in changes]
-
-
-def _nodes(action: Action) -> tuple[str, ...]:
-    if isinstance(action, Reload | OnStandby):
-        return (action.node,)
-    return () if isinstance(action, InMaintenance | SetProperty) else action.nodes
 
 
 def _disruption(site: Site, action: Action) -> Disruption:

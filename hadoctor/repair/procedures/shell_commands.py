@@ -13,6 +13,7 @@ from hadoctor.repair.procedures.on_nodes import fetch, on_all, on_each, remote, 
 from hadoctor.repair.procedures.sed import sed
 from hadoctor.repair.procedures.site import Site
 from hadoctor.repair.rollout.actions import (
+    CONF,
     Action,
     Copied,
     Edited,
@@ -30,7 +31,6 @@ from hadoctor.repair.rollout.actions import (
     WhileStopped,
     flattened,
 )
-from hadoctor.repair.shared_files import CONF
 from hadoctor.repair.step import for_file
 
 THE_FILE = sh("f={}", CONF)

@@ -20,7 +20,7 @@ from hadoctor.facts.node.stack import Stack
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
-from hadoctor.repair.shared_files import CONF
+from hadoctor.repair.rollout.actions import CONF
 
 TIED = ("controld", "gfs2", "lvmlockd")
 """Agents of resources that stop with corosync, even if Pacemaker does not manage them."""

@@ -12,6 +12,10 @@ from typing import NamedTuple
 
 from hadoctor.repair.step import Access, Argv, Disruption
 
+CONF = "/etc/corosync/corosync.conf"
+DROP_IN = "/etc/systemd/system/sbd.service.d/zz-hadoctor.conf"
+"""It sorts after crmsh's sbd_delay_start.conf."""
+
 
 class Need(Enum):
     MEMBERS = "they are members of one cluster"

@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from hadoctor.command import sh
 from hadoctor.model.distributions import settings_files
 from hadoctor.remote.route import is_host
-from hadoctor.repair.planners.sbd import DROP_IN
 from hadoctor.repair.rollout.actions import (
+    CONF,
+    DROP_IN,
     Action,
     Copied,
     Edited,
@@ -24,9 +25,8 @@ from hadoctor.repair.rollout.actions import (
     SetProperty,
     Start,
     WhileStopped,
+    flattened,
 )
-from hadoctor.repair.rollout.tasks import every, tasks_of
-from hadoctor.repair.shared_files import CONF
 from hadoctor.repair.step import FILE, Argv
 from hadoctor.util.masking import Masks
 
@@ -67,10 +67,10 @@ def forbidden(rollout: Rollout) -> Iterator[str]:
     for name in rollout.nodes:
         if not is_host(name):
             yield f"{name!a:.80} is not a host name"
-    for task in every(tasks_of(rollout)):
-        for name in set(_named(task.action)) - set(rollout.nodes):
+    for action in flattened(rollout.actions):
+        for name in set(nodes_of(action)) - set(rollout.nodes):
             yield f"{name!a:.80} is not a node of the cluster"
-        yield from _action(task.action)
+        yield from _action(action)
 
 
 def is_value(text: str) -> bool:
@@ -78,7 +78,7 @@ def is_value(text: str) -> bool:
     return _VALUE.fullmatch(text) is not None
 
 
-def _named(action: Action) -> tuple[str, ...]:
+def nodes_of(action: Action) -> tuple[str, ...]:
     if isinstance(action, (Reload, OnStandby)):
         return (action.node,)
     if isinstance(action, (SetProperty, InMaintenance)):

@@ -145,7 +145,7 @@ def _forward(walk: Walk, verify: Callable[[], str]) -> Outcome:
 
 
 def _backward(failed: Walk, cause: str) -> Outcome:
-    # A new walk, as the failures that ended the old one are no longer news.
+    # A new walk, so that the failures that ended the old one do not end this one.
     run = failed.run._replace(why=cause)
     walk, tasks = Walk(run, failed.sessions, failed.watch.accepted, failed.tell), run.undo_tasks
     with DeferSignals():
