@@ -17,7 +17,7 @@ from hadoctor.model.firewall.opening import obstacles
 from hadoctor.probe.identity import identity
 from hadoctor.probe.upgrades import upgrades
 from hadoctor.probe.zypp import LOCKS
-from hadoctor.repair.procedures.packages import for_host
+from hadoctor.repair.planners.site import for_host
 
 from .distributions import Constructed
 from .model.firewall.recorded import KNET

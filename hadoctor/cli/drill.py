@@ -19,8 +19,7 @@ from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.repair.drill.outcome import Outcome
-    from hadoctor.repair.drill.run import Plan
+    from hadoctor.repair.drill import Outcome, Plan
     from hadoctor.repair.status import PacemakerStatus
 
 LIMIT = 120.0
@@ -109,9 +108,8 @@ class _Session(Console):
         from hadoctor.facts import Unknown
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
         from hadoctor.probe.pacemaker import live_cib
-        from hadoctor.repair.drill.floating import floating, holders
-        from hadoctor.repair.drill.preview import standby_preview
-        from hadoctor.repair.drill.run import Plan, own_name
+        from hadoctor.repair.drill import Plan, own_name, standby_preview
+        from hadoctor.repair.ping import floating, holders
         from hadoctor.scheduler.simulate import SchedulerError
 
         pacemaker, own = looked.facts.get(Pacemaker), own_name(self.world)
@@ -152,15 +150,15 @@ class _Session(Console):
         """Why the drill is refused, and which resources would be down without permission."""
         from hadoctor.facts.node.fencing import FenceHistory
         from hadoctor.facts.node.quorum import QuorumState
-        from hadoctor.repair.drill import guard
-        from hadoctor.repair.drill.run import replica_risks
+        from hadoctor.repair import drill as guard
+        from hadoctor.repair.drill import replica_risks
 
         refusals = [
-            *guard.state(seen, plan.node),
-            *guard.votes(looked.facts.get(QuorumState)),
-            *guard.fencing(looked.facts.get(FenceHistory)),
-            *guard.expected(plan.expected),
-            *guard.errors(looked.report.findings),
+            *guard.state_objections(seen, plan.node),
+            *guard.quorum_objections(looked.facts.get(QuorumState)),
+            *guard.fencing_objections(looked.facts.get(FenceHistory)),
+            *guard.preview_objections(plan.expected),
+            *guard.blocking_errors(looked.report.findings),
         ]
         objections, stay_down = replica_risks(plan)
         refusals += objections if not refusals else ()
@@ -183,7 +181,7 @@ class _Session(Console):
         from hadoctor.remote.connection import LostError
         from hadoctor.remote.route import Route
         from hadoctor.repair.disk import RefusedError
-        from hadoctor.repair.drill.run import drill as carry_out
+        from hadoctor.repair.drill import drill as carry_out
         from hadoctor.repair.journal import State
         from hadoctor.repair.sessions import NodeSession
 

@@ -204,10 +204,8 @@ def possible_repairs(found: Diagnosis) -> Plan | None:
     if all(map(deliberate, problems)) and report.count(Severity.ERROR) == 0:
         return None
     from hadoctor.probe.machine import Machine
-    from hadoctor.repair.failed_before import without_failed
     from hadoctor.repair.journal import Journal
-    from hadoctor.repair.plan import plan
-    from hadoctor.repair.urgency import by_urgency
+    from hadoctor.repair.plan import by_urgency, plan, without_failed
 
     (node,) = found.snapshots.members
     with working("looking for repairs"):

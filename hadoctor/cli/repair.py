@@ -19,18 +19,16 @@ from hadoctor.cli.run_check import exit_code, outputs
 from hadoctor.command import sh
 from hadoctor.finding import Severity
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute.plan import Manual
-from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.distribute import Manual, Transfer
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.journal import State as EntryState
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.result import Status
 from hadoctor.repair.rollout.record import Run, State
 from hadoctor.repair.rollout.run import runs
 from hadoctor.repair.sessions import Sessions, stored
 from hadoctor.repair.status import NodeAccess
-from hadoctor.repair.step import Repair
+from hadoctor.repair.step import Repair, Status
 from hadoctor.repair.wanted import remaining
 from hadoctor.report import distribution, jobs
 from hadoctor.report import plan as plan_report

@@ -10,25 +10,20 @@ from hadoctor.cli.prompts import still_there
 from hadoctor.cli.repair_planner import Planner, Scope
 from hadoctor.engine.fix import new_errors
 from hadoctor.engine.run import Report
+from hadoctor.repair.apply import DeferSignals, StoppedError
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute.plan import unverified
-from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.distribute import Transfer, unverified
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Accepted, Loss, LossKind, described
-from hadoctor.repair.idle import unsettled
 from hadoctor.repair.jobs import Job
-from hadoctor.repair.result import Status
 from hadoctor.repair.rollout import run as rollouts
 from hadoctor.repair.rollout.actions import Rollout
 from hadoctor.repair.rollout.record import Run, State
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.signals import DeferSignals, StoppedError
-from hadoctor.repair.status import poll
-from hadoctor.repair.step import Repair
+from hadoctor.repair.status import Tell, poll, unsettled
+from hadoctor.repair.step import Repair, Status, of_repair
 from hadoctor.repair.step import Run as Command
 from hadoctor.repair.verification import Baseline, added_errors, unresolved
-from hadoctor.repair.wait import Tell
-from hadoctor.repair.way_back import of_repair
 
 SETTLE = 45.0
 """Seconds after a rollout within which its findings must be gone."""

@@ -22,20 +22,14 @@ from hadoctor.finding import Reported, Severity
 from hadoctor.remote.running_nodes import running_nodes
 from hadoctor.repair import wanted
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute.copies import Host
-from hadoctor.repair.distribute.plan import Proposal, proposals
-from hadoctor.repair.distribute.transfer import Transfer
-from hadoctor.repair.elsewhere import plan_on
-from hadoctor.repair.failed_before import without_failed
+from hadoctor.repair.distribute import Host, Proposal, Transfer, proposals
 from hadoctor.repair.gate import Gate, opens_links, seen_from
-from hadoctor.repair.jobs import SELECTED_WITH, RepairPlan, repair_plan
+from hadoctor.repair.jobs import SELECTED_WITH, RepairPlan, plan_on, repair_plan
 from hadoctor.repair.journal import Journal
-from hadoctor.repair.plan import Plan, plan
+from hadoctor.repair.plan import Plan, by_urgency, plan, without_failed
 from hadoctor.repair.sessions import reading, this_machine
-from hadoctor.repair.status import NodeAccess, poll
+from hadoctor.repair.status import NodeAccess, poll, wait
 from hadoctor.repair.step import Disruption, Repair
-from hadoctor.repair.urgency import by_urgency
-from hadoctor.repair.wait import wait
 
 REST = 20.0
 """Seconds that a busy cluster gets to finish, before hadoctor plans for it."""

@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.repair.journal import State, Unreadable
+from hadoctor.repair.rollback import Listed
 from hadoctor.repair.step import Symptom
-from hadoctor.repair.undo import Listed
 from hadoctor.report.text import printable
 
 

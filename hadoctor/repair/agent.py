@@ -21,18 +21,21 @@ from hadoctor.probe.process_list import ProcessList
 from hadoctor.probe.procfs import details
 from hadoctor.remote.agent import questions as probes
 from hadoctor.repair import disk
-from hadoctor.repair.apply import apply
+from hadoctor.repair.apply import (
+    Order,
+    Origin,
+    StoppedError,
+    apply,
+    fetched,
+    installation,
+    unmasked,
+)
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute.install import Order, Origin, fetched, installation
 from hadoctor.repair.journal import Entry, Journal, State, Unreadable
-from hadoctor.repair.record import FileRecord, RunRecord
-from hadoctor.repair.result import Result, Status
-from hadoctor.repair.rollout import rescue
+from hadoctor.repair.rollback import Listed, listed, recover, undo
+from hadoctor.repair.rollout import store
 from hadoctor.repair.rollout.store import Store, staged
-from hadoctor.repair.signals import StoppedError
-from hadoctor.repair.step import Argv, Repair
-from hadoctor.repair.undo import Listed, listed, recover, undo
-from hadoctor.repair.unmask import unmasked
+from hadoctor.repair.step import Argv, FileRecord, Repair, Result, RunRecord, Status
 from hadoctor.util.masking import KEY_MIN, Masks
 
 KEY_SIZE = 256
@@ -199,18 +202,18 @@ def disarm(name: str) -> None:
     for verb in ("stop", "reset-failed"):
         # Both fail if there is no such service.
         _answered(execute)(["systemctl", verb, name], LIMIT)
-    if name == rescue.START:
-        rescue.forget()
+    if name == store.START:
+        store.forget()
 
 
 def arm_start(units: list[str], members: int) -> None:
-    disarm(rescue.START)
-    execute(rescue.starting(units, members), LIMIT)
+    disarm(store.START)
+    execute(store.starting(units, members), LIMIT)
 
 
 def arm(name: str, command: list[str]) -> None:
     disarm(name)
-    execute(rescue.armed(name, rescue.unlocked(command)), LIMIT)
+    execute(store.armed(name, store.unlocked(command)), LIMIT)
 
 
 def holds(path: str, versions: list[bytes | None]) -> None:

@@ -1,16 +1,29 @@
-"""Applies one repair: runs its steps and verifies that it helped. Otherwise everything is rolled back."""
+"""Applies one repair on its node, with a journal. This module also runs under Python 3.6."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import NamedTuple
+import base64
+import contextlib
+import os
+import re
+import shlex
+import signal
+import stat
+import threading
+from collections.abc import Callable, Iterator
+from difflib import SequenceMatcher
+from typing import Any, NamedTuple
 
-from hadoctor.repair.deadman import Timer
+from hadoctor.facts import Unknown
+from hadoctor.probe.command import find, run
+from hadoctor.remote.route import is_host
+from hadoctor.repair import disk
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.journal import Entry, Journal, State
-from hadoctor.repair.signals import DeferSignals, StoppedError
-from hadoctor.repair.step import Repair
-from hadoctor.repair.undo import executor_of, undo_or_stuck
+from hadoctor.repair.rollback import Timer, executor_of, undo_or_stuck
+from hadoctor.repair.step import Access, Argv, Repair, Run, SetAccess, Step, WriteFile
+
+# Applies one repair: runs its steps and verifies that it helped. Otherwise everything is rolled back.
 
 CONFIRMED_WITHIN = 120
 """Seconds to confirm that the connection still works, after a repair that could have cut it."""
@@ -86,3 +99,194 @@ def _undone(journal: Journal, identity: str, why: str, *, failed: bool = False) 
     if entry is None or not entry.state.open:
         return entry
     return undo_or_stuck(journal, entry._replace(failed=failed), why)
+
+
+# Handles signals that end the process while a repair is half done.
+
+
+class StoppedError(Exception):
+    """The process was asked to end."""
+
+
+class DeferSignals:
+    """Turns a signal into an exception, so that a repair can be rolled back first. Behind a shield
+    the signal waits, so that no command is left running."""
+
+    NUMBERS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
+
+    def __init__(self) -> None:
+        self._shielded = False
+        self._came: int | None = None
+        self._before: dict[int, Any] = {}
+
+    def __enter__(self) -> DeferSignals:
+        # Signals never interrupt other threads.
+        if threading.current_thread() is threading.main_thread():
+            self._before = {number: signal.signal(number, self._come) for number in self.NUMBERS}
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for number, old in self._before.items():
+            signal.signal(number, old)
+
+    def _come(self, number: int, _frame: Any) -> None:
+        self._came = number
+        if not self._shielded:
+            self._check()
+
+    def _check(self) -> None:
+        if self._came is not None:
+            number, self._came = self._came, None
+            raise StoppedError(f"ended by {signal.Signals(number).name}")
+
+    @contextlib.contextmanager
+    def shield(self, *, check: bool = True) -> Iterator[None]:
+        """`check`: raise a signal that came meanwhile at the end; otherwise forget it."""
+        self._shielded = True
+        try:
+            yield
+        finally:
+            self._shielded = False
+        if check:
+            self._check()
+
+
+# A repair that was planned from another computer has seen stars instead of the secrets in a file.
+# On the node, its change is applied line by line to the real text. Also runs under Python 3.6.
+
+IN_A_COMMAND = "it affects a secret, which does not leave the node"
+_STAR = ord("*")
+_STARS = re.compile(r'\*{3}|value="\*+"')
+
+
+def has_stars(step: Step) -> bool:
+    """Whether a command or its undo would write stars in place of a secret, as a patch of the CIB can."""
+    return isinstance(step, Run) and any(map(_STARS.search, (*step.do, *step.undo)))
+
+
+def unmasked(step: Step) -> Step:
+    """Raises RefusedError if the step changes a secret, or a line that has one."""
+    if has_stars(step):
+        raise RefusedError(IN_A_COMMAND)
+    if not isinstance(step, WriteFile) or step.before is None or _STAR not in step.before:
+        return step
+    found = disk.look(step.path)
+    if found is None or found.data == step.before or not _hides(step.before, found.data):
+        return step
+    if step.after is None:
+        return step._replace(before=found.data)
+    real, seen, wanted = (one.split(b"\n") for one in (found.data, step.before, step.after))
+    hidden = {line for number, line in enumerate(seen) if line != real[number]}
+    lines = []
+    for kind, start, end, first, last in SequenceMatcher(None, seen, wanted, False).get_opcodes():
+        if kind == "equal":
+            lines += real[start:end]
+        elif hidden.intersection(seen[start:end] + wanted[first:last]):
+            raise RefusedError(
+                f"{step.path}: the change affects a line with a secret, which does not leave the node;"
+                " edit the file there"
+            )
+        else:
+            lines += wanted[first:last]
+    return step._replace(before=found.data, after=b"\n".join(lines))
+
+
+def _hides(masked: bytes, real: bytes) -> bool:
+    """Masks keep the length of each line."""
+    same_lines = list(map(len, masked.split(b"\n"))) == list(map(len, real.split(b"\n")))
+    return same_lines and all(byte in (_STAR, real[at]) for at, byte in enumerate(masked))
+
+
+# Runs on the node that gets a file, under Python 3.6: what hadoctor orders, and the repair that
+# installs it. A key never travels through hadoctor.
+
+SSH = (
+    "-T",
+    "-oBatchMode=yes",
+    "-oConnectTimeout=3",
+    # Leave nothing behind: no master process, no additional host keys.
+    "-oControlPath=none",
+    "-oUpdateHostKeys=no",
+    "-lroot",
+)
+FETCH_LIMIT = 8.0
+"""Seconds for each address of the node that has the key."""
+
+
+class Content(NamedTuple):
+    """Identifies the content of a file without revealing it."""
+
+    size: int
+    digest: str
+    """Its SHA-256, or the beginning of it; empty for a key that is too short to have one."""
+
+
+class Origin(NamedTuple):
+    """Where the correct file is."""
+
+    node: str
+    path: str
+    addresses: tuple[str, ...] = ()
+    """To try if ssh does not reach the node by its name."""
+
+
+class Order(NamedTuple):
+    title: str
+    path: str
+    before: Content | None
+    """None: the file does not exist."""
+    after: Content
+    origin: Origin
+    mode: int
+    """For a new file. An existing key also gets it, if other users could read that."""
+    check: Argv = ()
+
+
+def installation(order: Order, data: bytes) -> Repair:
+    found = disk.look(order.path)
+    before = found.data if found else None
+    if not _matches(before, order.before):
+        raise RefusedError(f"{order.path}: has changed since the plan")
+    if not _matches(data, order.after):
+        raise RefusedError(f"the file from {order.origin.node} is not the one that was compared")
+    access = Access(order.mode, str(os.geteuid()), str(os.getegid()))
+    write = WriteFile(order.path, before, data, access, order.check)
+    if found is None or order.mode & 0o077:
+        return Repair(order.title, (), (write,))
+    state = found.state
+    old = Access(stat.S_IMODE(state.st_mode), str(state.st_uid), str(state.st_gid))
+    if old.mode & 0o077 or old.owner != access.owner:
+        # The new file inherits the permissions, which would reveal the cluster's key.
+        return Repair(order.title, (), (SetAccess(order.path, old, access), write))
+    return Repair(order.title, (), (write,))
+
+
+def _matches(data: bytes | None, content: Content | None) -> bool:
+    if data is None or content is None:
+        return data is None and content is None
+    return len(data) == content.size and disk.digest(data).startswith(content.digest)
+
+
+def fetched(origin: Origin) -> bytes:
+    """The key, through this node's own ssh. What ssh prints on standard output never gets into a
+    message."""
+    ssh = find("ssh", frozenset(("ssh",)))
+    if isinstance(ssh, Unknown):
+        raise RefusedError(ssh.why)
+    # On a line of its own, as the login shell may print a greeting.
+    command = f"echo; base64 -w0 -- {shlex.quote(origin.path)}"
+    alias = f"-oHostKeyAlias={origin.node}"
+    by_address = ((alias, "--", one) for one in origin.addresses if is_host(one))
+    failures = []
+    for destination in (("--", origin.node), *by_address):
+        ran = run((ssh, *SSH, *destination, command), FETCH_LIMIT)
+        if isinstance(ran, Unknown):
+            failures.append(ran.why)
+        elif not ran.ok:
+            failures.append(ran.err.strip().rpartition("\n")[2][:200] or f"exit code {ran.code}")
+        else:
+            try:
+                return base64.b64decode(ran.out.rpartition("\n")[2], validate=True)
+            except ValueError:
+                failures.append("the answer is not a key")
+    raise RefusedError(failures[0])

@@ -18,24 +18,22 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.probe.command import find
 from hadoctor.probe.world import VARIABLES, Ran
-from hadoctor.repair import disk, links
+from hadoctor.repair import disk
 from hadoctor.repair.disk import Making, RefusedError
-from hadoctor.repair.record import (
-    AccessRecord,
-    FileRecord,
-    FolderRecord,
-    NftRecord,
-    Record,
-    RunRecord,
-    Saved,
-)
 from hadoctor.repair.step import (
     FILE,
     Access,
+    AccessRecord,
     Argv,
+    FileRecord,
+    FolderRecord,
     MakeFolder,
+    NftRecord,
     NftRule,
+    Record,
     Run,
+    RunRecord,
+    Saved,
     SetAccess,
     Step,
     WriteFile,
@@ -175,9 +173,9 @@ class Executor:
         return record
 
     def _do_run(self, step: Run, record: RunRecord) -> Record:
-        before = links.seen(step.links)
+        before = disk.find_links(step.links)
         self._must(step.do, step.limit)
-        changed = links.changes(before, links.seen(step.links))
+        changed = disk.link_changes(before, disk.find_links(step.links))
         found = ((one, disk.look(one.path)) for one in record.touched)
         touched = [one._replace(after=there and there.digest) for one, there in found]
         return record._replace(touched=tuple(touched), links=changed, ended=True)
@@ -199,7 +197,7 @@ class Executor:
             raise RefusedError(f"{record.path}: its owner or mode has changed since the repair")
         elif isinstance(record, RunRecord):
             for one in record.links:
-                if links.target(one.link) not in (one.before, one.after):
+                if disk.link_target(one.link) not in (one.before, one.after):
                     raise RefusedError(f"{one.link}: changed since the repair")
 
     def undo(self, record: Record) -> None:
@@ -228,7 +226,7 @@ class Executor:
             data = self.fetch(record.before.copy)
             if disk.digest(data) != record.before.digest:
                 raise RefusedError(f"{record.path}: the saved copy is damaged")
-            disk.put(record.path, self.temporary, data, Making.like(record.before))
+            disk.put_file(record.path, self.temporary, data, Making.like(record.before))
 
     def _undo_access(self, record: AccessRecord) -> None:
         disk.set_access(record.path, record.before, _between(record))
@@ -241,7 +239,7 @@ class Executor:
     def _undo_run(self, record: RunRecord) -> None:
         # After the command, restore the exact contents of files that nobody has changed since.
         ours = [one for one in record.touched if record.ended and _digest(one.path) == one.after]
-        there = links.seen(record.folders)
+        there = disk.find_links(record.folders)
         certain = record.harmless or not record.done
         # Links are restored one by one, so the command may fail: a unit that was disabled by its alias no
         # longer has this name.
@@ -251,7 +249,7 @@ class Executor:
                 self._must(record.undo, record.limit)
             else:
                 self._run(record.undo, record.limit)
-        if record.ended and links.restore(record.links, there, record.folders, self.temporary):
+        if record.ended and disk.restore_links(record.links, there, record.folders, self.temporary):
             self._run(("systemctl", "daemon-reload"), record.limit)
         for one in ours:
             if _digest(one.path) != (one.before and one.before.digest) or not _dated(one):

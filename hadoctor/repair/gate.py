@@ -16,10 +16,18 @@ from hadoctor.repair import guards
 from hadoctor.repair.health import LossKind, described
 from hadoctor.repair.membership import Membership
 from hadoctor.repair.prediction import Prediction, Simulation
-from hadoctor.repair.rollout.actions import Execute, Expect, Require, Rollout
-from hadoctor.repair.rollout.allowed import COROSYNC, PACEMAKER, forbidden
+from hadoctor.repair.rollout.actions import (
+    COROSYNC,
+    PACEMAKER,
+    Execute,
+    Expect,
+    Require,
+    Rollout,
+    Task,
+    forbidden,
+    tasks_of,
+)
 from hadoctor.repair.rollout.record import Run, State
-from hadoctor.repair.rollout.tasks import Task, tasks_of
 from hadoctor.repair.status import ClusterStatus, NodeAccess, poll
 from hadoctor.repair.step import Argv, Repair, Symptom
 from hadoctor.repair.step import Run as Command

@@ -18,9 +18,12 @@ from hadoctor.probe.pmxcfs import ha_status
 from hadoctor.probe.query import ask
 from hadoctor.repair import cib_status
 from hadoctor.repair.membership import file_version, has_two_node
-from hadoctor.repair.procedures.site import TIED
+from hadoctor.repair.planners.site import TIED
 from hadoctor.repair.rollout.actions import (
     CONF,
+    COROSYNC,
+    DEVICE,
+    PACEMAKER,
     Action,
     Copied,
     Edited,
@@ -34,10 +37,10 @@ from hadoctor.repair.rollout.actions import (
     Require,
     SetProperty,
     Start,
+    Task,
     WhileStopped,
+    every,
 )
-from hadoctor.repair.rollout.allowed import COROSYNC, DEVICE, PACEMAKER
-from hadoctor.repair.rollout.tasks import Task, every
 from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess, trouble
 
 

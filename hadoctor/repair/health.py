@@ -16,7 +16,7 @@ from hadoctor.probe.corosync import link_states
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.replication import unfit_replicas
 from hadoctor.repair import cib_status
-from hadoctor.repair.rollout.allowed import COROSYNC
+from hadoctor.repair.rollout.actions import COROSYNC
 from hadoctor.repair.status import ClusterStatus, NodeAccess
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.moves import moves, placed, stopped

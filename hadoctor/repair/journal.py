@@ -18,9 +18,8 @@ from enum import Enum
 from typing import NamedTuple
 
 from hadoctor.facts.serialize import dump, load
-from hadoctor.repair.disk import Making, RefusedError, put, told
-from hadoctor.repair.record import Record
-from hadoctor.repair.step import Repair, Symptom
+from hadoctor.repair.disk import Making, RefusedError, put_file, told
+from hadoctor.repair.step import Record, Repair, Symptom
 from hadoctor.util.formats import JOURNAL
 
 BASE = "/var/lib/hadoctor"
@@ -95,7 +94,7 @@ class Journal:
     def keep(self, identity: str, name: str, data: bytes) -> None:
         """Saves bytes in the folder of an entry, atomically and durably."""
         path = os.path.join(self.folder, identity, name)
-        put(path, f"{name}.new", data, Making(0o600, os.geteuid(), os.getegid()))
+        put_file(path, f"{name}.new", data, Making(0o600, os.geteuid(), os.getegid()))
 
     def drop(self, identity: str, name: str) -> None:
         """Deletes what `keep` has saved, if possible."""

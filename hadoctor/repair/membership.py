@@ -19,11 +19,10 @@ from hadoctor.probe.corosync import running
 from hadoctor.probe.sockets import sockets
 from hadoctor.probe.tasks import KeySummary, key_summary
 from hadoctor.probe.world import World
-from hadoctor.repair.distribute.copies import rejection
+from hadoctor.repair.distribute import rejection
 from hadoctor.repair.health import node_health
-from hadoctor.repair.procedures.conf_text import model_of
-from hadoctor.repair.rollout.actions import CONF
-from hadoctor.repair.rollout.allowed import COROSYNC, DEVICE, TEXTS
+from hadoctor.repair.planners.conf_change import model_of
+from hadoctor.repair.rollout.actions import CONF, COROSYNC, DEVICE, TEXTS
 from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 
 TWO_NODE = "2Node"

@@ -33,6 +33,8 @@ from hadoctor.repair.health import (
 )
 from hadoctor.repair.membership import Membership, file_version
 from hadoctor.repair.rollout.actions import (
+    COROSYNC,
+    PACEMAKER,
     Copied,
     Edited,
     Execute,
@@ -41,11 +43,10 @@ from hadoctor.repair.rollout.actions import (
     OnStandby,
     Reload,
     Start,
+    Task,
     WhileStopped,
 )
-from hadoctor.repair.rollout.allowed import COROSYNC, PACEMAKER
 from hadoctor.repair.rollout.store import saved
-from hadoctor.repair.rollout.tasks import Task
 from hadoctor.repair.status import ClusterStatus, NodeAccess
 from hadoctor.repair.step import Argv, Disruption
 from hadoctor.scheduler.moves import placed

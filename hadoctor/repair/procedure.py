@@ -1,13 +1,38 @@
-"""A procedure: what a human is told to do, and what hadoctor can do of it."""
+"""What the planners work with: their context, and the procedures that they write for a human."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import os
+from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
-from typing import NamedTuple
+from typing import NamedTuple, get_type_hints
 
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.step import Repair, Symptom
+from hadoctor.command import sh
+from hadoctor.engine.fix import difference
+from hadoctor.facts import Facts, Unknown
+from hadoctor.finding import Reported
+from hadoctor.model.corosync import Corosync
+from hadoctor.phrase import SAME_FILE
+from hadoctor.probe.world import World
+from hadoctor.repair import cib_patch
+from hadoctor.repair.rollout.actions import CONF, Rollout
+from hadoctor.repair.step import (
+    NOTHING,
+    Disruption,
+    MakeFolder,
+    NftRule,
+    Repair,
+    Run,
+    SetAccess,
+    Step,
+    Symptom,
+    WriteFile,
+    for_file,
+)
+from hadoctor.rule import fact_kinds
+from hadoctor.target import Targets
+
+# A procedure: what a human is told to do, and what hadoctor can do of it.
 
 
 class Turn(Enum):
@@ -39,3 +64,188 @@ class Procedure(NamedTuple):
 def conditional(lines: Iterable[str]) -> list[str]:
     """Lines of a procedure without `$`: a human must first check the condition above them."""
     return [f"  {line[2:]}" if line.startswith("$ ") else line for line in lines]
+
+
+# The steps of a repair as instructions for a human.
+
+
+def written_out(repair: Repair) -> Iterator[str]:
+    for step in repair.steps:
+        yield from _lines(step)
+
+
+def _lines(step: Step) -> Iterator[str]:
+    if isinstance(step, WriteFile):
+        yield f"Change {step.path}:"
+        before, after = step.before or b"", step.after or b""
+        if _is_text(before + after):
+            yield from difference(before, after, step.path, step.path, 1)
+        if step.check:
+            yield "$ " + for_file(step.check, step.path)
+    elif isinstance(step, SetAccess):
+        path, access = step.path, step.after
+        yield sh(
+            "$ chown -- {0}:{1} -- {2}; chmod {3} {2}",
+            access.owner,
+            access.group,
+            path,
+            f"{access.mode:04o}",
+        )
+    elif isinstance(step, MakeFolder):
+        yield sh("$ mkdir -- {}    # {}", step.path, str(step.access))
+    elif isinstance(step, Run) and (changes := cib_patch.difference(step)):
+        yield "Change the CIB:"
+        yield from (f"  {line}" for line in changes)
+    elif isinstance(step, NftRule) or step.do != NOTHING:
+        yield sh("$ {}", step.command if isinstance(step, NftRule) else step.do)
+
+
+def _is_text(data: bytes) -> bool:
+    """A key is random bytes, and a secret."""
+    try:
+        return "\0" not in data.decode()
+    except UnicodeDecodeError:
+        return False
+
+
+# Files that must be the same on all nodes of a cluster. No repair writes them: a node with a
+# different version can lose the others at its next start. The change becomes a procedure instead.
+
+KEYS = ("/etc/corosync/authkey", "/etc/pacemaker/authkey")
+PROXMOX = "/etc/pve/"
+"""The file system that Proxmox VE shares between its nodes."""
+
+
+def shared(facts: Facts) -> frozenset[str]:
+    corosync = facts.get(Corosync)
+    key = corosync.text("totem.keyfile") if isinstance(corosync, Corosync) else None
+    return frozenset((CONF, *KEYS, *([os.path.normpath(key)] if key else ())))
+
+
+def by_hand(repair: Repair, files: frozenset[str]) -> Procedure | None:
+    """The procedure instead of a repair that writes one of the files; None if it writes none."""
+    written = [path for step in repair.steps for path in _written(step)]
+    if not any(path in files or path.startswith(PROXMOX) for path in written):
+        return None
+    lines = (
+        "On one node:",
+        *written_out(repair),
+        "Compare the file with those on the other nodes. Then copy it to all of them.",
+    )
+    return Procedure(repair.title, repair.cures, SAME_FILE, lines)
+
+
+def _written(step: Step) -> tuple[str, ...]:
+    if isinstance(step, Run):
+        return step.touches
+    return (os.path.normpath(step.path),) if isinstance(step, WriteFile) else ()
+
+
+# Registers functions that plan repairs. Each is for some codes and asks for facts, like a rule.
+#
+#     @repairs("SEC003")
+#     def key_access(context: Context, authkey: Authkey) -> Repairs: ...
+#
+# The findings to repair are in `context.found`. `context.every` also has those that get no repair
+# now: look there for reasons against a repair. `context.world` gives access to the machine, to read
+# the state that a step expects. If nothing can be done, the function yields nothing.
+
+Repairs = Iterator[Repair | Procedure]
+
+
+class Script(NamedTuple):
+    """A part of a procedure: lines, and the rollout from which they were written."""
+
+    lines: tuple[str, ...]
+    rollout: Rollout | None
+    """None if hadoctor must not carry it out."""
+
+    def after_a_check(self) -> Script:
+        """A human must first check a condition that hadoctor can check itself."""
+        return self._replace(lines=tuple(conditional(self.lines)))
+
+    def after_a_decision(self) -> Script:
+        """Only a human can say whether it is right."""
+        return self.after_a_check()._replace(rollout=None)
+
+
+Part = str | Script
+
+
+class Context(NamedTuple):
+    found: tuple[Reported, ...]
+    """The findings to repair, of the codes that the function is for; at least one."""
+    every: tuple[Reported, ...]
+    """All findings of these codes, including consequences and info findings."""
+    world: World
+    targets: Targets
+
+    def repair(
+        self,
+        title: str,
+        *steps: Step,
+        cures: tuple[Reported, ...] | None = None,
+        disruption: Disruption = Disruption.NONE,
+        risk: str = "",
+        preview: tuple[str, ...] = (),
+        cuts_off: bool = False,
+        settle: float = 8.0,
+    ) -> Repair:
+        """A repair for all the findings, or for those in `cures`."""
+        symptoms = symptoms_of(self.found if cures is None else cures)
+        return Repair(title, symptoms, steps, disruption, risk, preview, cuts_off, settle)
+
+    def procedure(
+        self, title: str, why: str, *parts: Part, cures: tuple[Reported, ...] | None = None
+    ) -> Procedure:
+        scripts = [Script((one,), None) if isinstance(one, str) else one for one in parts]
+        return Procedure(
+            title,
+            symptoms_of(self.found if cures is None else cures),
+            why,
+            tuple(line for one in scripts for line in one.lines),
+            rollouts=tuple(one.rollout for one in scripts if one.rollout),
+        )
+
+    def exists(self, path: str) -> bool:
+        return not isinstance(self.world.stat(path), Unknown)
+
+    def new_file(self, path: str, text: bytes) -> tuple[Step, ...]:
+        """Returns the steps that create a file, and its folder if that is missing."""
+        folder, write = os.path.dirname(path), WriteFile(path, None, text)
+        return (write,) if self.exists(folder) else (MakeFolder(folder), write)
+
+    def by_data(self) -> Iterator[tuple[object, tuple[Reported, ...]]]:
+        """The findings to repair, grouped by their data."""
+        groups: dict[object, list[Reported]] = {}
+        for one in self.found:
+            groups.setdefault(one.finding.data, []).append(one)
+        yield from ((data, tuple(found)) for data, found in groups.items())
+
+
+def symptoms_of(found: tuple[Reported, ...]) -> tuple[Symptom, ...]:
+    """One for each finding, as two files may have the same message."""
+    once = {id(r): r for r in found}.values()
+    return tuple(Symptom(r.code, r.finding.message, r.finding.about) for r in once)
+
+
+class Maker(NamedTuple):
+    """A function that plans repairs, and the facts that it needs."""
+
+    codes: tuple[str, ...]
+    """Codes of rules, or prefixes of them."""
+    make: Callable[..., Repairs]
+    needs: dict[str, type]
+    optional: frozenset[str]
+    upgrade: bool = False
+    """Whether it gets the preparations for an upgrade instead of today's findings. It must only
+    yield procedures, which `--fix` does not carry out."""
+
+
+def repairs(*codes: str, upgrade: bool = False) -> Callable[[Callable[..., Repairs]], Maker]:
+    def maker(make: Callable[..., Repairs]) -> Maker:
+        asked = {name: kind for name, kind in get_type_hints(make).items() if name != "context"}
+        needs, optional = fact_kinds(asked)
+        return Maker(codes, make, needs, optional, upgrade)
+
+    return maker

@@ -16,15 +16,13 @@ from hadoctor.remote.failure import last_line
 from hadoctor.remote.route import Route
 from hadoctor.remote.world import SLACK, Remote
 from hadoctor.repair.apply import CONFIRMED_WITHIN
-from hadoctor.repair.deadman import UNATTENDED
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.distribute import Transfer
 from hadoctor.repair.journal import Entry, Unreadable
-from hadoctor.repair.result import Result, Status
+from hadoctor.repair.rollback import UNATTENDED, Listed
 from hadoctor.repair.rollout import record
 from hadoctor.repair.status import NodeAccess, in_parallel
-from hadoctor.repair.step import Argv, Repair, Run
-from hadoctor.repair.undo import Listed
+from hadoctor.repair.step import Argv, Repair, Result, Run, Status
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:

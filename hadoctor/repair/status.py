@@ -1,24 +1,31 @@
-"""Polls the nodes for the little that repairs check again and again: daemons, quorum and Pacemaker."""
+"""Polls the nodes for their daemons, quorum and Pacemaker, and waits for a state."""
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple, TypeVar
 
-from hadoctor.facts import Unknown
+from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
+from hadoctor.facts.node.links import KnetLinks
 from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.stack import DAEMONS
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.stack import DAEMONS, Stack
 from hadoctor.probe import pacemaker
 from hadoctor.probe.corosync import quorum
-from hadoctor.probe.idle import IDLE
+from hadoctor.probe.idle import IDLE, unready
+from hadoctor.probe.pacemaker import dc_state
 from hadoctor.probe.stack import daemons
 from hadoctor.probe.world import World
 from hadoctor.remote.route import Route
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.rollout.allowed import COROSYNC, DEVICE, PACEMAKER
+from hadoctor.repair.rollout.actions import COROSYNC, DEVICE, PACEMAKER
+from hadoctor.repair.step import Disruption, Repair
 from hadoctor.target import Targets
+
+# Polls the nodes for the little that repairs check again and again: daemons, quorum and Pacemaker.
 
 SBD, DLM = "sbd", "dlm_controld"
 _UNITS = {"corosync-qdevic": DEVICE, **dict.fromkeys(("pacemakerd", *DAEMONS), PACEMAKER)}
@@ -178,3 +185,82 @@ def _node_status(access: NodeAccess, name: str) -> NodeStatus | str:
     if isinstance(locks, Unknown):
         return f"{name} cannot be reached: {locks.why}"
     return node._replace(running=running | {process.name for process in locks})
+
+
+# The one way to wait. Clusters announce nothing, so it polls, and it always has a limit.
+
+PAUSE, PAUSE_MAX = 0.2, 3.0
+"""Seconds between two polls. They get rarer in a long wait, as each starts programs on all nodes."""
+SILENT = 5.0
+"""Seconds before a wait says what it waits for."""
+LONGEST = 2 * 3600.0
+"""Seconds while resources start or stop. They have timeouts of their own, and a database may need an hour."""
+Tell = Callable[[str], None]
+
+
+def wait(
+    obstacle: Callable[[], str],
+    limit: float,
+    tell: Tell = lambda _: None,
+    *,
+    times: int = 1,
+    progressing: Callable[[], bool] = lambda: False,
+    longest_pause: float = PAUSE_MAX,
+) -> str:
+    """Polls until there has been no obstacle that many times in a row. Returns nothing then, or the
+    last obstacle after `limit` seconds. The time starts again while the cluster is `progressing`."""
+    start = since = time.monotonic()
+    clear, told = 0, set()
+    while True:
+        why = obstacle()
+        clear = 0 if why else clear + 1
+        if clear >= times:
+            return ""
+        now = time.monotonic()
+        since = now if why and progressing() else since
+        if why and (now >= since + limit or now >= start + LONGEST):
+            return why
+        if why and why not in told and now > start + SILENT:
+            told.add(why)
+            tell(f"waiting up to {since + limit - now:.0f} s: {why}")
+        time.sleep(min(PAUSE + (now - start) / 8, longest_pause))
+
+
+def refuse(objections: Iterable[str]) -> None:
+    """Raises RefusedError with the first objection."""
+    for why in objections:
+        raise RefusedError(why)
+
+
+# Whether the cluster is idle. Repairs are planned for an idle cluster, and verified when it is
+# idle again.
+
+
+def busy(world: World, cluster: ClusterState) -> str:
+    """Why the cluster must not be changed now; empty if it may be."""
+    return next(unready(cluster, dc_state(world, cluster)), "")
+
+
+def unsettled(repair: Repair, facts: Facts, world: World) -> bool:
+    """Whether the cluster is still reacting to a repair."""
+    if repair.cuts_off and _apart(facts):
+        return True
+    return repair.disruption >= Disruption.RESTART and _at_work(facts, world)
+
+
+def _apart(facts: Facts) -> bool:
+    """Whether corosync does not yet reach all nodes on all links. Reconnecting takes some seconds."""
+    running, knet = facts.get(RunningMap), facts.get(KnetLinks)
+    if isinstance(running, Unknown):
+        return False
+    links = () if isinstance(knet, Unknown) else knet.links
+    listed = {node.nodeid for node in running.nodes}
+    return bool(listed - running.joined) or not all(one.connected for one in links)
+
+
+def _at_work(facts: Facts, world: World) -> bool:
+    """Whether Pacemaker is still starting or busy."""
+    stack, cluster = facts.get(Stack), facts.get(ClusterState)
+    if isinstance(stack, Unknown) or stack.pacemaker is None:
+        return False
+    return isinstance(cluster, Unknown) or bool(busy(world, cluster))

@@ -1,15 +1,19 @@
-"""Repairs and their steps, as data: each step has its states before and after, and its undo.
-
-Nothing here touches the machine; `executor.py` runs the steps and undoes them.
-"""
+"""Repairs as data: their steps, the records from which a step is undone, and the result that a node
+reports."""
 
 from __future__ import annotations
 
-from enum import IntEnum
+import os
+from collections.abc import Iterable
+from enum import Enum, IntEnum
 from typing import NamedTuple
 
 from hadoctor.command import Command, sh
 from hadoctor.thing import Thing
+
+# Repairs and their steps, as data: each step has its states before and after, and its undo.
+#
+# Nothing here touches the machine; `executor.py` runs the steps and undoes them.
 
 Argv = tuple[str, ...]
 NOTHING: Argv = ("systemctl", "show", "--property=Version")
@@ -152,3 +156,163 @@ def for_file(check: Argv, path: str) -> Command:
         before, found, after = word.partition(FILE)
         words.append(sh("{}{}{}", before or [], path, after or []) if found else word)
     return sh("{}", words)
+
+
+# The state before each change of a repair: enough to undo it, and to see whether somebody has changed
+# it since. Records are stored as JSON, with the contents of files next to them (`journal.py`).
+
+
+class Saved(NamedTuple):
+    """A file as it was."""
+
+    digest: str
+    """SHA-256 of its bytes."""
+    mode: int
+    owner: int
+    """IDs, not names: a name may no longer exist at the undo."""
+    group: int
+    modified: int
+    """Nanoseconds since the epoch."""
+    attributes: dict[str, str]
+    """Extended attributes, in base64; the SELinux label is one."""
+    copy: str
+    """The name of the copy of its bytes in the folder of the repair."""
+
+
+class FileRecord(NamedTuple):
+    """None: the file did not exist before, or does not exist afterwards."""
+
+    path: str
+    before: Saved | None
+    after: str | None
+    """The digest after the repair."""
+
+
+class AccessRecord(NamedTuple):
+    path: str
+    before: tuple[int, int, int]
+    """Mode, owner, group."""
+    after: tuple[int, int, int]
+
+
+class FolderRecord(NamedTuple):
+    folder: str
+    mode: int
+    owner: int
+    group: int
+
+
+class LinkRecord(NamedTuple):
+    """A symbolic link that a command has created, changed or removed. None: it does not exist."""
+
+    link: str
+    before: str | None
+    """Its target."""
+    after: str | None
+
+
+class RunRecord(NamedTuple):
+    do: Argv
+    undo: Argv
+    done: Argv
+    limit: float
+    touched: tuple[FileRecord, ...]
+    """The files that the command writes. Their new contents are known only if `ended`."""
+    folders: tuple[str, ...] = ()
+    """The folders in which it changes links."""
+    links: tuple[LinkRecord, ...] = ()
+    """The links that it has changed; known only if `ended`."""
+    ended: bool = False
+    harmless: bool = False
+
+
+class NftRecord(NamedTuple):
+    table: str
+    chain: str
+    words: Argv
+    comment: str
+
+
+Record = FileRecord | AccessRecord | FolderRecord | RunRecord | NftRecord
+
+
+# The parts of a repair that cannot be undone: a daemon that was started keeps running, a cleared
+# failure stays cleared, and a folder that is in use stays.
+
+_TRACELESS = (("crm_resource", "--wait"), ("systemctl", "reset-failed"))
+"""Prefixes of commands that leave nothing to undo: one only waits, the other clears an old error in
+systemd."""
+_FORGETS = "--cleanup"
+"""The option that clears failures. Repairs of older releases have an undo for it that only removes
+its mark in the CIB."""
+
+
+class WayBack(NamedTuple):
+    lasting: tuple[str, ...]
+    """What stays in any case, for people."""
+    open: bool
+    """Whether an undo reverses anything, or there is nothing to reverse."""
+
+
+def of_repair(repair: Repair) -> WayBack:
+    """As far as this is known in advance."""
+    steps = [one for one in repair.steps if not (isinstance(one, Run) and _traceless(one.do))]
+    lasting = [
+        sh("{}", one.do)
+        for one in steps
+        if isinstance(one, Run) and _lasts(one.do, one.undo) and not one.touches
+    ]
+    return WayBack(tuple(lasting), not lasting or len(lasting) < len(steps))
+
+
+def of_records(records: Iterable[Record]) -> WayBack:
+    """As it is now."""
+    records = [one for one in records if not (isinstance(one, RunRecord) and _traceless(one.do))]
+    ours = {one.path for one in records if isinstance(one, FileRecord)}
+    ours |= {one.folder for one in records if isinstance(one, FolderRecord)}
+    lasting = list(filter(None, (_stays(one, ours) for one in records)))
+    return WayBack(tuple(lasting), not lasting or len(lasting) < len(records))
+
+
+def _stays(record: Record, ours: set[str]) -> str:
+    if isinstance(record, RunRecord) and _lasts(record.do, record.undo) and not record.touched:
+        # A command that has failed may have had an effect all the same.
+        stays = "stays" if record.ended else "may stay"
+        return f"{sh('{}', record.do)} {stays} in effect"
+    if isinstance(record, FolderRecord) and os.path.isdir(record.folder):
+        inside = {os.path.join(record.folder, name) for name in os.listdir(record.folder)}
+        return "" if inside <= ours else f"{record.folder} is in use"
+    return ""
+
+
+def _lasts(do: Argv, undo: Argv) -> bool:
+    return not undo or _FORGETS in do
+
+
+def _traceless(do: Argv) -> bool:
+    return do[:2] in _TRACELESS
+
+
+# What a node says about a repair that was sent to it.
+
+
+class Status(Enum):
+    WAITING = "waiting"
+    """Applied, but not yet confirmed."""
+    KEPT = "kept"
+    UNCHANGED = "unchanged"
+    NO_ROUTE = "no route"
+    """Unchanged, because the node could not fetch the key."""
+    UNDONE = "undone"
+    STUCK = "stuck"
+    LOST = "lost"
+    """The connection ended before the node had reported the result."""
+
+
+class Result(NamedTuple):
+    status: Status
+    why: str = ""
+    entry: str = ""
+    """The ID in the node's journal."""
+    backup: str = ""
+    """The path of the first replaced file there."""

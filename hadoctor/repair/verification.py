@@ -9,11 +9,10 @@ from collections.abc import Callable, Collection, Iterable
 
 from hadoctor.engine.fix import new_errors
 from hadoctor.engine.run import Report
-from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.health import CATCH_UP, Accepted, Loss, LossKind, health, losses
-from hadoctor.repair.status import NodeAccess, poll
+from hadoctor.repair.procedure import symptoms_of
+from hadoctor.repair.status import NodeAccess, Tell, poll, wait
 from hadoctor.repair.step import Symptom
-from hadoctor.repair.wait import Tell, wait
 
 RECOVERY = 20.0
 """Seconds for an idle cluster to be as good as before, e.g. for links to connect again."""

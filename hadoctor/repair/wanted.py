@@ -21,16 +21,13 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.reload import Needs
 from hadoctor.phrase import listed
-from hadoctor.repair.context import symptoms_of
-from hadoctor.repair.distribute.copies import Host, conf_versions, encrypted, key_versions
-from hadoctor.repair.distribute.transfer import Transfer
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.procedures.actions import all_stopped, emptied, in_turn
-from hadoctor.repair.procedures.authkey import SECRET
-from hadoctor.repair.procedures.sbd_timeouts import levelled
-from hadoctor.repair.procedures.script import rollout
-from hadoctor.repair.procedures.shell_commands import Writer
-from hadoctor.repair.procedures.site import Site, runs_sample
+from hadoctor.repair.distribute import Host, Transfer, conf_versions, encrypted, key_versions
+from hadoctor.repair.planners.corosync_conf import SECRET
+from hadoctor.repair.planners.sbd import levelled
+from hadoctor.repair.planners.script import all_stopped, emptied, in_turn, rollout
+from hadoctor.repair.planners.shell import Writer
+from hadoctor.repair.planners.site import Site, runs_sample
+from hadoctor.repair.procedure import Procedure, symptoms_of
 from hadoctor.repair.rollout.actions import (
     Action,
     Copied,

@@ -5,10 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from hadoctor.repair.distribute.by_hand import commands
-from hadoctor.repair.distribute.choice import Chosen, Version
-from hadoctor.repair.distribute.plan import Manual, Proposal
-from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.distribute import Chosen, Manual, Proposal, Transfer, Version, commands
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import Turn
 from hadoctor.repair.wanted import Remaining

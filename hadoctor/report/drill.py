@@ -9,10 +9,8 @@ from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.repair.drill.floating import Floating
-    from hadoctor.repair.drill.outcome import Gap, Leg, Outcome
-    from hadoctor.repair.drill.poll import Silence
-    from hadoctor.repair.drill.preview import Preview
+    from hadoctor.repair.drill import Gap, Leg, Outcome, Preview
+    from hadoctor.repair.ping import Floating, Silence
     from hadoctor.scheduler.moves import Down, Move
 
 Lines = Iterator[list[Piece]]

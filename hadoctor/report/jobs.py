@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from hadoctor.phrase import PREDICTS
-from hadoctor.repair.distribute.transfer import Transfer
+from hadoctor.repair.distribute import Transfer
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.procedure import Turn
 from hadoctor.repair.rollout.actions import Rollout

@@ -22,8 +22,8 @@ from hadoctor.repair.step import (
     Step,
     Symptom,
     WriteFile,
+    of_repair,
 )
-from hadoctor.repair.way_back import of_repair
 from hadoctor.report.difference import difference
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.text import plural, printable
@@ -118,7 +118,7 @@ def _cures(cures: tuple[Symptom, ...]) -> str:
 
 
 def _step(step: Step) -> Lines:
-    from hadoctor.repair.planners.cib_elements import difference as in_cib
+    from hadoctor.repair.cib_patch import difference as in_cib
 
     changes = in_cib(step) if isinstance(step, Run) else []
     return colored_lines(["change the CIB:", *map(_safe, changes)] if changes else step_lines(step))

@@ -15,7 +15,7 @@ NOT_PRINTED = (
     "hadoctor/command.py",
     # Run without being shown, or matched against what a bundle contains.
     "hadoctor/remote/route.py",
-    "hadoctor/repair/distribute/install.py",
+    "hadoctor/repair/apply.py",
     "hadoctor/bundle/",
     "hadoctor/probe/log_tasks.py",
     # Files for /bin/sh, which may not know how sh() spells a character that cannot be printed.

@@ -15,10 +15,10 @@ from hadoctor.probe.machine import Machine
 from hadoctor.probe.node import ask
 from hadoctor.remote import route
 from hadoctor.remote.route import READY, Route
-from hadoctor.repair.elsewhere import plan_there, reached
+from hadoctor.repair.jobs import plan_there, reached
 from hadoctor.repair.plan import plan
 from hadoctor.repair.sessions import NodeSession
-from hadoctor.repair.way_back import of_repair
+from hadoctor.repair.step import of_repair
 
 from .codes import group
 

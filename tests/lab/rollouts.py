@@ -13,8 +13,8 @@ from hadoctor.remote.survey import Visit, survey
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Accepted
+from hadoctor.repair.planners.conf_change import tested
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.procedures.new_conf import tested
 from hadoctor.repair.rollout import run
 from hadoctor.repair.rollout.actions import (
     Action,
@@ -32,8 +32,8 @@ from hadoctor.repair.rollout.actions import (
 )
 from hadoctor.repair.rollout.record import Outcome, State
 from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.status import refuse
 from hadoctor.repair.step import FILE, Disruption
-from hadoctor.repair.wait import refuse
 from hadoctor.target import DEFAULTS
 
 from .cluster import CHECKOUT, Cluster

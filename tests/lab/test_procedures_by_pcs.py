@@ -10,11 +10,10 @@ import pytest
 
 from hadoctor.facts.node.shell import Shell
 from hadoctor.model.reload import Needs
-from hadoctor.repair.procedures.actions import in_effect, in_turn
-from hadoctor.repair.procedures.authkey import SECRET
-from hadoctor.repair.procedures.new_conf import Change
-from hadoctor.repair.procedures.script import script
-from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.planners.conf_change import Change
+from hadoctor.repair.planners.corosync_conf import SECRET
+from hadoctor.repair.planners.script import in_effect, in_turn, script
+from hadoctor.repair.planners.site import Site
 from hadoctor.repair.rollout.actions import Action, Install, NewKey
 from hadoctor.target import DEFAULT
 from tests.extent import only_with_all

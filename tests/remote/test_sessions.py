@@ -10,11 +10,10 @@ from hadoctor.remote import route
 from hadoctor.remote.connection import LostError
 from hadoctor.remote.route import READY, Route
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.elsewhere import reached
+from hadoctor.repair.jobs import reached
 from hadoctor.repair.journal import State, Unreadable
-from hadoctor.repair.result import Status
 from hadoctor.repair.sessions import NodeSession, listing
-from hadoctor.repair.step import Repair, Run, Symptom, WriteFile
+from hadoctor.repair.step import Repair, Run, Status, Symptom, WriteFile
 from hadoctor.thing import file
 from tests import old_python
 from tests.repair.conftest import files, steps

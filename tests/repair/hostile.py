@@ -6,8 +6,8 @@ import re
 
 from hadoctor.facts import Facts
 from hadoctor.repair.plan import plan
-from hadoctor.repair.procedures.site import Site
-from hadoctor.repair.rollout.allowed import forbidden
+from hadoctor.repair.planners.site import Site
+from hadoctor.repair.rollout.actions import forbidden
 from hadoctor.report.programs import PROGRAM
 from tests.commands.renamed import check_names, commands_in
 from tests.extent import EVERYTHING

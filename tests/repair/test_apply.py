@@ -14,11 +14,10 @@ import pytest
 
 from hadoctor.remote.program import script
 from hadoctor.repair.apply import apply
-from hadoctor.repair.deadman import UNATTENDED
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.journal import Journal, State
+from hadoctor.repair.rollback import UNATTENDED, recover, undo
 from hadoctor.repair.step import Access, Repair, Run, SetAccess, WriteFile
-from hadoctor.repair.undo import recover, undo
 from tests.extent import rounds
 
 from .conftest import CONF, GROUP, USER

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair.planners.cib_elements import steps
+from hadoctor.repair.cib_patch import patch_steps
 from hadoctor.repair.step import Argv, Run
 from tests.extent import rounds
 from tests.required import require
@@ -91,7 +91,7 @@ def elements(text: str) -> list[tuple[str, list[tuple[str, str]]]]:
 
 
 def patch(before: str, after: str) -> Run:
-    made = steps(before.encode(), after.encode())
+    made = patch_steps(before.encode(), after.encode())
     assert len(made) == 2
     return made[0]
 
@@ -198,4 +198,4 @@ def test_once_put_back_it_is_not_put_back_again(tmp_path: Path) -> None:
     ids=["nothing", "no xml", "nothing in it", "an id twice", "quotes", "another order"],
 )
 def test_what_no_patch_is_made_for(after: str) -> None:
-    assert steps(CIB.encode(), after.encode()) == ()
+    assert patch_steps(CIB.encode(), after.encode()) == ()

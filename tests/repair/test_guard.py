@@ -9,9 +9,9 @@ from hadoctor.engine.run import Report
 from hadoctor.facts import Facts
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair import plan as module
-from hadoctor.repair.context import Context, Maker, Repairs
 from hadoctor.repair.plan import Plan, makers, plan
-from hadoctor.repair.shared_files import CONF, KEYS
+from hadoctor.repair.procedure import KEYS, Context, Maker, Repairs
+from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Access, Run, SetAccess, Step, WriteFile
 from hadoctor.source import Source
 from hadoctor.target import Targets

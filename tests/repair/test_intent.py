@@ -25,7 +25,7 @@ from hadoctor.logs.records import Record
 from hadoctor.probe.changes import cib, logged, origins, run
 from hadoctor.probe.machine import Machine
 from hadoctor.probe.trouble import quietly_set
-from hadoctor.repair.intent import of_finding, of_stop
+from hadoctor.repair.plan import intent_of_finding, intent_of_stop
 from hadoctor.target import DEFAULTS
 from tests.diagnosis.recorded import alone
 
@@ -59,7 +59,7 @@ def stored(folder, *ages, live=None):
 def phrases(node, codes=CODES):
     looked = alone(node)
     by_code = {reported.code: reported for reported in looked.report.findings}
-    return [of_finding(by_code[code], looked.facts) for code in codes]
+    return [intent_of_finding(by_code[code], looked.facts) for code in codes]
 
 
 def shown(diagnosis, code):
@@ -199,22 +199,24 @@ def stopped(lines, *units, age=120, boot=0.0, processes=()):
 )
 def test_which_stops_are_orderly(lines, expected):
     looked = stopped(lines)
-    assert of_stop(looked.facts) == expected
-    assert of_finding(looked.report.causes[0].finding, looked.facts) == expected
+    assert intent_of_stop(looked.facts) == expected
+    assert intent_of_finding(looked.report.causes[0].finding, looked.facts) == expected
 
 
 def test_the_failed_stop_of_a_masked_unit_is_orderly():
     masked = Service("corosync", state="masked", active="failed")
-    assert of_stop(stopped([RING, STOP, FAILED], masked).facts) == ORDERLY
-    assert of_stop(stopped([RING, FAILED], masked).facts) == ""
+    assert intent_of_stop(stopped([RING, STOP, FAILED], masked).facts) == ORDERLY
+    assert intent_of_stop(stopped([RING, FAILED], masked).facts) == ""
 
 
 def test_a_stop_does_not_count_after_a_day_a_boot_or_a_failure():
-    assert not of_stop(stopped([STOP], age=DAY + 60).facts)
-    assert not of_stop(stopped([STOP], boot=NOW - 60).facts)
-    assert not of_stop(stopped([STOP], Service("pacemaker", active="failed")).facts)
-    assert not of_stop(stopped([STOP], Service("pacemaker", active="inactive", status=100)).facts)
-    assert not of_stop(stopped([STOP], processes=(Process("corosync", 31),)).facts)
+    assert not intent_of_stop(stopped([STOP], age=DAY + 60).facts)
+    assert not intent_of_stop(stopped([STOP], boot=NOW - 60).facts)
+    assert not intent_of_stop(stopped([STOP], Service("pacemaker", active="failed")).facts)
+    assert not intent_of_stop(
+        stopped([STOP], Service("pacemaker", active="inactive", status=100)).facts
+    )
+    assert not intent_of_stop(stopped([STOP], processes=(Process("corosync", 31),)).facts)
 
 
 def test_sudo_shows_who_stopped_pacemaker():
@@ -223,7 +225,7 @@ def test_sudo_shows_who_stopped_pacemaker():
         "pacemakerd:  notice: Shutting down Pacemaker",
     ]
     looked = stopped(lines, processes=(Process("corosync", 31),))
-    assert of_stop(looked.facts) == "Pacemaker was stopped in an orderly way 2 min ago"
+    assert intent_of_stop(looked.facts) == "Pacemaker was stopped in an orderly way 2 min ago"
     assert shown(looked, "RUN018") == [
         "Pacemaker was stopped in an orderly way at TIME (2 min ago) by alice"
     ]
@@ -234,7 +236,9 @@ def test_a_stop_may_be_intended_if_the_logs_took_too_long():
         Services: Services((Service("pacemaker", active="inactive"),)),
         Changes: Unknown("no answer within 10 s", Missing.NO_ANSWER),
     }
-    assert of_stop(alone(NodeSnapshot("n1", NOW, {}, facts)).facts).startswith("it is not known")
+    assert intent_of_stop(alone(NodeSnapshot("n1", NOW, {}, facts)).facts).startswith(
+        "it is not known"
+    )
 
 
 def test_a_time_out_of_range_in_saved_facts():

@@ -7,8 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.links import changes, put, restore, seen, target
+from hadoctor.repair.disk import (
+    RefusedError,
+    find_links,
+    link_changes,
+    link_target,
+    put_link,
+    restore_links,
+)
 
 from .tree import Seen
 from .tree import seen as tree
@@ -46,27 +52,27 @@ def enable(units: Path, levels: Path) -> None:
 def test_all_links_come_back(folders: tuple[Path, Path], tmp_path: Path, undone: bool) -> None:
     paths = tuple(map(str, folders))
     as_it_was: Seen = tree(tmp_path)
-    before = seen(paths)
+    before = find_links(paths)
     disable(*folders)
-    records = changes(before, seen(paths))
+    records = link_changes(before, find_links(paths))
     assert {os.path.basename(one.link) for one in records} == {"web.service", "S01web", "K01web"}
-    there = seen(paths)
+    there = find_links(paths)
     if undone:
         enable(*folders)
-    assert restore(records, there, paths, TEMPORARY)
+    assert restore_links(records, there, paths, TEMPORARY)
     assert tree(tmp_path) == as_it_was
-    assert not restore(records, seen(paths), paths, TEMPORARY)
+    assert not restore_links(records, find_links(paths), paths, TEMPORARY)
 
 
 def test_what_is_no_link_is_left(folders: tuple[Path, Path]) -> None:
     path = folders[0] / "web.service"
     path.write_text("[Unit]\n")
     with pytest.raises(RefusedError, match="no longer a symbolic link"):
-        target(str(path))
+        link_target(str(path))
     with pytest.raises(RefusedError, match="no longer a symbolic link"):
-        put(str(path), TEMPORARY, "/dev/null")
+        put_link(str(path), TEMPORARY, "/dev/null")
     assert path.read_text() == "[Unit]\n"
 
 
 def test_folders_that_are_not_there() -> None:
-    assert seen(("/nonexistent/a", "/dev/null")) == {}
+    assert find_links(("/nonexistent/a", "/dev/null")) == {}

@@ -6,8 +6,8 @@ import pytest
 
 from hadoctor.engine.registry import rule_of
 from hadoctor.finding import Applicability, Fix
-from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.plan import Plan
+from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.step import Repair
 from hadoctor.report.offer import COMMAND, offer, with_next_step
 

@@ -1,7 +1,7 @@
 """The previews of repairs are the same with the scheduler of each stack."""
 
+from hadoctor.repair.cib_patch import outlook
 from hadoctor.repair.cib_status import with_standby
-from hadoctor.repair.planners.transition import outlook
 from hadoctor.repair.step import Disruption
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler

@@ -13,14 +13,11 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.facts.node.stack import Stack
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Needs
-from hadoctor.repair.context import Context
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.procedures import authkey
-from hadoctor.repair.procedures.actions import all_stopped
-from hadoctor.repair.procedures.conf_text import model_of
-from hadoctor.repair.procedures.new_conf import Change, changed, everywhere
-from hadoctor.repair.procedures.script import script
-from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.planners import corosync_conf
+from hadoctor.repair.planners.conf_change import Change, changed, everywhere, model_of
+from hadoctor.repair.planners.script import all_stopped, script
+from hadoctor.repair.planners.site import Site
+from hadoctor.repair.procedure import Context, Procedure
 from hadoctor.repair.rollout.actions import Need, Require
 from hadoctor.target import DEFAULT, DEFAULTS, TARGETS
 from tests.commands.renamed import check_names
@@ -104,7 +101,7 @@ def test_names_are_no_commands(needs: Needs) -> None:
             assert "$(reboot)" not in line.replace("'$(reboot)'", "")
 
 
-@pytest.mark.parametrize("maker", [authkey.broken_key, authkey.weak_key])
+@pytest.mark.parametrize("maker", [corosync_conf.broken_key, corosync_conf.weak_key])
 def test_the_path_of_the_key_is_no_command(maker) -> None:
     def renamed(rename):
         text = f"totem {{\n keyfile: {rename('/srv/key')}\n}}\n".encode()

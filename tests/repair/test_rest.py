@@ -7,7 +7,7 @@ import pytest
 from hadoctor.facts import Facts
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.repair.idle import unsettled
+from hadoctor.repair.status import unsettled
 from hadoctor.repair.step import Repair
 from tests.probe.frozen import Frozen
 

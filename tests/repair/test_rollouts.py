@@ -13,14 +13,12 @@ from hadoctor.inputs.cib import subject as cib_subject
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.sbd import read
 from hadoctor.model.reload import Needs
-from hadoctor.repair.planners.sbd import DROP_IN
-from hadoctor.repair.procedures.actions import in_effect
-from hadoctor.repair.procedures.new_conf import Change
-from hadoctor.repair.procedures.sbd import in_stored_cib
-from hadoctor.repair.procedures.sbd_timeouts import levelled
-from hadoctor.repair.procedures.script import script
-from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.planners.conf_change import Change
+from hadoctor.repair.planners.sbd import in_stored_cib, levelled
+from hadoctor.repair.planners.script import in_effect, script
+from hadoctor.repair.planners.site import Site
 from hadoctor.repair.rollout.actions import (
+    DROP_IN,
     Copied,
     Edited,
     Execute,
@@ -28,8 +26,8 @@ from hadoctor.repair.rollout.actions import (
     Need,
     SetProperty,
     flattened,
+    forbidden,
 )
-from hadoctor.repair.rollout.allowed import forbidden
 from hadoctor.repair.step import Disruption
 from hadoctor.report.rollout import steps
 from hadoctor.source import Source

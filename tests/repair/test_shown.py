@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.planners.systemd import RELOAD, framed
+from hadoctor.repair.procedure import written_out
 from hadoctor.repair.step import Access, Repair, SetAccess
-from hadoctor.repair.written_out import written_out
 from hadoctor.report.plan import document
 
 STEP = SetAccess("/etc/x", Access(0o644), Access(0o600))

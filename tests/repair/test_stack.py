@@ -6,14 +6,14 @@ import pytest
 
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.stack import Process, Stack
-from hadoctor.repair import quiet_check
+from hadoctor.repair.planners import conf_change
 from hadoctor.repair.step import Disruption
 from hadoctor.target import DEFAULTS
 from tests.probe.worlds import CONF, world
 
 from .planned import commands, only, planned
 
-TEST = "\0".join(quiet_check.command(DEFAULTS.corosync))
+TEST = "\0".join(conf_change.quiet_check_command(DEFAULTS.corosync))
 FINE = world({}, {TEST: ""})
 QUORATE = CONF + "quorum {\n    provider: corosync_votequorum\n    two_node: 1\n}\n"
 COROSYNC = Process("corosync", 7)

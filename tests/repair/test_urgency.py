@@ -6,10 +6,9 @@ import pytest
 
 from hadoctor.engine.outcome import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
-from hadoctor.repair import urgency
-from hadoctor.repair.context import symptoms_of
+from hadoctor.repair import plan as urgency
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.procedure import Procedure, Turn
+from hadoctor.repair.procedure import Procedure, Turn, symptoms_of
 from hadoctor.repair.step import Repair
 from hadoctor.report.plan import document
 from hadoctor.source import Source

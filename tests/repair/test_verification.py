@@ -7,7 +7,7 @@ import pytest
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import Report, run
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair import wait as module
+from hadoctor.repair import status as module
 from hadoctor.repair.step import Repair, Symptom
 from hadoctor.repair.verification import unresolved
 from hadoctor.source import Source

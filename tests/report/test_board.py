@@ -22,8 +22,8 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Process, Stack
 from hadoctor.inputs.saved import dump, load
 from hadoctor.inputs.snapshot import CIB, CONF, NodeSnapshot, Text, subjects
-from hadoctor.repair.context import symptoms_of
 from hadoctor.repair.plan import Plan
+from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.step import Repair
 from hadoctor.report.board import COLUMNS, Node, document
 from hadoctor.report.json import document as machine

@@ -16,7 +16,7 @@ from hadoctor.plan.corosync.notes import notes
 from hadoctor.plan.corosync.rollout import Rollout
 from hadoctor.plan.corosync.steps import needs_of, steps
 from hadoctor.plan.forecast import Current
-from hadoctor.repair.distribute.copies import rejection
+from hadoctor.repair.distribute import rejection
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.derived import origin
 

@@ -14,7 +14,7 @@ from hadoctor.facts.subject import COROSYNC
 from hadoctor.model.corosync import Corosync
 from hadoctor.plan.corosync.steps import Before
 from hadoctor.plan.forecast import Current
-from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.planners.site import Site
 
 
 class State(NamedTuple):

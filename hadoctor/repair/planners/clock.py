@@ -16,7 +16,9 @@ from hadoctor.probe.clock import UNITS
 from hadoctor.probe.clock_steps import NTP
 from hadoctor.probe.systemctl import UNIT_FOLDERS
 from hadoctor.probe.world import World
-from hadoctor.repair.context import Context, Repairs, repairs
+from hadoctor.repair.planners.script import while_stopped
+from hadoctor.repair.planners.shell import on_each, remote
+from hadoctor.repair.planners.site import Site, for_host
 from hadoctor.repair.planners.systemd import (
     UnitState,
     disable,
@@ -26,11 +28,7 @@ from hadoctor.repair.planners.systemd import (
     states,
     stop,
 )
-from hadoctor.repair.procedure import Procedure
-from hadoctor.repair.procedures.on_nodes import on_each, remote
-from hadoctor.repair.procedures.packages import for_host
-from hadoctor.repair.procedures.script import while_stopped
-from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
 from hadoctor.repair.step import Disruption, Run, Step, WriteFile
 
 _BEST = ("chrony", "ntp", "openntpd", "timesyncd")

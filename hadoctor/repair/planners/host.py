@@ -1,26 +1,46 @@
-"""What the cluster's daemons need from the host: folders, disk space, an account, a hostname and a
-journal; and no automatic upgrades."""
+"""Repairs of what the cluster needs from its host: permissions, folders, disk space, and kernel
+settings."""
 
+from __future__ import annotations
+
+import os
+import re
 from collections.abc import Iterator
+from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.files import ClusterFiles, FileState
+from hadoctor.facts.node.agents import BrokenAgent
+from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.kernel import Sysctls
 from hadoctor.facts.node.log import LogStorage
 from hadoctor.facts.node.storage import Storage
 from hadoctor.facts.node.upgrades import Upgrades
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.distributions import DNF_AUTOMATIC, EDITOR, OS_UPDATE, UNATTENDED_UPGRADES
-from hadoctor.phrase import either
+from hadoctor.model.distributions import (
+    DNF_AUTOMATIC,
+    EDITOR,
+    OS_UPDATE,
+    UNATTENDED_UPGRADES,
+    settings_files,
+)
+from hadoctor.phrase import EVERY_NODE, either
+from hadoctor.probe import dropins
 from hadoctor.probe.files import AGENTS, SHARED
-from hadoctor.repair.context import Context, Repairs, repairs
+from hadoctor.probe.identity import runs_systemd
+from hadoctor.probe.world import World
+from hadoctor.repair.planners.script import while_stopped
+from hadoctor.repair.planners.shell import all_or_nothing, fetch, on_each, remote, send
+from hadoctor.repair.planners.site import Site, for_host
 from hadoctor.repair.planners.systemd import framed
-from hadoctor.repair.procedures.packages import for_host
-from hadoctor.repair.procedures.script import while_stopped
-from hadoctor.repair.procedures.site import Site
+from hadoctor.repair.procedure import Context, Repairs, repairs
 from hadoctor.repair.step import Access, Disruption, MakeFolder, Run, SetAccess, WriteFile
-from hadoctor.thing import file
+from hadoctor.source import Source
+from hadoctor.thing import Kind, file, option
+
+# What the cluster's daemons need from the host: folders, disk space, an account, a hostname and a
+# journal; and no automatic upgrades.
 
 PACEMAKER = "/var/lib/pacemaker/"
 OF_PACEMAKER = Access(0o750, "hacluster", "haclient")
@@ -233,3 +253,273 @@ def lasting_name(
 def _renamed(lines: list[str], stored: str, own: str) -> Iterator[str]:
     for line in lines:
         yield line.replace(stored, own, 1) if line.strip() == stored else line
+
+
+# Permissions of the cluster's key, and of programs that are not executable.
+
+KEY = Access(0o400)
+"""What corosync-keygen(8) makes."""
+KEY_FOLDER = Access(0o755)
+
+
+@repairs("SEC003")
+def key_access(context: Context, key: Authkey) -> Repairs:
+    steps = list(_access(key.file, KEY))
+    if key.folder is not None and (key.folder.owner != "root" or key.folder.mode & 0o002):
+        steps += _access(key.folder, KEY_FOLDER)
+    yield context.repair(f"restrict {key.file.path} to root", *steps)
+
+
+@repairs("RUN100")
+def agent_mode(context: Context) -> Repairs:
+    """Pacemaker runs agents as root, so only a file that nobody else can have written."""
+    for agent, cures in context.by_data():
+        if not isinstance(agent, BrokenAgent) or agent.interpreter:
+            continue
+        state = context.world.stat(agent.path)
+        if isinstance(state, Unknown) or state.kind != "file":
+            continue
+        if state.owner == "root" and not state.mode & 0o6022:
+            before = Access(state.mode, state.owner, state.group)
+            # For everybody who may read it.
+            after = before._replace(mode=state.mode | 0o100 | (state.mode & 0o044) >> 2)
+            yield context.repair(
+                f"make {agent.path} executable",
+                SetAccess(agent.path, before, after),
+                cures=cures,
+                disruption=Disruption.RESTART,
+                risk="the cluster can then start and stop its resources here; after an undo they fail again",
+            )
+
+
+def executable(world: World, path: str) -> Iterator[Command]:
+    """The command that makes a program executable, if it is not."""
+    state = world.stat(path)
+    if not isinstance(state, Unknown) and state.kind == "file" and not state.mode & 0o111:
+        yield sh("chmod 755 -- {}", path)
+
+
+def _access(state: FileState, wanted: Access) -> Iterator[SetAccess]:
+    before = Access(state.mode, state.owner, state.group)
+    if before != wanted:
+        yield SetAccess(state.path, before, wanted)
+
+
+# Obsolete files, missing folders, and files that other users may change.
+
+SERVICES = "/etc/corosync/service.d/"
+DEFAULTS = settings_files("corosync")
+_START = re.compile(r"(?m)^[ \t]*START[ \t]*=.*(?:\n|\Z)")
+OF_REMOTE_KEY = Access(0o640, "root", "haclient")
+CLUSTER = ("root", "hacluster", "haclient")
+
+
+@repairs("COR011")
+def dead_plugins(context: Context, corosync: Corosync) -> Repairs:
+    """A file in service.d has no other purpose. For plugins in corosync.conf there is a fix of that file."""
+    for one in context.found:
+        source = one.finding.at.source
+        if source.name.startswith(SERVICES) and _is(context, source):
+            yield context.repair(
+                f"remove {source.name}, which corosync ignores",
+                WriteFile(source.name, source.data, None),
+                cures=(one,),
+            )
+
+
+@repairs("SYS001")
+def start_line(context: Context) -> Repairs:
+    for one in context.found:
+        source = one.finding.at.source
+        after = _START.sub("", source.text).encode("latin-1")
+        if source.name in DEFAULTS and _is(context, source) and after != source.data:
+            yield context.repair(
+                f"remove the unused START line from {source.name}",
+                WriteFile(source.name, source.data, after),
+                cures=(one,),
+            )
+
+
+def _is(context: Context, source: Source) -> bool:
+    """Whether the file is unchanged since the finding, and not a link."""
+    state = context.world.stat(source.name)
+    plain = not isinstance(state, Unknown) and state.kind == "file"
+    return plain and context.world.read(source.name) == source.data
+
+
+@repairs("SEC014")
+def writable(context: Context, files: ClusterFiles) -> Repairs:
+    for state in files.files:
+        cures = tuple(
+            r for r in context.found if r.finding.at.source.name == sh("ls -ld -- {}", state.path)
+        )
+        if cures:
+            before = Access(state.mode, state.owner, state.group)
+            yield context.repair(
+                f"allow only root to change {state.path}"
+                if not state.path.startswith("/var/")
+                else f"stop other users from changing {state.path}",
+                SetAccess(state.path, before, _narrowed(state)),
+                cures=cures,
+            )
+
+
+def _narrowed(state: FileState) -> Access:
+    """In /var, daemons and system groups may write, too."""
+    if state.path.startswith("/var/"):
+        return Access(state.mode & ~0o002, state.owner, state.group)
+    group = state.group if state.group in CLUSTER else "root"
+    return Access(state.mode & ~0o022, "root", group)
+
+
+@repairs("COR029")
+def log_folder(context: Context, corosync: Corosync) -> Repairs:
+    """The folder of corosync's log and its parents, if only root can write there."""
+    for one in context.found:
+        for folder in (thing.name for thing in one.finding.about if thing.kind is Kind.FILE):
+            made = list(_to_make(context.world, os.path.normpath(folder)))
+            if made:
+                yield context.repair(
+                    f"create corosync's log folder {folder}",
+                    *(MakeFolder(path) for path in made),
+                    cures=(one,),
+                )
+
+
+def _to_make(world: World, folder: str) -> list[str]:
+    """The missing folders, outermost first; empty if they cannot be created safely."""
+    made: list[str] = []
+    while folder not in ("/", ""):
+        state = world.stat(folder)
+        if not isinstance(state, Unknown):
+            safe = state.kind == "folder" and state.owner == "root"
+            return made if safe and not state.mode & 0o002 else []
+        made.insert(0, folder)
+        folder = os.path.dirname(folder)
+    return made
+
+
+@repairs("SEC017")
+def remote_key(context: Context, files: ClusterFiles, site: Site) -> Repairs:
+    """Its content must be the same on all nodes, but its permissions can be corrected here."""
+    path = files.remote_key
+    state = files.get(path)
+    if state is not None:
+        before = Access(state.mode, state.owner, state.group)
+        if before != OF_REMOTE_KEY:
+            yield context.repair(
+                f"allow only root and the group haclient to read {path}",
+                SetAccess(path, before, OF_REMOTE_KEY),
+            )
+        return
+    folder = sh("mkdir -p --mode=0750 /etc/pacemaker; chgrp haclient /etc/pacemaker")
+    copy, take = send(site.peers, path, "640"), fetch(site.peers, path, path, mode="640")
+    # scp keeps the mode but not the group.
+    group = sh("chgrp -- haclient {}", path)
+    yield context.procedure(
+        "copy the Pacemaker Remote key to all nodes",
+        "it must be the same on all cluster nodes and remote nodes",
+        sh("$ {}; {}", folder, on_each(site.peers, sh("{} && {} && break", take, group)))
+        if site.peers
+        else sh("$ {}", folder),
+        "If no other node has it, create one for all nodes. This stops if a node has the key:",
+        "$ "
+        + all_or_nothing(
+            sh("test ! -e {}", path),
+            *([on_each(site.peers, remote(sh("test ! -e {}", path)))] if site.peers else []),
+            sh("umask 077"),
+            sh("dd if=/dev/urandom of={} bs=4096 count=1", path),
+            group,
+            sh("chmod -- 0640 {}", path),
+            *([on_each(site.peers, remote(folder), copy, remote(group))] if site.peers else []),
+        ),
+        "Also copy it to the remote nodes, and restart pacemaker_remote there.",
+    )
+
+
+# Kernel settings: now, and after every reboot.
+
+SYSCTL_FOLDER = "/etc/sysctl.d"
+SIZE_MAX = 65536
+
+
+@repairs("RES028")
+def bind_without_the_address(context: Context, sysctls: Sysctls) -> Repairs:
+    for family in (4, 6):
+        name = f"net.ipv{family}.ip_nonlocal_bind"
+        yield from _one(
+            context,
+            Setting(
+                name,
+                f"60-hadoctor-ip{family}-nonlocal-bind.conf",
+                "RES028",
+                f"let services bind an IPv{family} address that is on another node ({name})",
+                f"any program can then bind any address; {EVERY_NODE}",
+                Disruption.RELOAD,
+            ),
+            sysctls,
+        )
+
+
+@repairs("RES029")
+def keep_the_other_addresses(context: Context, sysctls: Sysctls) -> Repairs:
+    setting = Setting(
+        "net.ipv4.conf.all.promote_secondaries",
+        "60-hadoctor-promote-secondaries.conf",
+        "RES029",
+        "keep the secondary addresses of a network when the primary one is removed",
+        EVERY_NODE,
+    )
+    yield from _one(context, setting, sysctls)
+
+
+class Setting(NamedTuple):
+    """A setting that is 0 and must be 1."""
+
+    name: str
+    file: str
+    code: str
+    title: str
+    risk: str
+    disruption: Disruption = Disruption.NONE
+
+
+def _one(context: Context, setting: Setting, sysctls: Sysctls) -> Repairs:
+    name, path = setting.name, f"{SYSCTL_FOLDER}/{setting.file}"
+    cures = tuple(r for r in context.found if option(name) in r.finding.about)
+    if not cures or sysctls.get(name) != "0":
+        return
+    others = list(_set(context.world, name))
+    if others or context.exists(path):
+        yield context.procedure(
+            setting.title,
+            f"{others[0] if others else path} sets it, probably on purpose",
+            sh("$ grep -Hn -- {} {}", name.rpartition(".")[2], others or [path]),
+            "If nothing needs the old value, change it in that file. Then, on every node:",
+            sh("  sysctl -w {}=1", name),
+            cures=cures,
+        )
+        return
+    yield context.repair(
+        setting.title,
+        *context.new_file(path, f"# hadoctor:{setting.code}\n{name} = 1\n".encode()),
+        Run(("sysctl", "-w", f"{name}=1"), ("sysctl", "-w", f"{name}=0"), harmless=True),
+        cures=cures,
+        disruption=setting.disruption,
+        risk=setting.risk,
+    )
+
+
+def _set(world: World, name: str) -> Iterator[str]:
+    """The files that already set it at boot."""
+    wanted = {name, name.replace(".", "/")}
+    # systemd reads sysctl.conf only through a link in sysctl.d, which Debian 13 no longer has.
+    old = () if runs_systemd(world) else ("/etc/sysctl.conf",)
+    for path in (*old, *dropins.files(world, "sysctl.d")):
+        data = world.read(path, SIZE_MAX)
+        text = "" if isinstance(data, Unknown) else data.decode("latin-1")
+        for line in text.splitlines():
+            key, mark, _ = line.strip().removeprefix("-").partition("=")
+            if mark and key.strip() in wanted:
+                yield path
+                break

@@ -13,10 +13,16 @@ from typing import NamedTuple
 
 from hadoctor.facts.serialize import load
 from hadoctor.remote.agent.wire import decode, encode
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.allowed import forbidden, is_value
+from hadoctor.repair.rollout.actions import (
+    Rollout,
+    Task,
+    forbidden,
+    is_value,
+    tasks_of,
+    undoing,
+    without,
+)
 from hadoctor.repair.rollout.store import IDENTITY
-from hadoctor.repair.rollout.tasks import Task, tasks_of, undoing, without
 from hadoctor.repair.step import Disruption
 from hadoctor.util.formats import ROLLOUT
 

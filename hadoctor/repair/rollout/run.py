@@ -8,36 +8,44 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from typing import Any
 
 from hadoctor.command import sh
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.phrase import listed
+from hadoctor.repair import guards
+from hadoctor.repair.apply import DeferSignals, StoppedError
+from hadoctor.repair.cib_status import MAINTENANCE
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate, narrowed
 from hadoctor.repair.health import Accepted
 from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout import steps
 from hadoctor.repair.rollout.actions import (
+    PACEMAKER,
     Execute,
+    Expect,
     InMaintenance,
     Install,
+    OnStandby,
+    Reload,
+    Require,
     Rollout,
     SetProperty,
     Start,
+    Task,
     WhileStopped,
+    every,
+    tasks_of,
 )
-from hadoctor.repair.rollout.allowed import PACEMAKER
-from hadoctor.repair.rollout.record import Outcome, Run, State, agreed
-from hadoctor.repair.rollout.rescue import START
-from hadoctor.repair.rollout.steps import value_of
-from hadoctor.repair.rollout.tasks import every, tasks_of
-from hadoctor.repair.rollout.walk import Walk
-from hadoctor.repair.rollout.watch import Watch
+from hadoctor.repair.rollout.record import Outcome, Progress, Run, State, agreed, written
+from hadoctor.repair.rollout.steps import Watch, value_of
+from hadoctor.repair.rollout.store import START, UNDO
 from hadoctor.repair.sessions import Sessions
-from hadoctor.repair.signals import DeferSignals, StoppedError
-from hadoctor.repair.status import SBD
-from hadoctor.repair.wait import Tell, refuse
+from hadoctor.repair.status import SBD, Tell, refuse
+from hadoctor.repair.step import Argv
 
 _SURPRISES = (RefusedError, StoppedError)
 
@@ -202,3 +210,193 @@ def _ended(walk: Walk, state: State, why: str) -> Outcome:
     walk.watch.lenient = True
     walk.save(state=state, why=why)
     return Outcome(walk.run.identity, state, why)
+
+
+# Executes tasks in one direction, and keeps the record on all nodes up to date.
+#
+# A task that was begun but not finished is simply executed again: each judges by the real state.
+
+
+class Walk:
+    """All methods raise RefusedError at the first surprise."""
+
+    def __init__(self, run: Run, sessions: Sessions, accepted: Accepted, tell: Tell) -> None:
+        self.run = run
+        self.sessions = sessions
+        self.tell = tell
+        self.watch = Watch(sessions, run.rollout.nodes, accepted, tell)
+        self._alone: frozenset[str] = frozenset()
+
+    @property
+    def back(self) -> bool:
+        return self.run.state is not State.RUNNING
+
+    def save(self, *, needed: bool = False, **changes: Any) -> None:
+        """Unless it is `needed`, a full disk or a lost node must not prevent the way back."""
+        run = self.run = self.run._replace(serial=self.run.serial + 1, **changes)
+        try:
+            self.sessions.ask_all(run.rollout.nodes, "save", run.identity, written(run))
+        except RefusedError:
+            if needed or not (self.back or self.watch.lenient):
+                raise
+
+    def through(self, tasks: Iterable[Task]) -> None:
+        for task in tasks:
+            if not self.back:
+                self._prepare(task)
+            self._do(task)
+
+    def release(self) -> None:
+        """Starts what is still stopped, and ends standby and maintenance mode, in this order: a node may
+        have resources that only maintenance mode keeps from starting a second time."""
+        self.watch.lenient = True
+        try:
+            for task in reversed(list(every(tasks_of(self.run.rollout)))):
+                if task.number in self.run.held:
+                    self._leave(task)
+        finally:
+            self.watch.lenient = False
+
+    @property
+    def _progress(self) -> Progress:
+        return self.run.backward if self.back else self.run.forward
+
+    def _mark(self, task: Task, field: str, **changes: Any) -> None:
+        numbers = tuple(sorted({*getattr(self._progress, field), task.number}))
+        progress = self._progress._replace(**{field: numbers})
+        changes["backward" if self.back else "forward"] = progress
+        self.save(**changes)
+
+    def _begin(self, task: Task, what: str) -> None:
+        self._mark(task, "begun")
+        self.tell(what)
+
+    def _hold(self, task: Task, what: str, **changes: Any) -> None:
+        self._mark(task, "begun", held=tuple({*self.run.held, task.number}), **changes)
+        self.tell(what)
+
+    def _prepare(self, task: Task) -> None:
+        """Before anything stops. Only the first file can be checked: a later one may need it."""
+        for position, one in enumerate(t for t in every([task]) if isinstance(t.action, Install)):
+            assert isinstance(one.action, Install)
+            if one.number not in self._progress.begun:
+                steps.stage(self.watch, self.run.identity, one.number, one.action)
+                if not position and one is not task:
+                    steps.check(self.watch, self.run.identity, one.number, one.action)
+
+    def _do(self, task: Task) -> None:
+        if task.number in self._progress.done:
+            return
+        action = task.action
+        if isinstance(action, (InMaintenance, OnStandby, WhileStopped)):
+            pending = [one for one in task.inner if one.number not in self._progress.done]
+            if pending or not task.inner:
+                self._enter(task)
+            for one in pending:
+                self._do(one)
+            if task.number in self.run.held:
+                self._leave(task)
+        elif isinstance(action, Install):
+            self._install(task, action)
+        else:
+            self._simple(task)
+        self._mark(task, "done")
+
+    def _install(self, task: Task, action: Install) -> None:
+        given = (self.watch, self.run.identity, task.number, action)
+        if self.back:
+            self._begin(task, f"restoring {action.path} on {listed(action.nodes)}")
+            steps.put_back(*given)
+        else:
+            steps.check(*given)
+            verb = "comparing" if action.keeps_text else "installing"
+            self._begin(task, f"{verb} {action.path} on {listed(action.nodes)}")
+            steps.put(*given)
+
+    def _admit(self, task: Task, *, patient: bool = False) -> Prediction:
+        undoing = self.run.identity * self.back
+        return self.watch.admit(lambda gate: gate.tasks([task], undoing), patient=patient)
+
+    def _simple(self, task: Task) -> None:
+        action, watch = task.action, self.watch
+        status = watch.poll()
+        if isinstance(action, (Require, Expect)):
+            refuse(guards.unmet([action], (), watch.access, status))
+        elif isinstance(action, Reload):
+            actions = (other.action for other in every(tasks_of(self.run.rollout)))
+            changed = frozenset(n for a in actions if isinstance(a, Install) for n in a.nodes)
+            nodes = steps.to_reload(watch, action.node, changed)
+            self._admit(task)
+            self._begin(task, "reloading corosync")
+            steps.reload(watch, nodes)
+        elif isinstance(action, Start):
+            refuse(guards.starting(status, action))
+            self._admit(task)
+            self._begin(task, f"starting {listed(action.units)} on {listed(action.nodes)}")
+            steps.start(watch, action)
+        elif isinstance(action, SetProperty):
+            before = self.run.properties.get(action.name, "")
+            value = before if self.back else action.value
+            if steps.value_of(watch, action.name) not in (before, action.value):
+                raise RefusedError(f"somebody else has changed {action.name}")
+            self._begin(task, f"setting {action.name} to {value or 'its default'}")
+            steps.set_property(watch, action.name, value)
+        elif isinstance(action, Execute):
+            command = action.undo if self.back else action.do
+            self._admit(task)
+            self._begin(task, f"running {sh('{}', command)} on {listed(action.nodes)}")
+            for node in action.nodes:
+                self._execute(node, command, () if self.back else action.undo)
+
+    def _execute(self, node: str, command: Argv, undo: Argv) -> None:
+        """A change of the network may cut our connection; the node then undoes it."""
+        cuts_off = undo[:1] == ("ip",)
+        if cuts_off:
+            self.sessions.ask(node, "arm", UNDO, undo)
+        try:
+            self.sessions.execute([node], command)
+        finally:
+            if cuts_off:
+                self.sessions.ask(node, "disarm", UNDO)
+
+    def _enter(self, task: Task) -> None:
+        action, watch = task.action, self.watch
+        if isinstance(action, WhileStopped):
+            watch.idle(action.nodes)
+            self._alone = self._admit(task, patient=True).alone
+            refuse(guards.stopping(watch.latest, action))
+            refuse(guards.starting(watch.latest, action))
+            refuse(guards.watchdogs(watch.access, watch.latest, action))
+            self._hold(task, f"stopping {listed(action.units[::-1])} on {listed(action.nodes)}")
+            steps.stop(watch, action)
+        elif isinstance(action, OnStandby):
+            watch.idle([action.node])
+            self._admit(task, patient=True)
+            self._hold(task, f"putting {action.node} on standby")
+            steps.begin_standby(watch, action.node)
+        elif self._frozen(task) and watch.poll().pacemaker() is None:
+            self._mark(task, "begun")
+        else:
+            watch.idle(watch.nodes)
+            held = task.number in self.run.held
+            before = self.run.maintenance if held else steps.value_of(watch, MAINTENANCE)
+            self._hold(task, "turning maintenance mode on", maintenance=before)
+            steps.begin_maintenance(watch)
+
+    def _frozen(self, task: Task) -> bool:
+        """Whether an earlier attempt got beyond the start of maintenance mode, and not to its end."""
+        begun = {*self.run.forward.begun, *self.run.backward.begun}
+        return task.number in self.run.held and any(one.number in begun for one in task.inner)
+
+    def _leave(self, task: Task) -> None:
+        action = task.action
+        if isinstance(action, WhileStopped):
+            self.tell(f"starting {listed(action.units)} on {listed(action.nodes)}")
+            steps.start(self.watch, action, alone=bool(self._alone))
+        elif isinstance(action, OnStandby):
+            self.tell(f"bringing {action.node} back online")
+            steps.end_standby(self.watch, action.node)
+        elif isinstance(action, InMaintenance):
+            self.tell("restoring the earlier maintenance mode")
+            steps.end_maintenance(self.watch, self.run.maintenance)
+        self.save(held=tuple(one for one in self.run.held if one != task.number))

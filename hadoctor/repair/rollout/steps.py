@@ -1,9 +1,9 @@
-"""The single steps of a rollout: files, daemons, and settings in Pacemaker. All raise RefusedError."""
+"""The single steps of a rollout, and the watch over the cluster between them."""
 
 from __future__ import annotations
 
 import xml.etree.ElementTree as ET
-from collections.abc import Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
 
@@ -11,20 +11,118 @@ from hadoctor.facts import Unknown
 from hadoctor.probe.corosync import running
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.tasks import key_summary
-from hadoctor.repair import guards
+from hadoctor.repair import cib_patch, guards
 from hadoctor.repair.cib_status import MAINTENANCE, PROPERTIES
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.distribute.transfer import ADDRESSES_MAX
-from hadoctor.repair.drill import standby
+from hadoctor.repair.distribute import ADDRESSES_MAX
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.rollout.actions import Copied, Edited, Install, Start, WhileStopped
-from hadoctor.repair.rollout.allowed import COROSYNC, PACEMAKER, TEXTS, is_value
-from hadoctor.repair.rollout.rescue import ONLINE, START
-from hadoctor.repair.rollout.store import staged
-from hadoctor.repair.rollout.watch import Watch
-from hadoctor.repair.status import DLM, ClusterStatus
+from hadoctor.repair.health import CATCH_UP, Accepted, LossKind
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout.actions import (
+    COROSYNC,
+    PACEMAKER,
+    TEXTS,
+    Copied,
+    Edited,
+    Install,
+    Start,
+    WhileStopped,
+    is_value,
+)
+from hadoctor.repair.rollout.store import ONLINE, START, staged
+from hadoctor.repair.sessions import Sessions
+from hadoctor.repair.status import (
+    DLM,
+    LONGEST,
+    ClusterStatus,
+    PacemakerStatus,
+    Tell,
+    poll,
+    refuse,
+    wait,
+)
 from hadoctor.repair.step import FILE
-from hadoctor.repair.wait import LONGEST, refuse
+
+# Watches the cluster between the steps of a rollout. Anything unexpected raises RefusedError.
+
+PATIENCE = 90.0
+"""Seconds for a condition while the cluster does nothing."""
+ATTRIBUTES = 45.0
+"""Seconds for agents to set their attributes again; longer than the usual delay of ping's."""
+Obstacles = Callable[[ClusterStatus], Iterable[str]]
+
+
+class Watch:
+    def __init__(
+        self, sessions: Sessions, nodes: tuple[str, ...], accepted: Accepted, tell: Tell
+    ) -> None:
+        self.sessions, self.access = sessions, sessions.access
+        self.nodes, self.accepted, self.tell = nodes, accepted, tell
+        self.lenient = False
+        """Whether to carry on without lost nodes and despite failures, as a clean-up must."""
+        self.latest = ClusterStatus({}, {})
+        self._failures: set[tuple[str, str, str]] | None = None
+
+    def poll(self) -> ClusterStatus:
+        self.latest = poll(self.access, self.nodes)
+        if not self.lenient:
+            refuse(self.latest.lost.values())
+            self._no_new_failure(self.latest)
+        return self.latest
+
+    def until(self, obstacles: Obstacles, times: int = 1) -> ClusterStatus:
+        def first() -> str:
+            return next(iter(obstacles(self.poll())), "")
+
+        if why := wait(first, PATIENCE, self.tell, times=times, progressing=self._at_work):
+            refuse([f"gave up waiting: {why}"])
+        return self.latest
+
+    def idle(
+        self, excused: Collection[str] = (), obstacles: Obstacles = lambda _: ()
+    ) -> ClusterStatus:
+        return self.until(lambda now: (*obstacles(now), *guards.unsettled(now, excused)), times=2)
+
+    def admit(self, predict: Callable[[Gate], Prediction], *, patient: bool) -> Prediction:
+        """Passes the next step through the gate, by the latest status. If it would do more harm than
+        the user has accepted, a `patient` step waits: agents set attributes, and replicas catch up."""
+        prediction = predict(Gate(self.access, self.nodes, self.latest))
+
+        def harm() -> str:
+            # A link that an undo takes down again was down before the repair.
+            losses = (loss for loss in prediction.losses if loss.kind is not LossKind.LINK)
+            texts = sorted(loss.text for loss in losses if not self.accepted.covers(loss))
+            unplanned = [f"the next step would cause: {'; '.join(texts)}"] * bool(texts)
+            return next(iter((*prediction.objections, *unplanned)), "")
+
+        def again() -> str:
+            nonlocal prediction
+            prediction = predict(Gate(self.access, self.nodes, self.poll()))
+            return harm()
+
+        if harm() and patient:
+            replica = any(loss.kind is LossKind.PRIMARY for loss in prediction.losses)
+            wait(again, CATCH_UP if replica else ATTRIBUTES, self.tell)
+        refuse(filter(None, [harm()]))
+        return prediction
+
+    def _at_work(self) -> bool:
+        answers = (node.pacemaker for node in self.latest.nodes.values())
+        states = {seen.controller for seen in answers if isinstance(seen, PacemakerStatus)}
+        return "S_TRANSITION_ENGINE" in states
+
+    def _no_new_failure(self, status: ClusterStatus) -> None:
+        answer = status.pacemaker()
+        if answer is None or not answer[1].cluster.dc:
+            return
+        failures = {(f.task, f.resource, f.node) for f in answer[1].cluster.failures}
+        if self._failures is None:
+            self._failures = failures
+        new = sorted(failures - self._failures)
+        refuse("the {} of '{}' on '{}' has failed".format(*failure) for failure in new)
+
+
+# The single steps of a rollout: files, daemons, and settings in Pacemaker. All raise RefusedError.
 
 START_LIMIT = 600.0
 """Seconds; SBD may delay a start by some minutes."""
@@ -208,14 +306,14 @@ def begin_standby(watch: Watch, node: str) -> None:
     """Begins a standby that lasts until Pacemaker restarts on the node, or the node loses hadoctor."""
     if node in watch.latest.running(PACEMAKER):
         name = watch.latest.uname(node)
-        watch.sessions.ask(node, "arm", ONLINE, standby.online(name))
-        watch.sessions.execute([_pacemaker_node(watch, node)], standby.away(name))
+        watch.sessions.ask(node, "arm", ONLINE, cib_patch.online_command(name))
+        watch.sessions.execute([_pacemaker_node(watch, node)], cib_patch.standby_command(name))
         watch.idle([node], partial(_occupied, node))
 
 
 def end_standby(watch: Watch, node: str) -> None:
     if watch.poll().running(PACEMAKER):
-        online = standby.online(watch.latest.uname(node))
+        online = cib_patch.online_command(watch.latest.uname(node))
         watch.sessions.execute([_pacemaker_node(watch, node)], online)
     watch.sessions.ask(node, "disarm", ONLINE)
     if not watch.lenient:

@@ -1,5 +1,5 @@
-"""Runs on the node: the folder of each run, with its record, and both versions of each file that it
-replaces. Only root can read it."""
+"""The part of a rollout that runs on each node: its stored files, and the services that act if hadoctor
+is gone."""
 
 from __future__ import annotations
 
@@ -10,6 +10,9 @@ import re
 from hadoctor.repair import disk
 from hadoctor.repair.disk import Making, RefusedError
 from hadoctor.repair.journal import BASE
+
+# Runs on the node: the folder of each run, with its record, and both versions of each file that it
+# replaces. Only root can read it.
 
 IDENTITY = r"[0-9]{8}T[0-9]{6}Z-all-[0-9a-f]{4}"
 RUNS_MAX = 50
@@ -65,7 +68,7 @@ class Store:
         if found and mode & 0o077:
             like = Making.like(found.saved(""))._replace(modified=None)
         if not found or found.data != new:
-            disk.put(path, _draft(identity), new, like)
+            disk.put_file(path, _draft(identity), new, like)
 
     def put_back(self, identity: str, number: int, path: str) -> None:
         disk.forget(path, _draft(identity))
@@ -77,7 +80,7 @@ class Store:
         if old is None and found:
             disk.remove(path)
         elif old is not None and (not found or found.data != old):
-            disk.put(path, _draft(identity), old, Making(*json.loads(saved.decode())))
+            disk.put_file(path, _draft(identity), old, Making(*json.loads(saved.decode())))
 
     def untouched(self, identity: str, number: int, path: str) -> None:
         """Refuses if somebody else has changed the file since it was saved."""
@@ -103,8 +106,62 @@ class Store:
                     os.mkdir(folder, 0o700)
                     os.fsync(parent)
         like = Making(0o600, os.geteuid(), os.getegid())
-        disk.put(f"{self._of(identity)}/{name}", f"{name}.new", data, like)
+        disk.put_file(f"{self._of(identity)}/{name}", f"{name}.new", data, like)
 
 
 def _draft(identity: str) -> str:
     return f".hadoctor-{identity}"
+
+
+# Runs on the node: what it does by itself if hadoctor is gone. Transient services of systemd wait for
+# the lock of the journal, which is free as soon as the connection ends. They never act while another
+# run holds it.
+
+START, ONLINE, UNDO = "hadoctor-start-again", "hadoctor-end-standby", "hadoctor-undo-command"
+"""The names of the services."""
+_LOCK = f"{BASE}/lock"
+_PATH = "/run/hadoctor-start-again.sh"
+# Pacemaker fences the nodes that it does not see. So it only starts once this node has had quorum and
+# enough members for some seconds, which never happens if the nodes were left with different files.
+_SCRIPT = f"""\
+members=$1
+shift
+joined() {{
+    state=$(timeout 5 corosync-quorumtool -s) || return 1
+    [ "$(echo "$state" | sed -n 's/^Nodes: *//p')" -ge "$members" ]
+}}
+flock {_LOCK} true
+sleep 2  # for the last command of hadoctor to reach systemd
+while systemctl is-active "$@" | grep -qx deactivating; do sleep 1; done
+for unit; do
+    seen=0
+    until systemctl is-active -q "$unit"; do
+        if [ "$unit" = pacemaker ]; then
+            if joined; then seen=$((seen + 1)); else seen=0; fi
+            [ $seen -ge 3 ] || {{ sleep 1; continue; }}
+        fi
+        flock -n {_LOCK} systemctl start --no-block "$unit" && break
+        sleep 1
+    done
+done
+"""
+
+
+def starting(units: list[str], members: int) -> list[str]:
+    """The command that arms the start of units."""
+    like = disk.Making(0o600, os.geteuid(), os.getegid())
+    disk.put_file(_PATH, ".hadoctor-start-again", _SCRIPT.encode(), like)
+    return armed(START, ["/bin/sh", _PATH, str(members), *units])
+
+
+def unlocked(command: list[str]) -> list[str]:
+    return ["flock", _LOCK, *command]
+
+
+def armed(name: str, command: list[str]) -> list[str]:
+    return ["systemd-run", "--quiet", f"--unit={name}", "--property=RuntimeMaxSec=1d", *command]
+
+
+def forget() -> None:
+    if os.path.lexists(_PATH):
+        disk.remove(_PATH)

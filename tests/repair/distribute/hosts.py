@@ -10,7 +10,7 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
 from hadoctor.inputs.corosync import subject
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.repair.distribute.copies import Host
+from hadoctor.repair.distribute import Host
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT
 

@@ -3,7 +3,7 @@
 import pytest
 
 from hadoctor.cli.target import parse
-from hadoctor.repair.distribute.plan import proposals
+from hadoctor.repair.distribute import proposals
 
 from .hosts import GOOD, cluster
 

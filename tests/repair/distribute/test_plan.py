@@ -8,8 +8,7 @@ from hypothesis import strategies as st
 
 from hadoctor.facts.interfaces import read as interfaces
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.repair.distribute.choice import Chosen, Undecided, Version, choose
-from hadoctor.repair.distribute.plan import proposals, unverified
+from hadoctor.repair.distribute import Chosen, Undecided, Version, choose, proposals, unverified
 from hadoctor.repair.step import Disruption
 from hadoctor.repair.wanted import remaining
 from hadoctor.source import Source

@@ -8,9 +8,8 @@ from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import wanted as planner
-from hadoctor.repair.distribute.plan import proposals
-from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped
-from hadoctor.repair.rollout.allowed import forbidden
+from hadoctor.repair.distribute import proposals
+from hadoctor.repair.rollout.actions import Need, Reload, Require, Start, WhileStopped, forbidden
 
 from .hosts import GOOD, OTHER_KEY, cluster, conf, host
 

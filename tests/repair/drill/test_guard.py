@@ -9,8 +9,8 @@ from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, Resour
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
-from hadoctor.repair.drill import guard
-from hadoctor.repair.drill.settle import UnsettledError, lost
+from hadoctor.repair import drill
+from hadoctor.repair.drill import UnsettledError, lost
 from hadoctor.repair.status import PacemakerStatus
 from hadoctor.source import Source, Span
 
@@ -21,7 +21,7 @@ SOUND = ClusterState(
 
 
 def why(cluster: ClusterState, controller: str = "S_IDLE") -> list[str]:
-    return list(guard.state(PacemakerStatus(cluster, controller), "n1"))
+    return list(drill.state_objections(PacemakerStatus(cluster, controller), "n1"))
 
 
 def two(*, online: bool = True, **of_second: bool) -> ClusterState:
@@ -71,12 +71,16 @@ def test_a_remote_node_takes_nothing_over_for_a_member() -> None:
 
 
 def test_votes_and_fencing() -> None:
-    assert list(guard.votes(QuorumState(quorate=True))) == []
-    assert "1 of 5" in next(guard.votes(QuorumState(quorate=False, expected=5, total=1)))
-    assert "cannot check" in next(guard.votes(Unknown("corosync-quorumtool is not installed")))
+    assert list(drill.quorum_objections(QuorumState(quorate=True))) == []
+    assert "1 of 5" in next(
+        drill.quorum_objections(QuorumState(quorate=False, expected=5, total=1))
+    )
+    assert "cannot check" in next(
+        drill.quorum_objections(Unknown("corosync-quorumtool is not installed"))
+    )
     event = FenceEvent("n2", "reboot", "pending")
-    assert "'n2'" in next(guard.fencing(FenceHistory((event,))))
-    assert list(guard.fencing(FenceHistory((event._replace(status="success"),)))) == []
+    assert "'n2'" in next(drill.fencing_objections(FenceHistory((event,))))
+    assert list(drill.fencing_objections(FenceHistory((event._replace(status="success"),)))) == []
 
 
 def test_errors_of_diagnose() -> None:
@@ -91,8 +95,8 @@ def test_errors_of_diagnose() -> None:
         found("FEN004", Severity.WARNING),
         found("SEC003", Severity.ERROR),
     ]
-    assert [said[:6] for said in guard.errors(findings)] == ["RUN004", "FEN001"]
-    assert "(override with --ignore RUN004)" in next(guard.errors(findings))
+    assert [said[:6] for said in drill.blocking_errors(findings)] == ["RUN004", "FEN001"]
+    assert "(override with --ignore RUN004)" in next(drill.blocking_errors(findings))
 
 
 def test_a_node_that_is_lost_ends_a_drill() -> None:

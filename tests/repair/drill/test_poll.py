@@ -9,8 +9,7 @@ import time
 import pytest
 
 from hadoctor.model.address import Literal, parse
-from hadoctor.repair.drill.icmp import checksum, is_reply, request
-from hadoctor.repair.drill.poll import EVERY, Poller, silence
+from hadoctor.repair.ping import EVERY, Poller, checksum, is_reply, request, silence
 
 
 def asked(start: float, end: float) -> list[float]:

@@ -5,8 +5,7 @@ from __future__ import annotations
 from hadoctor.facts.subject import Subject
 from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.repair.drill.guard import expected
-from hadoctor.repair.drill.preview import Preview, standby_preview
+from hadoctor.repair.drill import Preview, preview_objections, standby_preview
 from hadoctor.scheduler.lean import lean
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.preview import settle
@@ -42,7 +41,7 @@ def test_a_group_moves() -> None:
     found = of(TWO + GROUP + UNFENCED + STAY, "alice")
     assert found.moves == (Move("site", ("alice",), ("bob",)),)
     assert found.down == ()
-    assert list(expected(found)) == []
+    assert list(preview_objections(found)) == []
     assert found.program.startswith("crm_simulate ")
 
 
@@ -70,4 +69,4 @@ def test_a_cluster_that_is_still_at_work() -> None:
     pacemaker, cib = cluster(TWO + GROUP + UNFENCED + STAY)
     found = standby_preview(cib, "alice", pacemaker)
     assert found.busy
-    assert "still busy" in next(expected(found))
+    assert "still busy" in next(preview_objections(found))

@@ -11,10 +11,9 @@ import pytest
 from hadoctor.probe import command
 from hadoctor.remote.program import script
 from hadoctor.repair.apply import apply
-from hadoctor.repair.deadman import UNATTENDED
-from hadoctor.repair.drill.standby import standby
+from hadoctor.repair.cib_patch import standby_repair
 from hadoctor.repair.journal import Journal, State
-from hadoctor.repair.undo import undo
+from hadoctor.repair.rollback import UNATTENDED, undo
 
 TIMER = script(UNATTENDED)
 PROGRAM = """#!/bin/sh
@@ -43,7 +42,7 @@ def test_there_and_back(folder: Path) -> None:
         seen.append((folder / "on").exists())
         return "the drill is over"
 
-    done = apply(Journal(str(folder / "journal")), standby("n1"), look, TIMER)
+    done = apply(Journal(str(folder / "journal")), standby_repair("n1"), look, TIMER)
     assert seen == [True]
     assert done.entry is not None
     assert done.entry.state is State.UNDONE
@@ -52,14 +51,14 @@ def test_there_and_back(folder: Path) -> None:
 
 def test_a_node_that_is_on_standby_already_stays_so(folder: Path) -> None:
     (folder / "on").touch()
-    done = apply(Journal(str(folder / "journal")), standby("n1"), lambda: "over", TIMER)
+    done = apply(Journal(str(folder / "journal")), standby_repair("n1"), lambda: "over", TIMER)
     assert "already in effect" in done.why
     assert (folder / "on").exists()
 
 
 def test_a_command_that_fails_after_all_is_taken_back(folder: Path) -> None:
     (folder / "lost").touch()
-    done = apply(Journal(str(folder / "journal")), standby("n1"), lambda: "over", TIMER)
+    done = apply(Journal(str(folder / "journal")), standby_repair("n1"), lambda: "over", TIMER)
     assert "--update" in done.why
     assert not (folder / "on").exists()
 
@@ -70,7 +69,7 @@ def test_what_cannot_be_taken_back_is_said_and_can_be_tried_again(folder: Path) 
         return "over"
 
     journal = Journal(str(folder / "journal"))
-    done = apply(journal, standby("n1"), look, TIMER)
+    done = apply(journal, standby_repair("n1"), look, TIMER)
     assert done.entry is not None
     assert done.entry.state is State.STUCK
     assert "--delete" in done.entry.why

@@ -22,9 +22,11 @@ from hadoctor.repair.rollout.actions import (
     SetProperty,
     Start,
     WhileStopped,
+    every,
+    tasks_of,
+    undoing,
 )
 from hadoctor.repair.rollout.record import Progress, Run, State, agreed, read, written
-from hadoctor.repair.rollout.tasks import every, tasks_of, undoing
 from hadoctor.repair.step import Disruption
 
 ID = "20260101T000000Z-all-00ff"

@@ -1,0 +1,393 @@
+"""Changes of the live CIB: as steps of a repair, as commands for a human, and what the scheduler makes
+of them."""
+
+from __future__ import annotations
+
+import xml.etree.ElementTree as ET
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from hadoctor.command import sh
+from hadoctor.facts.node.shell import Shell
+from hadoctor.probe.world import World
+from hadoctor.repair.cib_status import STANDBY
+from hadoctor.repair.step import Argv, Disruption, Repair, Run
+from hadoctor.scheduler.preview import preview
+from hadoctor.scheduler.simulate import Scheduler, SchedulerError
+from hadoctor.scheduler.transition import Action
+from hadoctor.util.secret import masked
+
+# Changes elements of the live CIB with one patch, and restores them with another one.
+#
+# A patch is a single update of the CIB, so the cluster reacts only once. Pacemaker 1.1.12 and later
+# support patches, and reject one whose result violates the schema.
+
+PATCH_LIMIT = 15.0
+"""Timeout of cibadmin in seconds."""
+SETTLED = 300
+"""Seconds for the cluster to finish its reaction to a change."""
+CONFIGURATION = "configuration"
+STATUS = "status"
+
+
+_PATCH = ("cibadmin", "--patch", "--xml-text")
+
+
+class _OtherwiseError(Exception):
+    """Two CIBs differ in a way that no patch can express."""
+
+
+def patch_steps(before: bytes, after: bytes, section: str = CONFIGURATION) -> tuple[Run, ...]:
+    """The patch that changes a section, and a step that waits until the cluster has reacted. Empty
+    if the change cannot be expressed element by element."""
+    try:
+        old, new, path = _section(before, section), _section(after, section), f"/cib/{section}"
+        there, back = list(_changes(old, new, path)), _changes(new, old, path)
+        patch = Run(
+            _patch_command(there), _patch_command(back), _done(old, new, path), limit=PATCH_LIMIT
+        )
+    except (_OtherwiseError, ET.ParseError):
+        return ()
+    return (patch, at_rest()) if there else ()
+
+
+def at_rest() -> Run:
+    """Waits until the cluster is idle, after a change and before its undo."""
+    wait = ("crm_resource", "--wait", f"--timeout={SETTLED}s")
+    return Run(wait, wait, limit=SETTLED + 10.0)
+
+
+def changes_of(patch: Argv) -> list[ET.Element]:
+    return list(ET.fromstring(patch[-1]))
+
+
+def difference(run: Run) -> list[str]:
+    """What a patch changes, for people: old elements with -, new ones with +; empty for other commands."""
+    if run.do[: len(_PATCH)] != _PATCH:
+        return []
+    return [
+        f"{sign}{ET.tostring(one, encoding='unicode')}"
+        for sign, patch in (("-", run.undo), ("+", run.do))
+        for one in _written(patch)
+    ]
+
+
+def _written(patch: Argv) -> Iterator[ET.Element]:
+    for change in changes_of(patch):
+        result = change if change.get("operation") == "create" else change.find("change-result")
+        yield from () if result is None else result
+
+
+def _section(cib: bytes, name: str) -> ET.Element:
+    # The position of an element counts comments, too.
+    parser = ET.XMLParser(target=ET.TreeBuilder(insert_comments=True))
+    found = ET.fromstring(cib, parser).find(name)
+    if found is None:
+        raise _OtherwiseError
+    return found
+
+
+def _changes(old: ET.Element, new: ET.Element, path: str) -> Iterator[ET.Element]:
+    if old.attrib != new.attrib:
+        yield _modified(old, new, path)
+    if (old.text or "").strip() != (new.text or "").strip():
+        raise _OtherwiseError
+    before, after = _children(old), _children(new)
+    stay = [key for key in before if key in after]
+    if stay != [key for key in after if key in before]:
+        raise _OtherwiseError
+    for key, (_, child) in before.items():
+        if key not in after:
+            yield ET.Element("change", operation="delete", path=path + _step(child))
+    for key in stay:
+        yield from _changes(before[key][1], after[key][1], path + _step(after[key][1]))
+    for key, (position, child) in after.items():
+        if key not in before:
+            change = ET.Element("change", operation="create", path=path, position=str(position))
+            change.append(_whole(child))
+            yield change
+
+
+def _children(one: ET.Element) -> dict[tuple[str, str], tuple[int, ET.Element]]:
+    """By tag and id, with their positions."""
+    found: dict[tuple[str, str], tuple[int, ET.Element]] = {}
+    for position, child in enumerate(one):
+        if isinstance(child.tag, str):
+            key = child.tag, child.get("id", "")
+            if key in found:
+                raise _OtherwiseError
+            found[key] = position, child
+    return found
+
+
+def _step(one: ET.Element) -> str:
+    identity = one.get("id")
+    return f"/{one.tag}" + (f"[@id={_quoted(identity)}]" if identity else "")
+
+
+def _quoted(text: str) -> str:
+    """As an XPath string, which has no escapes."""
+    if "'" not in text:
+        return f"'{text}'"
+    if '"' in text:
+        raise _OtherwiseError
+    return f'"{text}"'
+
+
+def _modified(old: ET.Element, new: ET.Element, path: str) -> ET.Element:
+    change = ET.Element("change", operation="modify", path=path)
+    listed = ET.SubElement(change, "change-list")
+    for name in dict.fromkeys((*old.attrib, *new.attrib)):
+        value = new.get(name)
+        if value is None:
+            ET.SubElement(listed, "change-attr", name=name, operation="unset")
+        elif value != old.get(name):
+            ET.SubElement(listed, "change-attr", name=name, operation="set", value=value)
+    ET.SubElement(ET.SubElement(change, "change-result"), new.tag, new.attrib)
+    return change
+
+
+def _whole(one: ET.Element) -> ET.Element:
+    copy = ET.fromstring(ET.tostring(one))
+    for each in copy.iter():
+        each.text = each.tail = None
+    return copy
+
+
+def _patch_command(changes: Iterator[ET.Element] | list[ET.Element]) -> Argv:
+    patch = ET.Element("diff", format="2")
+    patch.extend(changes)
+    return (*_PATCH, ET.tostring(patch, encoding="unicode"))
+
+
+def _done(old: ET.Element, new: ET.Element, path: str) -> Argv:
+    """A command that succeeds only if the CIB has all new elements and none of the old ones."""
+    conditions = list(_conditions(old, new))
+    query = f"{path}[{' and '.join(conditions)}]"
+    return ("cibadmin", "--query", "--xpath", query)
+
+
+def _conditions(old: ET.Element, new: ET.Element) -> Iterator[str]:
+    """For added and removed elements it is enough to check whether they exist."""
+    was, will = _by_id(old), _by_id(new)
+    for key, one in was.items():
+        if key not in will:
+            yield f"not(.//{one.tag}[@id={_quoted(key[1])}])"
+        elif one.attrib != will[key].attrib:
+            pairs = " and ".join(f"@{n}={_quoted(v)}" for n, v in will[key].attrib.items())
+            missing = "".join(f" and not(@{n})" for n in one.attrib if n not in will[key].attrib)
+            yield f".//{one.tag}[{pairs}{missing}]"
+    for key, one in will.items():
+        if key not in was:
+            yield f".//{one.tag}[@id={_quoted(key[1])}]"
+
+
+def _by_id(root: ET.Element) -> dict[tuple[str, str], ET.Element]:
+    return {
+        (str(one.tag), one.get("id", "")): one
+        for one in root.iter()
+        if isinstance(one.tag, str) and one.get("id")
+    }
+
+
+# A change of the CIB as commands that people can read and type. Repairs use a patch instead.
+
+LONGEST = 240
+"""Characters of a command. A larger change is easier to make in an editor."""
+
+
+def instructions(patch: Run, before: bytes, after: bytes, shell: Shell) -> Iterator[str]:
+    """The lines of a procedure. They follow a condition, and so have no `$`."""
+    there = commands(patch.do, before, shell)
+    # The shells reject an old value that is invalid, and choose their own ids.
+    back = commands(patch.undo, after, Shell.NONE)
+    if not there:
+        yield f"  {shell.edit}"
+        yield "Remove what is marked with -, and add what is marked with +:"
+        yield from (f"  {line}" for line in difference(patch))
+        return
+    yield from (f"  {command}" for command in there)
+    if back:
+        yield "To undo it:"
+        yield from (f"  {command}" for command in back)
+
+
+def commands(patch: Argv, cib: bytes, shell: Shell) -> list[str]:
+    """One command for each change. Empty if that is not safe: the cluster would react to half of
+    the change, or a password would be printed as stars."""
+    root, changes = ET.fromstring(cib), changes_of(patch)
+    text = patch[-1].encode()
+    if len({one.get("operation") for one in changes}) > 1 or masked(text) != text:
+        return []
+    found = [_shell_command(change, root, shell) for change in changes]
+    return found if all(0 < len(command) <= LONGEST for command in found) else []
+
+
+def _shell_command(change: ET.Element, root: ET.Element, shell: Shell) -> str:
+    path = "." + change.get("path", "").removeprefix("/cib")
+    element = root.find(path)
+    if element is None:
+        return ""
+    if change.get("operation") == "create":
+        return _created(change, element, root, path, shell)
+    if change.get("operation") == "delete":
+        return _deleted(element, root, path, shell)
+    values = {one.get("name", ""): one.get("value") for one in change.iter("change-attr")}
+    if element.tag == "nvpair" and list(values) == ["value"]:
+        named = _pair(root, f"{path}/..", element.get("name", ""), values["value"], shell)
+        if named:
+            return named
+    new = {name: value for name, value in values.items() if value is not None}
+    if len(new) == len(values):
+        return _cibadmin("--modify", ET.Element(element.tag, {"id": element.get("id", ""), **new}))
+    # Only a replacement can remove an attribute.
+    whole = change.findall("change-result/*")[0]
+    return "" if len(element) else _cibadmin("--replace", whole)
+
+
+def _created(
+    change: ET.Element, parent: ET.Element, root: ET.Element, path: str, shell: Shell
+) -> str:
+    (new,) = change
+    if new.tag == "nvpair" and (
+        named := _pair(root, path, new.get("name", ""), new.get("value", ""), shell)
+    ):
+        return named
+    # cibadmin appends, but the order of members and sets has a meaning.
+    ordered = new.tag in ("primitive", "resource_ref", "resource_set")
+    if ordered and int(change.get("position", "0")) < len(parent):
+        return ""
+    if parent.tag == "constraints":
+        return _cibadmin("--create --scope constraints", new)
+    # --create ignores --xpath, but --modify adds children to the element that it finds by its id.
+    while True:
+        (outer,) = root.findall(path)
+        wrapped = ET.Element(outer.tag, {key: text for key, text in outer.items() if key == "id"})
+        wrapped.append(new)
+        if wrapped.attrib or outer.tag == "configuration":
+            return _cibadmin("--modify", wrapped)
+        new, path = wrapped, f"{path}/.."
+
+
+def _deleted(element: ET.Element, root: ET.Element, path: str, shell: Shell) -> str:
+    if element in root.findall("configuration/constraints/*"):
+        return shell.delete_constraint(element.get("id", ""))
+    if element.tag == "nvpair" and (
+        named := _pair(root, f"{path}/..", element.get("name", ""), None, shell)
+    ):
+        return named
+    return sh("cibadmin --delete --xpath {}", _xpath(path))
+
+
+def _pair(root: ET.Element, path: str, name: str, value: str | None, shell: Shell) -> str:
+    """Sets or deletes (None) a value by name, in the set at `path`. Empty if the tools could choose
+    another set."""
+    (pairs,), (owner,) = root.findall(path), root.findall(f"{path}/..")
+    same = [one for one in pairs if one.get("name") == name]
+    plain = all(one.tag == "nvpair" for one in pairs) and len(same) <= 1
+    if not plain or len(owner.findall(pairs.tag)) > 1 or value == "":
+        return ""
+    if pairs.get("id") == "cib-bootstrap-options":
+        return shell.delete_property(name) if value is None else shell.set_property(name, value)
+    if owner.tag == "node" and name == "standby":
+        node = owner.get("uname", "")
+        return {None: shell.online(node), "on": shell.standby(node)}.get(value, "")
+    if pairs.tag != "meta_attributes" or not _only_here(root, owner, name, same):
+        return ""
+    # pcs has other commands for fence devices, which differ between its releases.
+    shell = Shell.NONE if owner.get("class") == "stonith" else shell
+    resource = owner.get("id", "")
+    if value is None:
+        return shell.delete_meta(resource, name)
+    return shell.set_meta(resource, name, value)
+
+
+def _only_here(root: ET.Element, owner: ET.Element, name: str, own: list[ET.Element]) -> bool:
+    """crm_resource changes the attribute of a parent or a member instead, if that has one."""
+    for top in root.iterfind("configuration/resources/*"):
+        if owner.tag in ("primitive", "group") and owner in top.iter():
+            return [one for one in top.iter("nvpair") if one.get("name") == name] == own
+    return False
+
+
+def _xpath(path: str) -> str:
+    """From the last element that has an id."""
+    last = path.rpartition("[@id=")[0].rfind("/")
+    return "/" + path[max(last, 1) :].replace("'", '"')
+
+
+def _cibadmin(action: str, element: ET.Element) -> str:
+    return sh("cibadmin {} --xml-text {}", action.split(), ET.tostring(element, encoding="unicode"))
+
+
+# How disruptive a change of the CIB is, according to the scheduler's preview.
+
+SCHEDULER_LIMIT = 20.0
+"""Seconds."""
+_STARTS = ("start", "promote", "monitor", "probe", "notify", "cancel", "reload")
+
+
+class Outlook(NamedTuple):
+    lines: tuple[str, ...]
+    """One line for each action; empty if nothing happens."""
+    disruption: Disruption
+    touched: frozenset[str] = frozenset()
+    """The affected resources."""
+
+
+def outlook(before: bytes, after: bytes, world: World | None = None) -> Outlook | str:
+    """The actions after the change; or why they are unknown. `world`: where the CIB is from, as only
+    that node has its passwords."""
+    try:
+        with Scheduler(SCHEDULER_LIMIT, world.route if world else None) as scheduler:
+            _, transition = preview(scheduler, before, after, steps=1)
+    except SchedulerError as error:
+        return str(error)
+    return Outlook(
+        tuple(dict.fromkeys(map(str, transition.actions))),
+        max(map(_disruption, transition.actions), default=Disruption.NONE),
+        frozenset(one.resource for one in transition.actions),
+    )
+
+
+def _disruption(action: Action) -> Disruption:
+    if not action.resource:
+        return Disruption.FENCE_RISK
+    return Disruption.RESTART if action.task.lower().split()[0] in _STARTS else Disruption.FAILOVER
+
+
+# The only change that a drill makes: a node's transient attribute `standby`, which disappears when
+# the node restarts. Like any repair, it is written to the journal first and guarded by a timer.
+
+LIMIT = 20.0
+"""Timeout of the command in seconds."""
+
+
+def _command(node: str, *what: str) -> Argv:
+    return ("crm_attribute", "--node", node, "--name", STANDBY, "--lifetime", "reboot", *what)
+
+
+def standby_command(node: str) -> Argv:
+    return _command(node, "--update", "on")
+
+
+def online_command(node: str) -> Argv:
+    """Ends the standby; does nothing if the node is not on standby."""
+    return _command(node, "--delete")
+
+
+def standby_repair(node: str) -> Repair:
+    step = Run(
+        standby_command(node),
+        online_command(node),
+        _command(node, "--query"),
+        limit=LIMIT,
+        harmless=True,
+    )
+    return Repair(
+        f"put '{node}' on standby for a drill",
+        (),
+        (step,),
+        disruption=Disruption.FAILOVER,
+        cuts_off=True,
+    )

@@ -1,0 +1,529 @@
+"""Finds the correct corosync.conf and authkey, and plans their transfer to the nodes that lack them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from functools import lru_cache
+from typing import NamedTuple
+
+from hadoctor.command import Command, sh
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
+from hadoctor.facts import Facts, Missing, Unknown
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node import drift
+from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
+from hadoctor.facts.node.proxmox import CONF as PROXMOX
+from hadoctor.facts.node.proxmox import Proxmox
+from hadoctor.facts.node.quorum import QuorumState
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.sockets import Sockets
+from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.peers import Peer
+from hadoctor.inputs.corosync import subject
+from hadoctor.model.address import Literal, parse
+from hadoctor.model.clusters import Cluster
+from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.model.differences import SHARED, differences
+from hadoctor.model.nodes import Node
+from hadoctor.repair.apply import Content, Order, Origin
+from hadoctor.repair.disk import digest
+from hadoctor.repair.planners.conf_change import reads_it, tested
+from hadoctor.repair.planners.shell import all_or_nothing, fetch
+from hadoctor.repair.rollout.actions import CONF
+from hadoctor.repair.step import FILE, Disruption, for_file
+from hadoctor.source import Source
+from hadoctor.target import DEFAULTS, Target
+from hadoctor.util.masking import KEY_MIN, Masks
+
+# Decides which version of a file is correct, by the majority and by what is running.
+#
+# A wrong choice spreads a mistake to the whole cluster, so any doubt leaves the choice to a human.
+
+
+class Version(NamedTuple):
+    """Copies of a file that mean the same."""
+
+    nodes: tuple[str, ...]
+    """The nodes that have it on disk."""
+    running: tuple[str, ...] = ()
+    """The nodes that have quorum and run with it, whatever is on their disks."""
+    number: int = 0
+    """Its config_version."""
+    defect: str = ""
+    """Why it must not be distributed."""
+
+    @property
+    def names(self) -> str:
+        return ", ".join(self.nodes)
+
+
+class Chosen(NamedTuple):
+    version: Version
+    why: str
+
+
+class Undecided(NamedTuple):
+    why: str
+
+
+def choose(versions: Sequence[Version], unseen: int, *, proven: bool) -> Chosen | Undecided:
+    """`unseen`: the number of nodes whose file is unknown. `proven`: whether corosync itself has
+    reported what it runs with. Only then can that decide without a majority."""
+    usable = [one for one in versions if not one.defect]
+    if not usable:
+        return Undecided("no node has a usable version")
+    best = max(usable, key=lambda one: (len(one.nodes), bool(one.running)))
+    rivals = [one for one in usable if one is not best]
+    running = [one for one in rivals if one.running]
+    if running and not best.running:
+        return Undecided(
+            f"more nodes have the version of {best.names}, but the cluster runs with that of"
+            f" {running[0].names}"
+        )
+    decisive = proven and best.running and not running
+    if not decisive and len(best.nodes) <= sum(len(one.nodes) for one in rivals) + unseen:
+        hidden = ", and not all nodes could be compared" if unseen else ""
+        return Undecided(f"no version has a majority{hidden}")
+    newest = max(versions, key=lambda one: one.number)
+    if newest.number > best.number:
+        return Undecided(
+            f"config_version is {newest.number} on {newest.names}, but {best.number} on"
+            f" {best.names}: a change may be under way"
+        )
+    if not decisive and any(len(one.nodes) > len(best.nodes) for one in versions):
+        return Undecided(f"only the version of {best.names} is usable, but it may be outdated")
+    reasons = ["more nodes have it than any other"] if rivals else ["it is the only usable version"]
+    if any(len(one.nodes) == len(best.nodes) for one in rivals):
+        reasons = []
+    if proven and best.running:
+        reasons.append(f"corosync runs with it and has quorum on {', '.join(best.running)}")
+    return Chosen(best, ", and ".join(reasons))
+
+
+# The copies of corosync.conf and of the authkey on the nodes, grouped into versions.
+
+
+class Host(NamedTuple):
+    """A node that has answered."""
+
+    name: str
+    facts: Facts
+    release: Target
+    """Of its corosync."""
+    python: tuple[int, int]
+
+    @property
+    def conf(self) -> CorosyncFile | None:
+        found = self.facts.get(CorosyncFile)
+        return None if isinstance(found, Unknown) else found
+
+    @property
+    def key(self) -> FileState | None:
+        found = self.facts.get(Authkey)
+        return None if isinstance(found, Unknown) else found.file
+
+    @property
+    def quorate(self) -> bool:
+        state = self.facts.get(QuorumState)
+        return isinstance(state, QuorumState) and state.quorate
+
+    def lacks(self, kind: type) -> bool:
+        """Whether a file certainly does not exist."""
+        found: object = self.facts.get(kind)
+        return isinstance(found, Unknown) and found.kind is Missing.NO_FILE
+
+    def drift(self, conf: CorosyncFile | None) -> tuple[drift.Difference, ...] | None:
+        """How its running corosync differs from a file; None if they cannot be compared."""
+        running = self.facts.get(RunningMap)
+        if isinstance(running, Unknown) or not isinstance(conf, Corosync):
+            return None
+        return drift.differences(conf, running, self.facts.get(Sockets))
+
+    def runs_with(self, conf: CorosyncFile) -> bool:
+        found = self.drift(conf)
+        return found is not None and not any(one.key.startswith(SHARED) for one in found)
+
+
+def conf_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:
+    """Comments, order and logging do not make a new version."""
+    groups: dict[CorosyncFile, list[str]] = {}
+    for host in hosts:
+        if (conf := host.conf) is not None:
+            first = next((other for other in groups if _alike(conf, other)), conf)
+            groups.setdefault(first, []).append(host.name)
+    return tuple(
+        Version(
+            tuple(names),
+            tuple(host.name for host in hosts if host.quorate and host.runs_with(conf)),
+            _number(conf),
+            _defect(conf),
+        )
+        for conf, names in groups.items()
+    )
+
+
+def with_addresses(version: Version, hosts: Sequence[Host]) -> Version:
+    """Returns a version of corosync.conf with a defect if it gives a node an address that the host lacks,
+    and no cluster runs with it."""
+    conf = next(host.conf for host in hosts if host.name in version.nodes)
+    if version.defect or version.running or not isinstance(conf, Corosync):
+        return version
+    known = {host.name: host.facts.get(Interfaces) for host in hosts}
+    for node in conf.nodes:
+        interfaces = known.get(node.label)
+        for entry in node.addresses.values() if isinstance(interfaces, Interfaces) else ():
+            assert isinstance(interfaces, Interfaces)
+            address = parse(entry.text)
+            # An interface that is down, or has lost its address, is not the fault of the file.
+            if (
+                isinstance(address, Literal)
+                and interfaces.near(address)
+                and not interfaces.own(address)
+            ):
+                return version._replace(defect=f"{node.label} does not have the address {address}")
+    return version
+
+
+def key_versions(hosts: Sequence[Host]) -> tuple[Version, ...]:
+    """Without keys that cannot be compared because they have no digest."""
+    groups: dict[tuple[int, str | None], list[Host]] = {}
+    for host in hosts:
+        if (key := host.key) is not None and (key.digest or key.size < KEY_MIN):
+            groups.setdefault((key.size, key.digest), []).append(host)
+    return tuple(
+        Version(
+            tuple(host.name for host in group),
+            tuple(host.name for host in group if host.quorate and encrypted(host.conf)),
+            defect=f"corosync rejects a key of {size} bytes" if size < KEY_MIN else "",
+        )
+        for (size, _), group in groups.items()
+    )
+
+
+def encrypted(conf: CorosyncFile | None) -> bool:
+    return isinstance(conf, Corosync) and conf.crypto.on
+
+
+@lru_cache(maxsize=32)
+def rejection(text: bytes, release: Target) -> str:
+    """Why corosync rejects a file on any host; empty if it accepts it. Settings and suppressions
+    do not count."""
+    file = subject(Source(CONF, text), release)._replace(remarks=())
+    report = run([file], chosen(), DEFAULTS._replace(corosync=release))
+    return next((str(one) for one in report.findings if one.finding.blocks), "")
+
+
+def _defect(conf: CorosyncFile) -> str:
+    if why := rejection(conf.source.data, conf.target):
+        return f"corosync rejects it: {why}"
+    if not isinstance(conf, Corosync):
+        return "its braces do not match"
+    # Like the file of Debian's package, with which a reinstalled node has quorum on its own.
+    return "it lists only one node" if len(conf.nodes) == 1 else ""
+
+
+def _number(conf: CorosyncFile) -> int:
+    return conf.number("totem.config_version") or 0
+
+
+def _alike(one: CorosyncFile, other: CorosyncFile) -> bool:
+    if one.source.data == other.source.data:
+        return True
+    return (
+        isinstance(one, Corosync)
+        and isinstance(other, Corosync)
+        and not (_defect(one) or _defect(other))
+        and _number(one) == _number(other)
+        and not any(differences(Cluster((one, other))))
+    )
+
+
+# A transfer: one file, from a node that has the correct version to one that does not.
+
+ADDRESSES_MAX = 2
+_ON_PURPOSE = "somebody may have changed this file on purpose"
+_OWN = re.compile(r"totem\.(?:keyfile|interface\.\d+\.bindnetaddr)|(?:system|uidgid|resources)\..*")
+"""Settings that may be right for only one node."""
+
+
+class Transfer(NamedTuple):
+    node: str
+    order: Order
+    doubt: str
+    """Why a human should agree to it."""
+    old: bytes | None = None
+    new: bytes | None = None
+    """The texts of corosync.conf; None for a key."""
+
+    @property
+    def is_key(self) -> bool:
+        return self.new is None
+
+    @property
+    def disruption(self) -> Disruption:
+        """Installing a file disrupts nothing, but a doubtful one counts like the restart that uses it."""
+        return Disruption.RESTART if self.doubt else Disruption.NONE
+
+
+class Unfit(NamedTuple):
+    """The file must not be copied to a node."""
+
+    node: str
+    why: str
+
+
+def conf_transfer(source: Host, target: Host) -> Transfer | Unfit:
+    right, wrong = source.conf, target.conf
+    assert right is not None
+    if why := _stranger(source, target) or _conf_objection(right, target):
+        return Unfit(target.name, why)
+    new, old = right.source.data, wrong.source.data if wrong else None
+    order = Order(
+        f"install the corosync.conf of {source.name} on {target.name}",
+        CONF,
+        None if old is None else _text(old),
+        _text(new),
+        Origin(source.name, CONF),
+        0o644,
+        tested(FILE, target.release),
+    )
+    doubt = "" if old is None or rejection(old, target.release) else _ON_PURPOSE
+    if source.quorate and not source.runs_with(right):
+        doubt = f"corosync on {source.name} does not run with this version"
+    return Transfer(target.name, order, doubt, old, new)
+
+
+def key_transfer(source: Host, target: Host) -> Transfer | Unfit:
+    right, wrong, conf = source.key, target.key, target.conf or source.conf
+    assert right is not None
+    if why := _stranger(source, target):
+        return Unfit(target.name, why)
+    path = wrong.path if wrong else (conf and conf.text("totem.keyfile")) or AUTHKEY
+    if path not in (AUTHKEY, right.path):
+        # If totem.keyfile is the mistake, it may name any file of the node.
+        return Unfit(target.name, f"its key file is {path}, but {source.name} uses {right.path}")
+    entry = _entry(source, source)
+    addresses = [one.text for one in entry.addresses.values()] if entry else []
+    order = Order(
+        f"install the authkey of {source.name} on {target.name}",
+        path,
+        _key(wrong) if wrong else None,
+        _key(right),
+        Origin(source.name, right.path, tuple(addresses[:ADDRESSES_MAX])),
+        0o400,
+    )
+    return Transfer(target.name, order, _ON_PURPOSE if wrong and wrong.size >= KEY_MIN else "")
+
+
+def may_be_masked(text: bytes) -> bool:
+    """Whether the node may have hidden a secret, so that a text is not what is on its disk."""
+    return b"*" in text or Masks(()).text(text) != text
+
+
+def _text(data: bytes) -> Content:
+    return Content(len(data), "" if may_be_masked(data) else digest(data))
+
+
+def _key(file: FileState) -> Content:
+    return Content(file.size, file.digest or "")
+
+
+def _entry(source: Host, host: Host) -> Node | None:
+    """The entry of a host in the nodelist of `source`."""
+    conf = source.conf
+    return Peer(host.name, "", host.facts, conf).node if isinstance(conf, Corosync) else None
+
+
+def _stranger(source: Host, target: Host) -> str:
+    """Why a host may belong to another cluster."""
+    if _entry(source, target) is None:
+        return f"it is not in the nodelist of {source.name}"
+    theirs = target.conf
+    works = isinstance(theirs, Corosync) and len(theirs.nodes) > 1 and target.quorate
+    if works and target.drift(theirs) == () and _entry(target, source) is None:
+        return f"it runs in a cluster without {source.name}"
+    return ""
+
+
+def _conf_objection(right: CorosyncFile, target: Host) -> str:
+    if not reads_it(target.facts.get(Stack)):
+        return "its corosync was started with another file"
+    if why := rejection(right.source.data, target.release):
+        return f"its corosync {target.release.name} would reject the file: {why}"
+    if right.entry("totem.nodeid"):
+        return "totem.nodeid must be different on each node"
+    ours, theirs = _own(right), _own(target.conf) if target.conf else {}
+    lost = [key for key, value in theirs.items() if ours.get(key) != value]
+    return f"it would lose its own setting {lost[0]}" if lost else ""
+
+
+def _own(conf: CorosyncFile) -> dict[str, str]:
+    return {key: one.text for key, one in conf.cmap.entries.items() if _OWN.fullmatch(key)}
+
+
+# Plans which file goes from which node to which. Nothing here touches a machine.
+
+PYTHON = (3, 10)
+"""Without --fix-cluster, nodes with an older Python stay as they are."""
+
+
+class _File(NamedTuple):
+    name: str
+    fact: type
+    code: str
+    """The rule that reports a difference; ignoring it leaves the file alone."""
+    versions: Callable[[Sequence[Host]], tuple[Version, ...]]
+    transfer: Callable[[Host, Host], Transfer | Unfit]
+
+
+_KEY = _File("authkey", Authkey, "CLU002", key_versions, key_transfer)
+_CONF = _File("corosync.conf", CorosyncFile, "CLU001", conf_versions, conf_transfer)
+
+
+class Manual(NamedTuple):
+    """A transfer that is left to a human."""
+
+    transfer: Transfer
+    why: str
+
+
+class Proposal(NamedTuple):
+    """What to do about a file that is not the same on all nodes."""
+
+    file: str
+    code: str
+    versions: tuple[Version, ...]
+    missing: tuple[str, ...]
+    """The nodes without the file."""
+    choice: Chosen | Undecided
+    transfers: tuple[Transfer, ...] = ()
+    manual: tuple[Manual, ...] = ()
+    unfit: tuple[Unfit, ...] = ()
+    alternatives: tuple[tuple[Transfer, ...], ...] = ()
+    """Without a choice: the transfers for each version that may be correct."""
+
+    @property
+    def doubtful(self) -> frozenset[str]:
+        """The nodes that may not have the correct file."""
+        right = self.choice.version if isinstance(self.choice, Chosen) else None
+        return frozenset(self.missing).union(*(one.nodes for one in self.versions if one != right))
+
+
+def proposals(hosts: Sequence[Host], *, everywhere: bool = False) -> tuple[Proposal, ...]:
+    """The key comes first, because corosync cannot test a configuration without it.
+
+    `everywhere`: also install on nodes with an old Python or corosync 2, and let the hosts' addresses
+    decide a tie, as --fix-cluster does.
+    """
+    inline = any(host.conf and host.conf.entry("totem.key") for host in hosts)
+    found = (_proposal(file, hosts, everywhere) for file in ((_CONF,) if inline else (_KEY, _CONF)))
+    return tuple(one for one in found if one is not None)
+
+
+def unverified(transfer: Transfer, hosts: Sequence[Host]) -> str:
+    """Why a new look at the cluster does not confirm a transfer; empty if it does."""
+    both = (transfer.node, transfer.order.origin.node)
+    for name in both:
+        if all(host.name != name for host in hosts):
+            return f"{name} no longer answers"
+    versions = (_KEY if transfer.is_key else _CONF).versions(hosts)
+    same = any({*both} <= {*one.nodes} for one in versions)
+    return "" if same else f"the file still differs between {' and '.join(both)}"
+
+
+def _proposal(file: _File, hosts: Sequence[Host], everywhere: bool) -> Proposal | None:
+    versions = file.versions(hosts)
+    missing = tuple(host.name for host in hosts if host.lacks(file.fact))
+    if len(versions) + bool(missing) < 2:
+        return None
+    if any(host.facts.get(Proxmox) == Proxmox(present=True) for host in hosts):
+        why = f"Proxmox VE manages the files of corosync; its original is {PROXMOX}"
+        return Proposal(file.name, file.code, versions, missing, Undecided(why))
+    seen = {*missing, *(name for one in versions for name in one.nodes)}
+    listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
+    # corosync does not reveal its key, and the file may have changed since it was read.
+    unseen = max((len(hosts), *listed)) - len(seen)
+    choice = choose(versions, unseen, proven=file is _CONF)
+    if isinstance(choice, Undecided) and file is _CONF and everywhere:
+        fit = tuple(with_addresses(version, hosts) for version in versions)
+        if isinstance(by_addresses := choose(fit, unseen, proven=True), Chosen):
+            versions, choice = fit, by_addresses
+    proposal = Proposal(file.name, file.code, versions, missing, choice)
+    known = {host.name: host for host in hosts if host.name in seen}
+    if isinstance(choice, Undecided):
+        each = (_transfers(file, one, known) for one in versions if not one.defect)
+        fitting = (tuple(one for one in some if isinstance(one, Transfer)) for some in each)
+        return proposal._replace(alternatives=tuple(filter(None, fitting)))
+    every = list(_transfers(file, choice.version, known))
+    obstacles = {
+        one: _obstacle(one, known[one.node], everywhere)
+        for one in every
+        if isinstance(one, Transfer)
+    }
+    return proposal._replace(
+        transfers=tuple(one for one, why in obstacles.items() if not why),
+        manual=tuple(Manual(one, why) for one, why in obstacles.items() if why),
+        unfit=tuple(one for one in every if isinstance(one, Unfit)),
+    )
+
+
+def _transfers(file: _File, right: Version, hosts: dict[str, Host]) -> Iterator[Transfer | Unfit]:
+    source = max((hosts[name] for name in right.nodes), key=_trust)
+    return (file.transfer(source, host) for name, host in hosts.items() if name not in right.nodes)
+
+
+def _trust(host: Host) -> tuple[bool, bool, bool]:
+    """The best source has a nodelist, and runs with exactly its file."""
+    listed = isinstance(host.conf, Corosync) and len(host.conf.nodes) > 1
+    return listed, host.quorate, host.drift(host.conf) == ()
+
+
+def _obstacle(transfer: Transfer, target: Host, everywhere: bool) -> str:
+    if any(may_be_masked(text) for text in (transfer.old, transfer.new) if text):
+        return "the file may contain a secret, which hadoctor does not read"
+    if everywhere:
+        return ""
+    if target.python < PYTHON:
+        has = ".".join(map(str, target.python))
+        return f"{target.name} has Python {has}, so only --fix-cluster installs it"
+    if not transfer.is_key and target.release.before("3.0"):
+        return "corosync 2 has no option to test a new file, so only --fix-cluster installs it"
+    return ""
+
+
+# A transfer as commands, with the same checks as when hadoctor carries it out.
+
+
+def commands(transfer: Transfer) -> tuple[str, str]:
+    """For root on the node that gets the file. The first command only copies it next to the old
+    one, so any other way of copying can replace it."""
+    order = transfer.order
+    node = order.origin.node
+    mode = f"{order.mode:o}"
+    copy = fetch([node], order.origin.path, f"{order.path}.new", node, mode)
+    return copy, all_or_nothing(*_install(transfer))
+
+
+def _install(transfer: Transfer) -> Iterator[Command]:
+    order = transfer.order
+    old, new = sh('"$f"'), sh('"$f.new"')
+    yield sh("f={}", order.path)
+    yield from _expect(new, order.after)
+    yield from _expect(old, order.before) if order.before else [sh('test ! -e "$f"')]
+    if order.check:
+        yield for_file(order.check, new)
+    yield sh('chown root: "$f.new"')
+    # A corosync.conf keeps the mode of the original, as it may contain the key.
+    if transfer.is_key:
+        yield sh('chmod {} "$f.new"', f"{order.mode:o}")
+    if order.before:
+        yield sh('cp -p "$f" "$f.old"')
+    yield sh('mv -f "$f.new" "$f"')
+    yield sh("echo installed")
+
+
+def _expect(file: Command, content: Content) -> Iterator[Command]:
+    if content.digest:
+        yield sh("sha256sum {} | grep -q ^{}", file, content.digest[:16])

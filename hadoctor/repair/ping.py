@@ -1,0 +1,185 @@
+"""Measures how long the floating IPs of a cluster do not answer."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import select
+import socket
+import struct
+import threading
+import time
+from collections.abc import Iterable, Sequence
+from itertools import pairwise
+from typing import NamedTuple
+
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.model.address import Literal
+from hadoctor.model.pacemaker.agent_info import is_address
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.vip import Address
+
+# The floating IPs of a cluster, and the node to drill if none is given.
+
+
+class Floating(NamedTuple):
+    resource: str
+    address: Literal
+
+
+def floating(pacemaker: Pacemaker) -> tuple[Floating, ...]:
+    """Floating IPs with an address in the configuration that are on one node at a time."""
+    found = []
+    for resource in pacemaker.services:
+        one = Address(resource) if is_address(resource) else None
+        if one is None or one.depends or one.lvs or resource.clone is not None:
+            continue
+        if one.literal is not None and not one.literal.loopback:
+            found.append(Floating(resource.id, one.literal))
+    return tuple(found)
+
+
+def holders(addresses: Iterable[Floating], cluster: ClusterState) -> dict[str, str]:
+    """The node of each address, by resource; addresses that are on no node are missing."""
+    where = {one.id: one.nodes for one in cluster.resources}
+    return {one.resource: nodes[0] for one in addresses if (nodes := where.get(one.resource))}
+
+
+# ICMP and ICMPv6 echo requests (RFC 792, 4443): builds them and recognises the replies.
+
+_HEAD = struct.Struct("!BBHHH")
+_REQUEST = {4: 8, 6: 128}
+_REPLY = {4: 0, 6: 129}
+NUMBER = 0x10000
+"""The upper limit of identifiers and sequence numbers."""
+
+
+def request(family: int, identity: int, number: int) -> bytes:
+    """For ICMPv6, the kernel fills in the checksum."""
+    head = _HEAD.pack(_REQUEST[family], 0, 0, identity, number)
+    if family == 6:
+        return head
+    return _HEAD.pack(_REQUEST[family], 0, checksum(head), identity, number)
+
+
+def is_reply(family: int, data: bytes, identity: int) -> bool:
+    """Whether it is the reply to our request. A raw socket delivers IPv4 packets with their
+    headers."""
+    if family == 4 and data:
+        data = data[(data[0] & 15) * 4 :]
+    if len(data) < _HEAD.size:
+        return False
+    kind, _, _, own, _ = _HEAD.unpack_from(data)
+    return bool(kind == _REPLY[family] and own == identity)
+
+
+def checksum(data: bytes) -> int:
+    """The internet checksum (RFC 1071) of an even number of bytes."""
+    total: int = sum(struct.unpack(f"!{len(data) // 2}H", data))
+    total = (total >> 16) + (total & 0xFFFF)
+    return ~(total + (total >> 16)) & 0xFFFF
+
+
+# Measures how long an address does not answer: sends 20 ICMP requests per second and takes the
+# longest silence between replies.
+#
+# Counting the replies to single requests would be wrong: while no host has the address, the kernel
+# queues requests, and all of them are answered late.
+
+EVERY = 0.05
+"""Seconds between requests."""
+_FAMILIES = {4: (socket.AF_INET, socket.IPPROTO_ICMP), 6: (socket.AF_INET6, socket.IPPROTO_ICMPV6)}
+
+
+class Silence(NamedTuple):
+    """The silence in a period, in seconds."""
+
+    longest: float
+    """The longest time without a reply."""
+    resolution: float
+    """The longest time between two requests; shorter outages cannot be measured."""
+    ended: bool = True
+    """Whether a reply came after it."""
+
+    @property
+    def seen(self) -> bool:
+        """Whether it is longer than the time between two requests."""
+        return not self.ended or self.longest > 2 * self.resolution
+
+
+class Poller:
+    """Sends requests to one address within a `with` block. `why`: why that is impossible."""
+
+    def __init__(self, address: Literal) -> None:
+        self.family = address.family
+        self.target = (str(address), 0)
+        self.asked: list[float] = []
+        self.answered: list[float] = []
+        self.why = ""
+        self._identity = (os.getpid() ^ id(self)) % NUMBER
+        self._stop = threading.Event()
+        self._thread = threading.Thread(target=self._work, daemon=True)
+
+    def __enter__(self) -> Poller:
+        try:
+            family, protocol = _FAMILIES[self.family]
+            self._socket = socket.socket(family, socket.SOCK_RAW, protocol)
+        except OSError as error:
+            self.why = f"no echo requests can be sent: {(error.strerror or str(error)).lower()}"
+            return self
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._stop.set()
+        if not self.why:
+            self._thread.join(5 * EVERY + 1)
+            self._socket.close()
+
+    def _work(self) -> None:
+        number, following = 0, time.monotonic()
+        while not self._stop.is_set():
+            now = time.monotonic()
+            if now >= following:
+                self._ask(number, now)
+                number, following = (number + 1) % NUMBER, max(following + EVERY, now)
+            ready, _, _ = select.select([self._socket], [], [], max(0.0, following - now))
+            if ready:
+                self._listen()
+
+    def _ask(self, number: int, now: float) -> None:
+        self.asked.append(now)
+        # No route, or the host is down: this silence is what we measure.
+        with contextlib.suppress(OSError):
+            question = request(self.family, self._identity, number)
+            self._socket.sendto(question, socket.MSG_DONTWAIT, self.target)
+
+    def _listen(self) -> None:
+        try:
+            data, sender = self._socket.recvfrom(2048, socket.MSG_DONTWAIT)
+        except OSError:
+            return
+        if sender[0] == self.target[0] and is_reply(self.family, data, self._identity):
+            self.answered.append(time.monotonic())
+
+    def silence(self, start: float, end: float) -> Silence | None:
+        """The silence between two moments (time.monotonic); None if unknown because the address had
+        never replied before."""
+        return silence(tuple(self.asked), tuple(self.answered), start, end)
+
+
+def silence(
+    asked: Sequence[float], answered: Sequence[float], start: float, end: float
+) -> Silence | None:
+    before = [one for one in answered if one <= start]
+    if not before:
+        return None
+    times = [before[-1], *(one for one in answered if start < one <= end)]
+    steps = [b - a for a, b in pairwise(times)]
+    open_ = end - times[-1]
+    questions = [one for one in asked if start - EVERY <= one <= end]
+    between = [b - a for a, b in pairwise(questions)]
+    longest = max([*steps, open_])
+    # The reply to the last request may still be on its way.
+    ended = open_ < max(steps, default=0.0) or open_ < 4 * EVERY
+    return Silence(longest, max(between, default=EVERY), ended)

@@ -1,0 +1,373 @@
+"""Starts, continues and restarts the daemons of the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hadoctor.command import sh
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.quorum import QuorumState
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.services import Service, Services
+from hadoctor.facts.node.stack import DAEMONS, Stack
+from hadoctor.finding import Reported, Severity
+from hadoctor.model.corosync import CorosyncFile
+from hadoctor.phrase import is_masked
+from hadoctor.probe.world import World
+from hadoctor.repair.plan import unchanged_since_failed_start
+from hadoctor.repair.planners.conf_change import check_conf_quietly
+from hadoctor.repair.planners.corosync_conf import started_with_a_copy
+from hadoctor.repair.planners.host import executable
+from hadoctor.repair.planners.script import (
+    all_stopped,
+    emptied,
+    here,
+    in_turn,
+    rollout,
+    script,
+    unmask,
+)
+from hadoctor.repair.planners.shell import Writer, remote
+from hadoctor.repair.planners.site import Site
+from hadoctor.repair.planners.systemd import RELOAD, UnitState, forget_failure
+from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
+from hadoctor.repair.rollout.actions import (
+    CONF,
+    Action,
+    Edited,
+    Execute,
+    Install,
+    Need,
+    Require,
+    Start,
+    WhileStopped,
+)
+from hadoctor.repair.step import Disruption, Run, Step
+from hadoctor.thing import daemon
+
+# Starts stopped daemons of the cluster, unless there is a known reason against it.
+#
+# Never stops or restarts a running daemon. A node that starts alone and believes to have quorum
+# fences the others: if that is possible, a human gets a procedure instead.
+
+PROGRAMS = {
+    "corosync": "/usr/sbin/corosync",
+    "corosync-qdevice": "/usr/sbin/corosync-qdevice",
+    "pacemaker": "/usr/sbin/pacemakerd",
+}
+"""The programs that the units start."""
+_RISK = (
+    "the node joins the cluster, which may move resources to it or fence it; an undo does not stop the"
+    " services"
+)
+_ERRORS = ("COR", "TOT", "NET", "QUO", "FW", "CLU", "SYS", "SEC005", "SEC006", "FEN006", "FEN023")
+"""Errors of these rules may separate the node from the others, or prevent the start of the daemons."""
+_ALONE = ("QUO004", "PCM010")
+"""With these, a node that is alone believes that it may fence the others."""
+_PEERS = ("RUN002", "RUN004")
+"""Some nodes are not members, according to a running corosync."""
+_NO_MATTER = ("QUO005",)
+"""A design error that the start does not make worse."""
+_STARTED = ("RUN017", "RUN018", "RUN021")
+"""Daemons that can simply be started, unlike a quorum device without certificates (RUN022)."""
+_DOWN = (*_STARTED, "RUN020", "RUN022")
+"""Daemons that are not running."""
+_UNKNOWN = "hadoctor cannot know how it is started here"
+_ARMS = "this also starts SBD, which arms the watchdog"
+_FOREIGN = "corosync was not started by systemd, which would start another one"
+
+
+@repairs("RUN001", *_ERRORS, *_ALONE, *_PEERS)
+def start(
+    context: Context, stack: Stack, services: Services, site: Site, log: Log | Unknown
+) -> Repairs:
+    down = tuple(r for r in context.found if r.code in _STARTED)
+    names = [name for name in _wanted(stack) if _is_down(name, down)]
+    if not names:
+        return
+    units = [unit for name in names if (unit := services.get(name)) is not None]
+    cures = tuple(r for r in down if any(daemon(name) in r.finding.about for name in names))
+    why = _against(context, stack, services, units) if services.systemd else _UNKNOWN
+    if len(units) < len(names) or why:
+        actions = tuple(_starting(site, names, units)) if why not in ("", _UNKNOWN) else ()
+        commands = (*_before_start(names, units, why), *Writer(site).all_of(actions))
+        procedure = _by_hand(context, names, commands, cures, why or _UNKNOWN)
+        able = services.systemd and len(units) == len(names)
+        safe = able and _safe_with_company(context, stack, services, units)
+        yield _with_company(procedure, names, actions, site) if safe else procedure
+        return
+    if stack.corosync is None and site.peers and _outdated(log):
+        yield context.procedure(
+            f"copy the newer {CONF} of the cluster",
+            "corosync exits as long as its config_version is lower than that of another node",
+            *started_with_a_copy(context, site),
+            cures=cures,
+        )
+        return
+    steps: list[Step] = []
+    for unit in units:
+        state = UnitState(unit.state, unit.active, unit.result)
+        steps += forget_failure(unit.name, state)
+    steps += [Run(("systemctl", "start", name), limit=60.0) for name in names]
+    alone = names == ["corosync-qdevice"]
+    yield context.repair(
+        f"start {' and '.join(names)}",
+        *steps,
+        cures=cures,
+        disruption=Disruption.RESTART if alone else Disruption.FAILOVER,
+        risk="the vote of the quorum device counts from then on" if alone else _RISK,
+        # The first election alone may take twenty seconds.
+        settle=90.0,
+    )
+
+
+def _safe_with_company(
+    context: Context, stack: Stack, services: Services, units: list[Service]
+) -> bool:
+    """Whether nothing is against a start but a mask, or what happens if the node stays alone."""
+    rest = context._replace(every=tuple(one for one in context.every if one.code not in _ALONE))
+    free = [one._replace(state="disabled") if one.state == "masked" else one for one in units]
+    return _against(rest, stack, services, free) in ("", _ARMS) and not _findings(rest, stack)
+
+
+def _starting(site: Site, names: list[str], units: list[Service]) -> Iterator[Action]:
+    if any(unit.drop_ins or unit.refused for unit in units):
+        yield Execute((site.own,), RELOAD, RELOAD)
+    yield from (unmask(site, unit.name) for unit in units if unit.state.startswith("masked"))
+    yield Start((site.own,), tuple(names))
+
+
+def _with_company(
+    procedure: Procedure, names: list[str], actions: tuple[Action, ...], site: Site
+) -> Procedure:
+    """A rollout can see what the procedure leaves to a human: whether the other nodes run."""
+    members = tuple(sorted(site.peers)) if "corosync" in names else site.nodes
+    start = rollout(site, Require(Need.MEMBERS, members), *actions)
+    deed = f"start {' and '.join(names)} on {site.own}"
+    return procedure._replace(rollouts=(start,) if start and site.peers else (), deed=deed)
+
+
+def _outdated(log: Log | Unknown) -> bool:
+    return isinstance(log, Log) and any(
+        one.kind == "config-version" and not log.conf_changed_after(one) for one in log.symptoms
+    )
+
+
+def _wanted(stack: Stack) -> Iterator[str]:
+    """In the order in which they start."""
+    if stack.corosync is None:
+        yield "corosync"
+    if stack.process("corosync-qdevic") is None:
+        yield "corosync-qdevice"
+    if stack.pacemaker is None and stack.pacemaker_installed and stack.pacemaker_used:
+        yield "pacemaker"
+
+
+def _is_down(name: str, found: tuple[Reported, ...]) -> bool:
+    """If corosync is down, there are no findings about the daemons that need it."""
+    down = {thing for one in found for thing in one.finding.about}
+    return daemon(name) in down or (name == "pacemaker" and daemon("corosync") in down)
+
+
+def _against(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
+    """Why hadoctor must not start the daemons."""
+    for unit in units:
+        if unit.state in ("masked", "masked-runtime"):
+            return is_masked(unit.name)
+        if unit.refused:
+            return f"systemd cannot load {unit.name}.service"
+        if unit.active not in ("inactive", "failed"):
+            return f"systemd reports {unit.name} as {unit.active}"
+    left = [one.name for one in stack.processes if one.name in DAEMONS]
+    if stack.pacemaker is None and left:
+        return f"Pacemaker daemons run without pacemakerd: {', '.join(left)}"
+    if stack.corosync is None and stack.pacemaker is not None:
+        return "pacemakerd still runs: it would give up when corosync starts without it"
+    own, sbd = services.get("corosync"), services.get("sbd")
+    if stack.corosync is not None and own is not None and own.active != "active":
+        return _FOREIGN
+    if stack.sbd is not None or (sbd is not None and sbd.enabled):
+        return _ARMS
+    return _findings(context, stack) or _failed_before(context.world, units)
+
+
+def _failed_before(world: World, units: list[Service]) -> str:
+    """A start that would only fail again."""
+    started = {f"{unit.name}.service" for unit in units}
+    for unit in units:
+        if failed := [name for name in unit.failed_requirements if name not in started]:
+            return f"{unit.name} requires {', '.join(failed)}, which failed"
+        if unit.gave_up:
+            return "Pacemaker stays down on purpose after a fatal error"
+        # Only with a drop-in: other causes, such as a busy port, can end without a change to any file.
+        own = [path for path in unit.drop_ins if path.startswith(("/etc/", "/run/"))]
+        if own and unit.active == "failed" and unchanged_since_failed_start(world, unit.name):
+            return f"{unit.name} failed to start with {', '.join(own)}, and no setting has changed since"
+    return ""
+
+
+def _findings(context: Context, stack: Stack) -> str:
+    for one in context.every:
+        counts = one.severity is Severity.ERROR and one.within(_ERRORS)
+        counts = counts or one.finding.blocks is not None or one.code in _ALONE
+        if stack.corosync is not None:
+            hangs = one.within(("RUN001",)) and one.severity is Severity.ERROR
+            counts = counts or hangs or one.within(_PEERS)
+        if counts and one.code not in (*_NO_MATTER, *_DOWN):
+            return str(one)
+    if stack.corosync is None:
+        tested = check_conf_quietly(context.world, context.targets.corosync)
+        if isinstance(tested, Unknown) and tested.kind is Missing.NOT_EXECUTABLE:
+            return tested.why
+        if isinstance(tested, Unknown):
+            return f"cannot check {CONF}: {tested.why}"
+        if not tested.ok:
+            return f"corosync rejects {CONF}"
+    return ""
+
+
+def _before_start(names: list[str], units: list[Service], why: str) -> Iterator[str]:
+    """Only for a human. hadoctor has checked the file, leaves a foreign corosync alone, and resets
+    every unit that it starts."""
+    if "corosync" in names:
+        yield "corosync -t"
+    if why == _FOREIGN:
+        yield "corosync-cfgtool -H"
+    failed = (unit.name for unit in units if unit.result == "start-limit-hit")
+    yield from (sh("systemctl reset-failed -- {}", name) for name in failed)
+
+
+def _by_hand(
+    context: Context,
+    names: list[str],
+    commands: tuple[str, ...],
+    cures: tuple[Reported, ...],
+    why: str,
+) -> Procedure:
+    status = "crm_mon --one-shot" if "pacemaker" in names else "corosync-quorumtool -s"
+    # A node that starts alone may fence the others, so no line here is safe to paste unread.
+    return context.procedure(
+        f"start {' and '.join(names)} on this node",
+        why,
+        *(sh("$ {}", one) for name in names for one in executable(context.world, PROGRAMS[name])),
+        "Start only if the reason above is resolved or acceptable,"
+        f" and another node shows a healthy cluster ({status}):",
+        *(f"  {command}" for command in commands),
+        *([f"  start {' and '.join(names)} in the same way as at boot"] if why == _UNKNOWN else []),
+        "$ corosync-quorumtool -s",
+        cures=cures,
+    )
+
+
+# Ends a state that only the kernel or a running daemon has. No file changes.
+
+_CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")
+"""By name, as pacemakerd may replace the process at any time."""
+
+
+@repairs("RUN023")
+def suspended(context: Context, stack: Stack, site: Site) -> Repairs:
+    """Only Pacemaker's daemons. Without the others, the node is lost within seconds."""
+    for one in stack.processes:
+        cures = tuple(r for r in context.found if daemon(one.full_name) in r.finding.about)
+        if cures and one.stopped and one.name in ("pacemakerd", *DAEMONS):
+            yield context.procedure(
+                f"let {one.full_name} continue",
+                "somebody may have suspended it on purpose",
+                "If nobody is debugging it:",
+                here(site, _CONTINUE).after_a_check(),
+                cures=cures,
+            )
+
+
+@repairs("RUN103")
+def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, site: Site) -> Repairs:
+    """All nodes are members. With the same file they have the same nodelist."""
+    if site.complete and conf.source.name == CONF:
+        expect, text = ("corosync-quorumtool", "-e"), conf.source.data
+        yield context.procedure(
+            f"expect {quorum.total} votes",
+            "all nodes must have the same nodelist",
+            script(
+                site,
+                Require(Need.MEMBERS, site.nodes),
+                Install(site.nodes, CONF, Edited(text, text)),
+                Execute(
+                    site.nodes[:1], (*expect, str(quorum.total)), (*expect, str(quorum.expected))
+                ),
+            ),
+        )
+
+
+# Restarts the cluster services on a node if some of its daemons are missing, while the other nodes
+# continue.
+
+
+@repairs("RUN001")
+def one_node(
+    context: Context,
+    stack: Stack,
+    running: RunningMap | Unknown,
+    quorum: QuorumState | Unknown,
+    site: Site,
+) -> Repairs:
+    """Corosync and pacemakerd run, but a part of them does not."""
+    if stack.corosync is None or stack.pacemaker is None:
+        return
+    partly = ("RUN019", "RUN020", "RUN024", "RUN025")
+    cures = tuple(r for r in context.found if r.code in partly)
+    if not cures:
+        return
+    name = site.uname(site.own)
+    title = f"restart the cluster services on {name or 'this node'}"
+    why = "the services on this node move or stop; if that fails, the node is fenced"
+    helpers = [peer for peer in site.peers if peer not in site.missing]
+    if not name or not helpers or not _spared(running, quorum):
+        yield context.procedure(
+            title,
+            why,
+            "Only do this if the other nodes have quorum without this one. Otherwise all services stop:",
+            *("$ " + remote(sh("corosync-quorumtool -s"), peer) for peer in helpers),
+            "If they do:",
+            script(site, WhileStopped((site.own,), site.units)).after_a_decision(),
+            cures=cures,
+        )
+        return
+    helper = helpers[0]
+    members = [Require(Need.MEMBERS, site.nodes)] if site.complete else []
+    yield context.procedure(
+        title,
+        why,
+        f"{helper} must have a fence device for {name}:",
+        "$ " + remote(sh("stonith_admin --list {}", name), helper),
+        script(site, *members, emptied(site, site.own), asking=helper),
+        cures=cures,
+    )
+
+
+def _spared(running: RunningMap | Unknown, quorum: QuorumState | Unknown) -> bool:
+    """Whether the other nodes keep quorum without this one, as far as is known."""
+    if isinstance(running, Unknown) or isinstance(quorum, Unknown) or running.own is None:
+        return False
+    left = quorum.total - running.own.votes
+    return left >= quorum.quorum or ("2Node" in quorum.flags and left > 0)
+
+
+@repairs("RUN016")
+def cut_off(context: Context, stack: Stack, site: Site) -> Repairs:
+    """If no other node reaches this one, a restart affects none of them. But it may still be a
+    member through another link."""
+    own, member = (site.own,), site.complete and bool(site.peers)
+    actions: tuple[Action, ...] = Require(Need.OUTSIDE, own), WhileStopped(own, site.units)
+    if member:
+        restart = in_turn(site, own) if site.can_spare_a_node else all_stopped(site)
+        actions = Require(Need.MEMBERS, site.nodes), *restart
+    stops = stack.pacemaker is not None and not member
+    yield context.procedure(
+        "restart corosync on this node",
+        "it stops the services on this node" if stops else "it stops corosync",
+        "First correct the addresses of this node in /etc/hosts or corosync.conf. Then:",
+        script(site, *actions).after_a_check(),
+        "$ corosync-cfgtool -s",
+    )

@@ -1,0 +1,178 @@
+"""The facts that procedures need: the nodes, their services and the installed programs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from hadoctor.command import Command, sh
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.here import Here
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.names import Names
+from hadoctor.facts.node.proxmox import CONF as SHARED
+from hadoctor.facts.node.proxmox import Proxmox
+from hadoctor.facts.node.quorum import QuorumState
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.shell import Shell, shell_of
+from hadoctor.facts.node.stack import Stack
+from hadoctor.model.address import Literal, parse
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.distributions import DISTRIBUTIONS, Distribution
+from hadoctor.model.nodes import Node
+from hadoctor.repair.rollout.actions import CONF
+
+TIED = ("controld", "gfs2", "lvmlockd")
+"""Agents of resources that stop with corosync, even if Pacemaker does not manage them."""
+
+
+class Site(NamedTuple):
+    own: str = ""
+    """The name of this node in the nodelist; empty if unknown."""
+    peers: tuple[str, ...] = ()
+    """The other nodes."""
+    missing: tuple[str, ...] = ()
+    """The other nodes that are not members, according to corosync on this node."""
+    complete: bool = False
+    """Whether corosync runs here and all nodes are members."""
+    pacemaker: bool = False
+    device: bool = False
+    """Whether the cluster has a quorum device."""
+    tied: bool = False
+    """Whether services stop with corosync, even if Pacemaker does not manage them."""
+    proxmox: bool = False
+    shell: Shell = Shell.CRM
+    maintenance: bool = False
+    """Whether the cluster is in maintenance mode. A procedure then leaves it on."""
+    unames: tuple[tuple[str, str], ...] = ()
+    """Nodes, each with its name in Pacemaker."""
+    quorum: QuorumState | None = None
+    primaries: int = 0
+    """How many clones have a promoted instance."""
+
+    def uname(self, node: str) -> str:
+        """The name for Pacemaker's tools: a nodelist may have only addresses."""
+        return dict(self.unames).get(node, node)
+
+    @property
+    def every(self) -> tuple[str, ...]:
+        return (self.own, *self.peers) if self.own else self.peers
+
+    @property
+    def conf(self) -> str:
+        """The corosync.conf to edit."""
+        return SHARED if self.proxmox else CONF
+
+    @property
+    def edited(self) -> str:
+        """The same for people, with the scope."""
+        also = " (and increase its config_version)" if self.proxmox else " on all nodes"
+        return f"{self.conf}{also}"
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """In an order that is the same on each of them."""
+        return tuple(sorted(self.every))
+
+    @property
+    def units(self) -> tuple[str, ...]:
+        """Stopping corosync also stops corosync-qdevice, which nothing else starts again."""
+        return ("corosync", *["corosync-qdevice"] * self.device, *["pacemaker"] * self.pacemaker)
+
+    @property
+    def start(self) -> Command:
+        return sh("systemctl start -- {}", self.units)
+
+    @property
+    def can_spare_a_node(self) -> bool:
+        """Whether the members keep quorum without any one of them, as far as is known."""
+        if self.quorum is None:
+            return False
+        votes = max((one.votes for one in self.quorum.voters if one.nodeid), default=1)
+        left = self.quorum.total - votes
+        return left >= self.quorum.quorum or ("2Node" in self.quorum.flags and left > 0)
+
+    @staticmethod
+    def derived(facts: Facts) -> Site:
+        conf, running, stack = facts.get(Corosync), facts.get(RunningMap), facts.get(Stack)
+        cluster, quorum = facts.get(ClusterState), facts.get(QuorumState)
+        own_in_file = ""
+        if not isinstance(conf, Unknown):
+            own_in_file = own_name(
+                conf, facts.get(Interfaces), facts.get(Identity), facts.get(Names)
+            )
+            if own_in_file and conf.nodes[1:] and _runs_another_file(running, own_in_file):
+                running = cluster = quorum = Unknown("it belongs to another cluster")
+        listed = () if isinstance(running, Unknown) else running.nodes
+        names = [node.name for node in listed]
+        own = "" if isinstance(running, Unknown) or not running.own else running.own.name
+        device = not isinstance(running, Unknown) and "quorum.device.model" in running.keys
+        if not isinstance(conf, Unknown):
+            names = names or [node.label for node in conf.nodes]
+            own = own or own_in_file
+            device = device or bool(conf.votes.device)
+        joined = frozenset() if isinstance(running, Unknown) else running.joined
+        missing = tuple(n.name for n in listed if n.nodeid not in joined)
+        agents = () if isinstance(cluster, Unknown) else (one.agent for one in cluster.resources)
+        sbd = not isinstance(stack, Unknown) and stack.sbd is not None
+        return Site(
+            own=own,
+            peers=tuple(name for name in names if name != own),
+            missing=tuple(name for name in missing if name != own) if joined else (),
+            complete=bool(listed) and bool(joined) and not missing,
+            pacemaker=not isinstance(stack, Unknown)
+            and stack.pacemaker_installed
+            and stack.pacemaker_used,
+            device=device,
+            tied=sbd or any(agent.lower().endswith(TIED) for agent in agents),
+            proxmox=facts.get(Proxmox) == Proxmox(present=True),
+            maintenance=not isinstance(cluster, Unknown) and cluster.maintenance,
+            unames=()
+            if isinstance(cluster, Unknown)
+            else tuple((n.name, cluster.name_of(n.nodeid) or n.name) for n in listed),
+            quorum=None if isinstance(quorum, Unknown) else quorum,
+            shell=shell_of(facts.get(Identity)),
+            primaries=0 if isinstance(cluster, Unknown) else cluster.primaries,
+        )
+
+
+def runs_sample(running: RunningMap) -> bool:
+    """Whether the daemon is its only node, on the loopback address, as with the file of Debian's package."""
+    addresses = [parse(text) for node in running.nodes for text in running.addresses(node).values()]
+    return len(addresses) == 1 and isinstance(addresses[0], Literal) and addresses[0].loopback
+
+
+def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
+    """Whether the daemon takes this host for another node. Its names may then be those of other hosts."""
+    if isinstance(running, Unknown) or running.own is None:
+        return False
+    return running.own.name != name or runs_sample(running)
+
+
+def own_name(
+    conf: Corosync,
+    interfaces: Interfaces | Unknown,
+    identity: Identity | Unknown,
+    names: Names | Unknown,
+) -> str:
+    """The name of this host in the nodelist; empty if unknown."""
+    if isinstance(interfaces, Unknown) or isinstance(identity, Unknown):
+        return ""
+    known = Names(()) if isinstance(names, Unknown) else names
+    here = Here(interfaces, identity, known).node(conf)
+    return here.label if isinstance(here, Node) else ""
+
+
+# Commands for the package manager of the host.
+
+
+def for_host(identity: Identity | Unknown, command: Callable[[Distribution], Command]) -> list[str]:
+    """The line of a procedure; on an unknown distribution, a choice of lines."""
+    if not isinstance(identity, Unknown) and identity.distribution:
+        return [sh("$ {}", command(identity.distribution))]
+    names: dict[str, list[str]] = {}
+    for row in DISTRIBUTIONS:
+        names.setdefault(command(row), []).append(row.name)
+    return [f"On {' and '.join(these)}: {line}" for line, these in names.items()]
