@@ -40,7 +40,7 @@ class Echo:
         self._sent: list[float] = []
         self._six = ":" in peer
         self._mark = os.urandom(8)
-        self._socket = _open(six=self._six)
+        self._socket = open_socket(six=self._six)
         try:
             self._socket.setsockopt(*_MTU_DISCOVER[self._six], _DO_NOT_FRAGMENT)
             # The kernel's time of arrival does not depend on how busy this process is.
@@ -63,7 +63,7 @@ class Echo:
         for size in sizes:
             if time.monotonic() > self.deadline:
                 break
-            packet = self._request(size)
+            packet = echo_request(self._mark, len(self._sent), size, six=self._six)
             self._sent.append(time.time())
             try:
                 self._socket.send(packet)
@@ -95,15 +95,6 @@ class Echo:
         """Seconds after which a ping counts as lost."""
         return 0.1 + 1.5 * max(self.times.values(), default=float("inf"))
 
-    def _request(self, size: int) -> bytes:
-        kind, headers = (128, 48) if self._six else (8, 28)
-        number = len(self._sent)
-        # The padding adds nothing to the checksum. For IPv6 the kernel replaces it.
-        total = (kind << 8) + number + sum(struct.unpack("!4H", self._mark))
-        checksum = 0xFFFF - (total % 0xFFFF or 0xFFFF)
-        header = struct.pack("!BBHHH", kind, 0, checksum, 0, number)
-        return header + self._mark.ljust(size - headers, b"\0")
-
     def _receive(self) -> None:
         # Not without end: the peer may flood this socket.
         for _ in range(1000):
@@ -114,19 +105,32 @@ class Echo:
             except OSError as error:
                 self._note(error)
                 continue
-            # An IP header may come first.
-            at = data.find(self._mark)
-            if at >= 8 and data[at - 8] == (129 if self._six else 0):
-                number = int.from_bytes(data[at - 2 : at], "big")
-                if number < len(self._sent):
-                    self.times.setdefault(number, max(0.0, _arrival(extra) - self._sent[number]))
+            number = reply_number(self._mark, data, six=self._six)
+            if number is not None and number < len(self._sent):
+                self.times.setdefault(number, max(0.0, _arrival(extra) - self._sent[number]))
 
     def _note(self, error: OSError) -> None:
         """Other errors only mean that a ping is lost."""
         self.too_large |= error.errno == errno.EMSGSIZE
 
 
-def _open(*, six: bool) -> socket.socket:
+def echo_request(mark: bytes, number: int, size: int, *, six: bool) -> bytes:
+    """Builds a request of `size` bytes with all headers. `mark`: eight bytes that identify its reply."""
+    kind, headers = (128, 48) if six else (8, 28)
+    # The padding adds nothing to the checksum. For IPv6 the kernel replaces it.
+    total = (kind << 8) + number + sum(struct.unpack("!4H", mark))
+    checksum = 0xFFFF - (total % 0xFFFF or 0xFFFF)
+    return struct.pack("!BBHHH", kind, 0, checksum, 0, number) + mark.ljust(size - headers, b"\0")
+
+
+def reply_number(mark: bytes, data: bytes, *, six: bool) -> int | None:
+    """Returns the sequence number if the packet is a reply with this mark. An IP header may come first."""
+    at = data.find(mark)
+    is_reply = at >= 8 and data[at - 8] == (129 if six else 0)
+    return int.from_bytes(data[at - 2 : at], "big") if is_reply else None
+
+
+def open_socket(*, six: bool) -> socket.socket:
     family, protocol = (socket.AF_INET6, 58) if six else (socket.AF_INET, 1)
     try:
         made = socket.socket(family, socket.SOCK_RAW, protocol)

@@ -19,8 +19,9 @@ from hadoctor.probe.command import find, run
 from hadoctor.remote.route import is_host
 from hadoctor.repair import disk
 from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.executor import Executor
 from hadoctor.repair.journal import Entry, Journal, State
-from hadoctor.repair.rollback import Timer, executor_of, undo_or_stuck
+from hadoctor.repair.rollback import Timer, undo_or_stuck
 from hadoctor.repair.step import Access, Argv, Repair, Run, SetAccess, Step, WriteFile
 
 # Applies one repair: runs its steps and verifies that it helped. Otherwise everything is rolled back.
@@ -82,7 +83,7 @@ def apply(
 
 
 def _steps(journal: Journal, repair: Repair, entry: Entry, ends: DeferSignals) -> Entry:
-    hand = executor_of(journal, entry.identity)
+    hand = Executor(journal, entry.identity)
     for number, step in enumerate(repair.steps):
         with ends.shield():
             record = hand.look(step, number)

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple
 
@@ -26,11 +26,12 @@ from hadoctor.repair import cib_status
 from hadoctor.repair.apply import DeferSignals, StoppedError
 from hadoctor.repair.cib_patch import online_command, standby_repair
 from hadoctor.repair.cib_status import with_standby
+from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
 from hadoctor.repair.ping import Floating, Poller, Silence, holders
 from hadoctor.repair.sessions import NodeSession, this_machine
-from hadoctor.repair.status import PAUSE, PacemakerStatus, pacemaker_status, trouble, wait
+from hadoctor.repair.status import PAUSE, PacemakerStatus, Tell, pacemaker_status, trouble, wait
 from hadoctor.repair.step import Result, Status
 from hadoctor.scheduler.moves import Down, Move, down, moves, stopped, without
 from hadoctor.scheduler.preview import BusyError, idle, preview
@@ -55,8 +56,6 @@ class Preview(NamedTuple):
     """Resources that would be down."""
     busy: bool = False
     """The cluster already has pending actions; nothing else is known then."""
-    fenced: tuple[str, ...] = ()
-    """The nodes that would be fenced."""
     rests: bool = True
 
     def same(self, other: Preview) -> bool:
@@ -76,12 +75,7 @@ def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> Preview:
         search = partial(reasons, scheduler, Situation(pacemaker, after.cib), gone=node)
         missing = down(stopped(before, rest, pacemaker), rest, pacemaker, search)
     return Preview(
-        program,
-        before,
-        moves(before, after.state, pacemaker),
-        missing,
-        fenced=tuple(sorted(after.fenced)),
-        rests=after.finished,
+        program, before, moves(before, after.state, pacemaker), missing, rests=after.finished
     )
 
 
@@ -157,8 +151,6 @@ def preview_objections(preview: Preview) -> Iterator[str]:
     """Reasons in the scheduler's prediction, except resources that would be down."""
     if preview.busy:
         yield "the cluster is still busy"
-    for node in preview.fenced:
-        yield f"the scheduler would fence '{node}'"
     if not preview.rests:
         yield "the cluster would not settle"
 
@@ -166,20 +158,13 @@ def preview_objections(preview: Preview) -> Iterator[str]:
 # The result of a drill.
 
 
-class Trip(NamedTuple):
-    """A move that was actually observed."""
-
-    move: Move
-    seconds: float | None
-    """The time from the change until arrival; None if it was not observed."""
-
-
 class Leg(NamedTuple):
     """One half of a drill: putting the node on standby, or bringing it back."""
 
     seconds: float
     """The time until the cluster had settled."""
-    trips: tuple[Trip, ...]
+    trips: Mapping[Move, float | None]
+    """The moves, each with the seconds from the change until its arrival, if that was observed."""
     down: tuple[Down, ...]
     """Resources that ran before the drill and are now down."""
     failures: tuple[Failure, ...] = ()
@@ -227,10 +212,6 @@ class Outcome(NamedTuple):
 _UNDER_WAY = ("Stopped", "Starting", "Stopping")
 
 
-class UnsettledError(Exception):
-    """The cluster does not settle as expected; the text says why."""
-
-
 class Arrival(NamedTuple):
     resource: str
     node: str
@@ -265,7 +246,7 @@ def settle(
     standby: bool,
 ) -> Settled:
     """Waits from the change at `start` (time.monotonic) until the node is on standby, or back
-    online, and the cluster has settled. Raises UnsettledError after `limit` seconds, or if a node
+    online, and the cluster has settled. Raises RefusedError after `limit` seconds, or if a node
     is lost that was up `before`. If `before` is None, any node may come and go."""
     arrivals: dict[Arrival, float] = {}
     settled = Settled(0.0, ClusterState(""), arrivals, 0.0)
@@ -290,20 +271,20 @@ def settle(
         return ""
 
     if why := wait(obstacle, start + limit - time.monotonic(), times=2, longest_pause=PAUSE):
-        raise UnsettledError(f"the cluster has not settled after {limit:g} s: {why}")
+        raise RefusedError(f"the cluster has not settled after {limit:g} s: {why}")
     return settled
 
 
 def lost(before: ClusterState, seen: PacemakerStatus, node: str) -> None:
-    """Raises UnsettledError if the drill must not continue."""
+    """Raises RefusedError if the drill must not continue."""
     if seen.cluster.dc and not seen.cluster.quorate:
-        raise UnsettledError("the cluster has lost quorum")
+        raise RefusedError("the cluster has lost quorum")
     known = {one.name: one for one in before.nodes}
     for one in seen.cluster.nodes:
         old = known.get(one.name)
         why = trouble(one._replace(standby=one.standby and one.name != node))
         if why and old is not None and not trouble(old._replace(standby=False)):
-            raise UnsettledError(f"node '{one.name}' is {why}")
+            raise RefusedError(f"node '{one.name}' is {why}")
 
 
 def _waits(seen: PacemakerStatus, node: str, *, standby: bool) -> str:
@@ -348,8 +329,6 @@ BETWEEN = 5.0
 AFTER_ABORT = 30.0
 """Seconds to wait for the node to come back online after the drill was aborted."""
 
-Say = Callable[[str], None]
-
 
 class Plan(NamedTuple):
     node: str
@@ -383,7 +362,7 @@ def replica_risks(plan: Plan) -> tuple[list[str], list[str]]:
     return list(prediction.objections), sorted(loss.text for loss in stay_down)
 
 
-def drill(world: World, session: NodeSession, plan: Plan, say: Say) -> Outcome:
+def drill(world: World, session: NodeSession, plan: Plan, say: Tell) -> Outcome:
     """Whatever happens, the node is back online at the end, or `stuck` says why not."""
     before = _before(world, plan)
     if isinstance(before, str):
@@ -424,13 +403,10 @@ def _before(world: World, plan: Plan) -> _Before | str:
 
 class _Drill:
     def __init__(
-        self, world: World, session: NodeSession, plan: Plan, before: _Before, say: Say
+        self, world: World, session: NodeSession, plan: Plan, before: _Before, say: Tell
     ) -> None:
-        self.world = world
-        self.session = session
-        self.plan = plan
-        self.before = before
-        self.say = say
+        self.world, self.session, self.plan = world, session, plan
+        self.before, self.say = before, say
         self.pollers: dict[Floating, Poller] = {}
         self.outcome = Outcome(plan.node)
         self._changed = 0.0
@@ -468,7 +444,7 @@ class _Drill:
         self.say(f"'{node}' is on standby")
         try:
             away = settle(self.world, node, cluster, self.plan.limit, start, standby=True)
-        except UnsettledError as error:
+        except RefusedError as error:
             return str(error)
         finally:
             self._changed = time.monotonic()
@@ -497,7 +473,7 @@ class _Drill:
             # After an abort, a node may be just coming back.
             known = None if broken else before
             back = settle(self.world, node, known, limit, start, standby=False)
-        except UnsettledError as error:
+        except RefusedError as error:
             self.outcome = self.outcome._replace(problems=(f"after the drill: {error}",))
             return
         self._spans.append((self._spans[0][0] if broken else start, back.ended))
@@ -508,7 +484,7 @@ class _Drill:
     def _leg(self, settled: Settled, cluster: ClusterState) -> Leg:
         pacemaker = self.plan.pacemaker
         seen = moves(cluster, settled.cluster, pacemaker)
-        trips = tuple(Trip(one, settled.seconds_of(one, pacemaker)) for one in seen)
+        trips = {move: settled.seconds_of(move, pacemaker) for move in seen}
         gone = stopped(self.before.cluster, settled.cluster, pacemaker)
         missing = down(gone, settled.cluster, pacemaker)
         failures = tuple(f for f in settled.cluster.failures if f not in cluster.failures)
@@ -542,12 +518,8 @@ class _Drill:
     def _problems(self) -> Iterator[str]:
         yield from self.outcome.problems
         allowed = {one.resource for one in self.plan.expected.down}
-        for leg, when in (
-            (self.outcome.away, "during the test"),
-            (self.outcome.back, "at the end"),
-        ):
-            if leg is None:
-                continue
+        legs = {"during the test": self.outcome.away, "at the end": self.outcome.back}
+        for when, leg in ((when, leg) for when, leg in legs.items() if leg):
             for missing in leg.down:
                 if leg is self.outcome.back or missing.resource not in allowed:
                     yield f"'{missing.resource}' is down {when}: {missing.why}"

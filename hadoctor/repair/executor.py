@@ -16,10 +16,11 @@ from typing import Any
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.probe.command import find
+from hadoctor.probe.command import find, run
 from hadoctor.probe.world import VARIABLES, Ran
 from hadoctor.repair import disk
 from hadoctor.repair.disk import Making, RefusedError
+from hadoctor.repair.journal import Journal
 from hadoctor.repair.step import (
     FILE,
     Access,
@@ -49,18 +50,13 @@ COMMANDS = frozenset(
 LIMIT = 15.0
 """Timeout in seconds of a command that only checks or reads."""
 
-Keep = Callable[[str, bytes], None]
-"""Saves bytes in the journal, under a name."""
-Fetch = Callable[[str], bytes]
-
 
 class Executor:
-    """For one repair. `identity` is part of the names of its drafts; `keep` and `fetch` are the journal's."""
+    """Runs and undoes the steps of the repair with this ID in the journal."""
 
-    def __init__(self, identity: str, keep: Keep, fetch: Fetch) -> None:
+    def __init__(self, journal: Journal, identity: str) -> None:
+        self.journal, self.identity = journal, identity
         self.temporary = f".hadoctor-{identity}"
-        self.keep = keep
-        self.fetch = fetch
 
     # --- before: the state, which must be as planned
 
@@ -119,7 +115,7 @@ class Executor:
         found = disk.look(path)
         if found is None:
             return None
-        self.keep(name, found.data)
+        self.journal.keep(self.identity, name, found.data)
         return found.saved(name)
 
     # --- do
@@ -223,7 +219,7 @@ class Executor:
         if record.before is None:
             disk.remove(record.path)
         else:
-            data = self.fetch(record.before.copy)
+            data = self.journal.fetch(self.identity, record.before.copy)
             if disk.digest(data) != record.before.digest:
                 raise RefusedError(f"{record.path}: the saved copy is damaged")
             disk.put_file(record.path, self.temporary, data, Making.like(record.before))
@@ -286,8 +282,6 @@ class Executor:
             raise RefusedError(f"{sh('{}', command)}: exit code {ran.code}: {why}")
 
     def _run(self, command: Argv, limit: float) -> Ran | Unknown:
-        from hadoctor.probe.command import run
-
         # Corosync 2 takes the path of its file only from a variable.
         start = 2 if command[0] == "env" and command[1].partition("=")[0] in VARIABLES else 0
         program = find(command[start], COMMANDS)

@@ -17,7 +17,7 @@ from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.pmxcfs import ha_status
 from hadoctor.probe.query import ask
 from hadoctor.repair import cib_status
-from hadoctor.repair.membership import file_version, has_two_node
+from hadoctor.repair.membership import file_version, has_two_node, source
 from hadoctor.repair.planners.site import TIED
 from hadoctor.repair.rollout.actions import (
     CONF,
@@ -85,18 +85,6 @@ def required(status: ClusterStatus, action: Require) -> Iterator[str]:
         for other in status.nodes.keys() - set(nodes):
             for name in sorted(status.partition(other).intersection(nodes)):
                 yield f"{name} is in the cluster with {other}"
-
-
-def source(
-    action: Install, sources: Iterable[str], access: NodeAccess, status: ClusterStatus
-) -> str | None:
-    """Returns the first source on which corosync runs, and whose file is different."""
-    own = {file_version(access.world(name), action.path) for name in action.nodes}
-    for name in (name for name in sources if name in status.running(COROSYNC)):
-        version = file_version(access.world(name), action.path)
-        if version is not None and {version} != own:
-            return name
-    return None
 
 
 def dangers(tasks: tuple[Task, ...], access: NodeAccess, status: ClusterStatus) -> Iterator[str]:

@@ -5,7 +5,7 @@ last_man_standing and auto_tie_breaker only ever help, and are not relied on.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
@@ -22,7 +22,7 @@ from hadoctor.probe.world import World
 from hadoctor.repair.distribute import rejection
 from hadoctor.repair.health import node_health
 from hadoctor.repair.planners.conf_change import model_of
-from hadoctor.repair.rollout.actions import CONF, COROSYNC, DEVICE, TEXTS
+from hadoctor.repair.rollout.actions import CONF, COROSYNC, DEVICE, TEXTS, Install
 from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 
 TWO_NODE = "2Node"
@@ -46,6 +46,18 @@ def file_version(world: World, path: str, copy: str = "") -> object:
         return None if isinstance(text, Unknown) else text
     key = world.on_node(key_summary, copy or path)
     return None if isinstance(key, Unknown) or key == KeySummary() else key
+
+
+def source(
+    action: Install, sources: Iterable[str], access: NodeAccess, status: ClusterStatus
+) -> str | None:
+    """Returns the first source on which corosync runs, and whose file is different."""
+    own = {file_version(access.world(name), action.path) for name in action.nodes}
+    for name in (name for name in sources if name in status.running(COROSYNC)):
+        version = file_version(access.world(name), action.path)
+        if version is not None and {version} != own:
+            return name
+    return None
 
 
 class Membership:

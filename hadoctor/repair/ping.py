@@ -6,7 +6,6 @@ import contextlib
 import os
 import select
 import socket
-import struct
 import threading
 import time
 from collections.abc import Iterable, Sequence
@@ -18,6 +17,7 @@ from hadoctor.model.address import Literal
 from hadoctor.model.pacemaker.agent_info import is_address
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.vip import Address
+from hadoctor.probe.echo import SMALL, echo_request, open_socket, reply_number
 
 # The floating IPs of a cluster, and the node to drill if none is given.
 
@@ -45,41 +45,6 @@ def holders(addresses: Iterable[Floating], cluster: ClusterState) -> dict[str, s
     return {one.resource: nodes[0] for one in addresses if (nodes := where.get(one.resource))}
 
 
-# ICMP and ICMPv6 echo requests (RFC 792, 4443): builds them and recognises the replies.
-
-_HEAD = struct.Struct("!BBHHH")
-_REQUEST = {4: 8, 6: 128}
-_REPLY = {4: 0, 6: 129}
-NUMBER = 0x10000
-"""The upper limit of identifiers and sequence numbers."""
-
-
-def request(family: int, identity: int, number: int) -> bytes:
-    """For ICMPv6, the kernel fills in the checksum."""
-    head = _HEAD.pack(_REQUEST[family], 0, 0, identity, number)
-    if family == 6:
-        return head
-    return _HEAD.pack(_REQUEST[family], 0, checksum(head), identity, number)
-
-
-def is_reply(family: int, data: bytes, identity: int) -> bool:
-    """Whether it is the reply to our request. A raw socket delivers IPv4 packets with their
-    headers."""
-    if family == 4 and data:
-        data = data[(data[0] & 15) * 4 :]
-    if len(data) < _HEAD.size:
-        return False
-    kind, _, _, own, _ = _HEAD.unpack_from(data)
-    return bool(kind == _REPLY[family] and own == identity)
-
-
-def checksum(data: bytes) -> int:
-    """The internet checksum (RFC 1071) of an even number of bytes."""
-    total: int = sum(struct.unpack(f"!{len(data) // 2}H", data))
-    total = (total >> 16) + (total & 0xFFFF)
-    return ~(total + (total >> 16)) & 0xFFFF
-
-
 # Measures how long an address does not answer: sends 20 ICMP requests per second and takes the
 # longest silence between replies.
 #
@@ -88,7 +53,6 @@ def checksum(data: bytes) -> int:
 
 EVERY = 0.05
 """Seconds between requests."""
-_FAMILIES = {4: (socket.AF_INET, socket.IPPROTO_ICMP), 6: (socket.AF_INET6, socket.IPPROTO_ICMPV6)}
 
 
 class Silence(NamedTuple):
@@ -111,19 +75,19 @@ class Poller:
     """Sends requests to one address within a `with` block. `why`: why that is impossible."""
 
     def __init__(self, address: Literal) -> None:
-        self.family = address.family
+        self._six = address.family == 6
         self.target = (str(address), 0)
         self.asked: list[float] = []
         self.answered: list[float] = []
         self.why = ""
-        self._identity = (os.getpid() ^ id(self)) % NUMBER
+        self._mark = os.urandom(8)
         self._stop = threading.Event()
         self._thread = threading.Thread(target=self._work, daemon=True)
 
     def __enter__(self) -> Poller:
         try:
-            family, protocol = _FAMILIES[self.family]
-            self._socket = socket.socket(family, socket.SOCK_RAW, protocol)
+            # Not connected, as that would fix the source address, which may be the one that moves.
+            self._socket = open_socket(six=self._six)
         except OSError as error:
             self.why = f"no echo requests can be sent: {(error.strerror or str(error)).lower()}"
             return self
@@ -142,7 +106,7 @@ class Poller:
             now = time.monotonic()
             if now >= following:
                 self._ask(number, now)
-                number, following = (number + 1) % NUMBER, max(following + EVERY, now)
+                number, following = (number + 1) % 0x10000, max(following + EVERY, now)
             ready, _, _ = select.select([self._socket], [], [], max(0.0, following - now))
             if ready:
                 self._listen()
@@ -151,15 +115,15 @@ class Poller:
         self.asked.append(now)
         # No route, or the host is down: this silence is what we measure.
         with contextlib.suppress(OSError):
-            question = request(self.family, self._identity, number)
+            question = echo_request(self._mark, number, SMALL, six=self._six)
             self._socket.sendto(question, socket.MSG_DONTWAIT, self.target)
 
     def _listen(self) -> None:
         try:
-            data, sender = self._socket.recvfrom(2048, socket.MSG_DONTWAIT)
+            data = self._socket.recv(2048, socket.MSG_DONTWAIT)
         except OSError:
             return
-        if sender[0] == self.target[0] and is_reply(self.family, data, self._identity):
+        if reply_number(self._mark, data, six=self._six) is not None:
             self.answered.append(time.monotonic())
 
     def silence(self, start: float, end: float) -> Silence | None:

@@ -18,7 +18,6 @@ from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.replication import stays_down
 from hadoctor.probe.routes import own_interfaces
 from hadoctor.repair import cib_status
-from hadoctor.repair.guards import source
 from hadoctor.repair.health import (
     VETO,
     Health,
@@ -31,7 +30,7 @@ from hadoctor.repair.health import (
     resources,
     score_attribute,
 )
-from hadoctor.repair.membership import Membership, file_version
+from hadoctor.repair.membership import Membership, file_version, source
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,

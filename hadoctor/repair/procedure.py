@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
-from typing import NamedTuple, get_type_hints
+from typing import NamedTuple, TypeVar, get_type_hints
 
 from hadoctor.command import sh
 from hadoctor.engine.fix import difference
@@ -31,6 +31,7 @@ from hadoctor.repair.step import (
 )
 from hadoctor.rule import fact_kinds
 from hadoctor.target import Targets
+from hadoctor.thing import Thing
 
 # A procedure: what a human is told to do, and what hadoctor can do of it.
 
@@ -170,6 +171,7 @@ class Script(NamedTuple):
 
 
 Part = str | Script
+T = TypeVar("T")
 
 
 class Context(NamedTuple):
@@ -215,12 +217,25 @@ class Context(NamedTuple):
         folder, write = os.path.dirname(path), WriteFile(path, None, text)
         return (write,) if self.exists(folder) else (MakeFolder(folder), write)
 
-    def by_data(self) -> Iterator[tuple[object, tuple[Reported, ...]]]:
-        """The findings to repair, grouped by their data."""
-        groups: dict[object, list[Reported]] = {}
-        for one in self.found:
-            groups.setdefault(one.finding.data, []).append(one)
-        yield from ((data, tuple(found)) for data, found in groups.items())
+    def about(self, *things: Thing) -> tuple[Reported, ...]:
+        """Returns the findings to repair that are about any of these things."""
+        return tuple(cure for cure in self.found if {*things} & {*cure.finding.about})
+
+    def coded(self, *codes: str) -> tuple[Reported, ...]:
+        """Returns the findings to repair that have one of these codes."""
+        return tuple(cure for cure in self.found if cure.code in codes)
+
+    def each(self, kind: type[T]) -> list[tuple[T, tuple[Reported, ...]]]:
+        """Returns each finding to repair whose data has this type: the data, and the finding as `cures`."""
+        pairs = ((cure.finding.data, (cure,)) for cure in self.found)
+        return [(data, cures) for data, cures in pairs if isinstance(data, kind)]
+
+    def by_data(self, kind: type[T]) -> list[tuple[T, tuple[Reported, ...]]]:
+        """Returns the same as `each`, with the findings that have equal data together."""
+        groups: dict[T, tuple[Reported, ...]] = {}
+        for data, cures in self.each(kind):
+            groups[data] = groups.get(data, ()) + cures
+        return list(groups.items())
 
 
 def symptoms_of(found: tuple[Reported, ...]) -> tuple[Symptom, ...]:

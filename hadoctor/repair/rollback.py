@@ -48,21 +48,13 @@ def _listed(journal: Journal, entry: Entry) -> Listed:
     return Listed(entry, of_records(entry.records), failed_at)
 
 
-def executor_of(journal: Journal, identity: str) -> Executor:
-    return Executor(
-        identity,
-        lambda name, data: journal.keep(identity, name, data),
-        lambda name: journal.fetch(identity, name),
-    )
-
-
 def undo(journal: Journal, entry: Entry, why: str = "") -> Entry:
     """Raises RefusedError, without any change, if somebody has changed a part of it since. An
     interrupted repair is undone as far as it got. `why`: empty if the user asked for it.
 
     The returned entry is UNDONE, or STUCK if a step failed or nothing of the repair can be undone.
     """
-    hand = executor_of(journal, entry.identity)
+    hand = Executor(journal, entry.identity)
     for record in entry.records:
         hand.may_undo(record)
     entry = _noted(journal, entry._replace(state=State.UNDOING, why=why))

@@ -57,9 +57,9 @@ def outcome_lines(outcome: Outcome) -> Lines:
 
 def _leg(title: str, leg: Leg) -> Lines:
     yield [("code", title), ("plain", f": settled after {leg.seconds:.1f} s")]
-    for trip in leg.trips:
-        after = "" if trip.seconds is None else f" after {trip.seconds:.1f} s"
-        yield [("plain", f"  {_move(trip.move)}{after}")]
+    for move, seconds in leg.trips.items():
+        after = "" if seconds is None else f" after {seconds:.1f} s"
+        yield [("plain", f"  {_move(move)}{after}")]
     for down in leg.down:
         yield [("warning", "  down"), ("plain", ": "), HANG, ("plain", _down(down))]
 
@@ -132,8 +132,8 @@ def _leg_object(leg: Leg | None) -> dict[str, Any] | None:
     if leg is None:
         return None
     trips = [
-        {**one.move._asdict(), "seconds": None if one.seconds is None else round(one.seconds, 2)}
-        for one in leg.trips
+        {**move._asdict(), "seconds": None if seconds is None else round(seconds, 2)}
+        for move, seconds in leg.trips.items()
     ]
     return {
         "seconds": round(leg.seconds, 2),

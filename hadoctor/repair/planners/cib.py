@@ -29,7 +29,7 @@ from hadoctor.repair.cib_status import without_attributes
 from hadoctor.repair.planners.host import executable
 from hadoctor.repair.planners.shell import remote
 from hadoctor.repair.planners.site import Site
-from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
+from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs, symptoms_of
 from hadoctor.repair.status import busy
 from hadoctor.repair.step import Disruption, Repair, Run, Step
 from hadoctor.thing import Kind, option
@@ -54,9 +54,8 @@ _FENCING = ("FEN",)
 
 @repairs("CON002", *FAMILIES)
 def moved(context: Context, cluster: ClusterState, site: Site) -> Repairs:
-    for one in context.found:
-        if one.code == "CON002":
-            yield from changed(context, one, cluster, site, Disruption.NONE)
+    for one in context.coded("CON002"):
+        yield from changed(context, one, cluster, site, Disruption.NONE)
 
 
 @repairs(*SWITCHES, *FAMILIES)
@@ -64,10 +63,8 @@ def switched(
     context: Context, cluster: ClusterState, site: Site, changes: Changes | Unknown
 ) -> Repairs:
     """Never with --yes alone."""
-    for one in context.found:
-        if one.code in SWITCHES:
-            least = least_disruption(one, changes)
-            yield from changed(context, one, cluster, site, least, INTENTIONAL)
+    for one in context.coded(*SWITCHES):
+        yield from changed(context, one, cluster, site, least_disruption(one, changes), INTENTIONAL)
 
 
 def least_disruption(reported: Reported, changes: Changes | Unknown) -> Disruption:
@@ -103,11 +100,8 @@ def changed(
         yield _by_hand(context, one, site, expected)
         return
     meant = _resources(one) if one.code in ("RES022", "FEN008") else frozenset()
-    first = wrong(context, one, expected.touched.union(meant))
-    if expected.disruption is Disruption.FENCE_RISK:
-        yield _by_hand(context, one, site, f"it would {expected.lines[0]}")
-    elif first is not None:
-        yield _by_hand(context, one, site, fix_first(first))
+    if why := _against(context, one, expected._replace(touched=expected.touched | meant)):
+        yield _by_hand(context, one, site, why)
     else:
         yield _repair(context, one, steps, expected, least, risk)
 
@@ -115,7 +109,7 @@ def changed(
 def _repair(
     context: Context,
     one: Reported,
-    steps: tuple[Run, ...],
+    steps: tuple[Step, ...],
     expected: Outlook,
     least: Disruption,
     risk: str,
@@ -152,24 +146,15 @@ def _fix_steps(one: Reported) -> tuple[tuple[Run, ...], bytes]:
     return cib_patch.patch_steps(source.data, after), after
 
 
-def fix_first(other: Reported) -> str:
-    """Why a setting is not changed yet."""
-    return f"fix this first: {other}"
-
-
 def wrong(context: Context, one: Reported, resources: frozenset[str]) -> Reported | None:
     """An error of a resource that would be started or moved: it would fail, and could cause fencing."""
     for other in context.every:
         about = bool(resources & _resources(other))
-        if about and other != one and other.severity is Severity.ERROR and not _idle(other):
+        # An error that only says that something is kept from running is fixed by the start.
+        kept = isinstance(other.finding.data, KeptFromRunning)
+        if about and other != one and other.severity is Severity.ERROR and not kept:
             return other
     return None
-
-
-def _idle(one: Reported) -> bool:
-    """Whether an error only says that something is prevented from running. Then a start would not
-    fail, but fix it."""
-    return isinstance(one.finding.data, KeptFromRunning)
 
 
 def _resources(one: Reported) -> frozenset[str]:
@@ -261,14 +246,11 @@ def taken_back(
     context: Context, cluster: ClusterState, site: Site, changes: Changes | Unknown
 ) -> Repairs:
     """Never with --yes alone: somebody may be working on the node."""
-    aside = tuple(one for one in context.found if isinstance(one.finding.data, SetAside))
+    aside = context.each(SetAside)
     cib = live_cib(context.world) if aside else Unknown("")
     if isinstance(cib, Unknown):
         return
-    for one in aside:
-        if not isinstance(one.finding.data, SetAside):
-            continue
-        node, name = one.finding.data
+    for (node, name), (one,) in aside:
         after = without_attributes(cib, [node], name.__eq__)
         steps = tuple(_steps(context, cib, after, node, name))
         expected = busy(context.world, cluster) or outlook(cib, after, context.world)
@@ -285,15 +267,10 @@ def taken_back(
                 cures=(one,),
             )
         else:
-            yield context.repair(
-                _ENDS[name].format(node),
-                *steps,
-                cures=(one,),
-                disruption=max(least_disruption(one, changes), expected.disruption),
-                preview=preview(one, expected),
-                risk=INTENTIONAL,
-                settle=20.0,
+            repair = _repair(
+                context, one, steps, expected, least_disruption(one, changes), INTENTIONAL
             )
+            yield repair._replace(title=_ENDS[name].format(node), cures=symptoms_of((one,)))
 
 
 @repairs("RUN014")
@@ -317,7 +294,7 @@ def _against(context: Context, one: Reported, expected: Outlook) -> str:
     if expected.disruption is Disruption.FENCE_RISK:
         return f"it would {expected.lines[0]}"
     other = wrong(context, one, expected.touched)
-    return fix_first(other) if other else ""
+    return f"fix this first: {other}" if other else ""
 
 
 def _steps(context: Context, before: bytes, after: bytes, node: str, name: str) -> Iterator[Step]:

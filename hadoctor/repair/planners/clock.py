@@ -190,11 +190,8 @@ def right_time(context: Context, clock: Clock, stack: Stack | Unknown, site: Sit
         lines = [
             "Compare the time of all nodes. If the others are right, correct this clock slowly:"
         ]
-        lines += [
-            sh("$ date -u; {}", on_each(site.peers, remote(sh("date -u"))))
-            if site.peers
-            else "$ date -u"
-        ]
+        others = sh("; {}", on_each(site.peers, remote(sh("date -u")))) if site.peers else []
+        lines += [sh("$ date -u{}", others)]
         lines += ["$ chronyc -n waitsync 60 0.5"] if kind == "chrony" else []
         lines += _stepped(kind, unit, stack, site)
     yield context.procedure(

@@ -444,11 +444,7 @@ _NOW = ("RUN", "FW")
 
 @repairs(*FAMILIES, *_NOW)
 def improvements(
-    context: Context,
-    conf: CorosyncFile,
-    running: RunningMap,
-    stack: Stack,
-    site: Site,
+    context: Context, conf: CorosyncFile, running: RunningMap, stack: Stack, site: Site
 ) -> Repairs:
     found = of_file(context, conf, Severity.INFO)
     if found and _may_change(context, conf, stack, site):

@@ -8,7 +8,6 @@ from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.stack import DAEMONS, Stack
 from hadoctor.finding import Reported, Severity
@@ -82,7 +81,7 @@ _FOREIGN = "corosync was not started by systemd, which would start another one"
 def start(
     context: Context, stack: Stack, services: Services, site: Site, log: Log | Unknown
 ) -> Repairs:
-    down = tuple(r for r in context.found if r.code in _STARTED)
+    down = context.coded(*_STARTED)
     names = [name for name in _wanted(stack) if _is_down(name, down)]
     if not names:
         return
@@ -270,7 +269,7 @@ _CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")
 def suspended(context: Context, stack: Stack, site: Site) -> Repairs:
     """Only Pacemaker's daemons. Without the others, the node is lost within seconds."""
     for one in stack.processes:
-        cures = tuple(r for r in context.found if daemon(one.full_name) in r.finding.about)
+        cures = context.about(daemon(one.full_name))
         if cures and one.stopped and one.name in ("pacemakerd", *DAEMONS):
             yield context.procedure(
                 f"let {one.full_name} continue",
@@ -305,25 +304,18 @@ def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, site: Site)
 
 
 @repairs("RUN001")
-def one_node(
-    context: Context,
-    stack: Stack,
-    running: RunningMap | Unknown,
-    quorum: QuorumState | Unknown,
-    site: Site,
-) -> Repairs:
+def one_node(context: Context, stack: Stack, site: Site) -> Repairs:
     """Corosync and pacemakerd run, but a part of them does not."""
     if stack.corosync is None or stack.pacemaker is None:
         return
-    partly = ("RUN019", "RUN020", "RUN024", "RUN025")
-    cures = tuple(r for r in context.found if r.code in partly)
+    cures = context.coded("RUN019", "RUN020", "RUN024", "RUN025")
     if not cures:
         return
     name = site.uname(site.own)
     title = f"restart the cluster services on {name or 'this node'}"
     why = "the services on this node move or stop; if that fails, the node is fenced"
     helpers = [peer for peer in site.peers if peer not in site.missing]
-    if not name or not helpers or not _spared(running, quorum):
+    if not name or not helpers or not site.can_spare_a_node:
         yield context.procedure(
             title,
             why,
@@ -344,14 +336,6 @@ def one_node(
         script(site, *members, emptied(site, site.own), asking=helper),
         cures=cures,
     )
-
-
-def _spared(running: RunningMap | Unknown, quorum: QuorumState | Unknown) -> bool:
-    """Whether the other nodes keep quorum without this one, as far as is known."""
-    if isinstance(running, Unknown) or isinstance(quorum, Unknown) or running.own is None:
-        return False
-    left = quorum.total - running.own.votes
-    return left >= quorum.quorum or ("2Node" in quorum.flags and left > 0)
 
 
 @repairs("RUN016")

@@ -27,7 +27,7 @@ from hadoctor.model.firewall.opening import TAG, Gate, Opening, Place, gates, ob
 from hadoctor.model.firewall.packet import Packet
 from hadoctor.model.firewall.ruleset import Rule, RuleSet
 from hadoctor.probe.world import World
-from hadoctor.repair.planners.firewall_procedures import by_hand, lines_of
+from hadoctor.repair.planners.firewall_procedures import by_hand, lines_of, obstacles_of
 from hadoctor.repair.procedure import Context, Repairs, repairs
 from hadoctor.repair.step import FILE, Argv, NftRule, Run, Step, WriteFile
 
@@ -52,31 +52,18 @@ def open_for_the_peers(
     crossing: Crossing,
     units: FirewallUnits | Unknown,
 ) -> Repairs:
-    host = crossing.host
-    if isinstance(host, Unknown):
-        return
-    rules = crossing.rules
-    found = list(blocked.obstacles(rules, corosync, host))
-    yield from _opened(context, rules, found, firewall, units, "allow cluster traffic")
+    found = obstacles_of(crossing, corosync)
+    yield from _opened(context, crossing.rules, found, firewall, units, "allow cluster traffic")
 
 
 @repairs("FW007", "FW100")
 def open_for_helpers(
-    context: Context,
-    corosync: Corosync,
-    firewall: Firewall,
-    crossing: Crossing,
-    units: FirewallUnits | Unknown,
+    context: Context, firewall: Firewall, crossing: Crossing, units: FirewallUnits | Unknown
 ) -> Repairs:
-    """For pcsd, the quorum device, DLM and NTP."""
-    host = crossing.host
-    if isinstance(host, Unknown):
-        return
-    rules = crossing.rules
-    known = [r.finding.data for r in context.found]
-    found = [one for one in known if isinstance(one, blocked.Obstacle)]
-    services = " and ".join(dict.fromkeys(one.service for one in found))
-    yield from _opened(context, rules, found, firewall, units, f"allow traffic of {services}")
+    """Opens the ports of pcsd, the quorum device, DLM and NTP."""
+    found = [obstacle for obstacle, _ in context.each(blocked.Obstacle)]
+    title = f"allow traffic of {' and '.join(dict.fromkeys(one.service for one in found))}"
+    yield from _opened(context, crossing.rules, found, firewall, units, title)
 
 
 def _opened(
@@ -251,8 +238,7 @@ def open_after_the_next_boot(
     cures = tuple(r for r in context.found if r.finding.data in closed)
     if cures and steps and {step.path for step in steps} <= set(boot.files):
         names = " and ".join(step.path for step in steps)
-        title = f"{_REBOOT} ({names})"
-        yield context.repair(title, *steps, cures=cures)
+        yield context.repair(f"{_REBOOT} ({names})", *steps, cures=cures)
     elif cures:
         yield context.procedure(
             _REBOOT,

@@ -91,17 +91,15 @@ def lines_of(through: tuple[Gate, ...]) -> Iterator[str]:
         yield f"  {gate.protocol}/{gate.ports('-')} {way} {gate.peer}{on}"
 
 
+def obstacles_of(crossing: Crossing, corosync: Corosync) -> list[blocked.Obstacle]:
+    rules, host = crossing.rules, crossing.host
+    return [] if isinstance(host, Unknown) else list(blocked.obstacles(rules, corosync, host))
+
+
 @repairs("FW001", "RUN004", "RUN005")
-def perhaps_blocked(
-    context: Context,
-    corosync: Corosync,
-    crossing: Crossing,
-) -> Repairs:
+def perhaps_blocked(context: Context, corosync: Corosync, crossing: Crossing) -> Repairs:
     """Links are down, and a rule with unknown effect may be the cause."""
-    host = crossing.host
-    if isinstance(host, Unknown):
-        return
-    found = list(blocked.obstacles(crossing.rules, corosync, host))
+    found = obstacles_of(crossing, corosync)
     if any(one.standing in (Standing.SHUT, Standing.LUCK) for one in found):
         return
     for one in found:
@@ -144,33 +142,23 @@ def narrower(
             found = keeper(table, door.rule)
             by_service = _by_service(found, units)
             narrow = _serve if by_service else _narrow
-            more = (
-                ()
-                if by_service
-                else more_ports(door.rule.text, {what.split("/")[1] for what in opened})
-            )
-            away = (
-                [] if more and found.tool != "nft" else [*_away(found, door.rule, more, by_service)]
-            )
+            numbers = {what.split("/")[1] for what in opened}
+            more = () if by_service else more_ports(door.rule.text, numbers)
+            removable = not more or found.tool == "nft"
+            away = [*_away(found, door.rule, more, by_service)] if removable else []
+            also = [f"It also allows port {', '.join(more)}. That does not change."] if more else []
+            cures = tuple(cure for hit, (cure,) in context.each(blocked.Door) if hit.what in opened)
             yield context.procedure(
                 f"allow {' and '.join(opened)} only from the other nodes",
                 "other hosts may rely on the rule that allows everyone",
                 f"  The rule in {door.rule.place}: {door.rule.text}",
-                *(
-                    [f"It also allows port {', '.join(more)}. That does not change."]
-                    if more
-                    else []
-                ),
+                *also,
                 "Run this on every node. It allows the other nodes before it removes the old rule:"
                 if away
                 else "Run this on every node. It allows the other nodes:",
                 "$ " + all_or_nothing(*narrow(table, door.rule, gates(theirs)), *away),
                 *_rest(found, more, by_service),
-                cures=tuple(
-                    r
-                    for r in context.found
-                    if isinstance(d := r.finding.data, blocked.Door) and d.what in opened
-                ),
+                cures=cures,
             )
 
 
@@ -238,18 +226,11 @@ def _rest(found: Keeper, more: tuple[str, ...], by_service: bool) -> Iterator[st
     """The remaining steps."""
     if by_service:
         yield "Also allow other hosts that use pcsd, pacemaker_remote, DLM, booth or qnetd on this node."
-    elif found.tool in ("ufw", "firewalld"):
-        tool = (
-            "ufw status numbered; ufw delete NUMBER"
-            if found.tool == "ufw"
-            else (
-                sh(
-                    "firewall-cmd --permanent {} --remove-port=PORT/udp; firewall-cmd --reload",
-                    found.scope or [],
-                )
-            )
-        )
-        yield f"Then remove the rule: {tool}"
+    elif found.tool == "ufw":
+        yield "Then remove the rule: ufw status numbered; ufw delete NUMBER"
+    elif found.tool == "firewalld":
+        remove = sh("firewall-cmd --permanent {} --remove-port=PORT/udp", found.scope or [])
+        yield f"Then remove the rule: {remove}; firewall-cmd --reload"
     elif more and found.tool != "nft":
         yield f"Then replace the rule with one that only allows port {', '.join(more)}."
     if found.tool not in ("ufw", "firewalld"):
@@ -262,17 +243,15 @@ def neighbours(context: Context) -> Repairs:
         place = one.finding.at.source.name
         chain = place.rpartition(" ")[2]
         if chain.isupper():
-            orders = [
-                sh("$ ip6tables -I {} -p ipv6-icmp -j ACCEPT    # or ip6tables-legacy", chain)
-            ]
+            order = sh("$ ip6tables -I {} -p ipv6-icmp -j ACCEPT    # or ip6tables-legacy", chain)
         else:
             kinds = "{ nd-neighbor-solicit, nd-neighbor-advert }"
-            orders = [sh("$ nft insert rule {} icmpv6 type {} accept", place.split(" ", 2), kinds)]
+            order = sh("$ nft insert rule {} icmpv6 type {} accept", place.split(" ", 2), kinds)
         yield context.procedure(
             "allow IPv6 neighbour discovery",
             "hadoctor can only open ports, and neighbour discovery has none",
             f"The blocking rule in {place}: {one.finding.at.text}",
-            *orders,
+            order,
             _AT_BOOT,
             "$ ip -6 neigh    # the other nodes must be REACHABLE",
             cures=(one,),

@@ -6,7 +6,6 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
@@ -67,11 +66,7 @@ def folders(context: Context, files: ClusterFiles, identity: Identity | Unknown)
     if _ACCOUNT - set(files.users):
         yield from _account(context, identity)
         return
-    lost = tuple(
-        r
-        for r in context.found
-        if {file(path) for path in files.missing} & set(r.finding.about) and r.code == "SYS015"
-    )
+    lost = tuple(cure for cure in context.about(*map(file, files.missing)) if cure.code == "SYS015")
     made = [
         MakeFolder(
             path, OF_PACEMAKER if path.startswith(PACEMAKER) else FOLDERS.get(path, OF_COROSYNC)
@@ -82,17 +77,11 @@ def folders(context: Context, files: ClusterFiles, identity: Identity | Unknown)
         names = ", ".join(step.path for step in made)
         yield context.repair(f"create {names} with the package's permissions", *made, cures=lost)
     for state in (*files.files, *([files.shared] if files.shared else ())):
-        cures = tuple(
-            r for r in context.found if r.code in _CLOSED and file(state.path) in r.finding.about
-        )
+        cures = tuple(cure for cure in context.about(file(state.path)) if cure.code in _CLOSED)
         after = _as_packaged(state)
         if cures and after is not None:
-            before = Access(state.mode, state.owner, state.group)
-            yield context.repair(
-                f"allow Pacemaker to write to {state.path}",
-                SetAccess(state.path, before, after),
-                cures=cures,
-            )
+            title = f"allow Pacemaker to write to {state.path}"
+            yield context.repair(title, *_access(state, after), cures=cures)
 
 
 def _as_packaged(state: FileState) -> Access | None:
@@ -105,7 +94,7 @@ def _as_packaged(state: FileState) -> Access | None:
 
 def _account(context: Context, identity: Identity | Unknown) -> Repairs:
     """The new IDs may differ from those that the files have."""
-    cures = tuple(r for r in context.found if r.code == "SYS016")
+    cures = context.coded("SYS016")
     if cures:
         yield context.procedure(
             "create Pacemaker's user and group",
@@ -135,8 +124,7 @@ def room(context: Context, storage: Storage) -> Repairs:
     told: set[str] = set()
     for one in storage.rooms:
         mount = one.mount or one.path
-        full = tuple(r for r in context.found if r.code in ("SYS010", "SYS011"))
-        cures = tuple(r for r in full if file(mount) in r.finding.about)
+        cures = tuple(r for r in context.about(file(mount)) if r.code in ("SYS010", "SYS011"))
         if cures and mount not in told:
             told.add(mount)
             yield context.procedure(
@@ -147,9 +135,7 @@ def room(context: Context, storage: Storage) -> Repairs:
                 *(_SHARED_MEMORY if mount == "/dev/shm" else _LOGS),
                 cures=cures,
             )
-        read_only = tuple(
-            r for r in context.found if r.code == "SYS012" and file(one.path) in r.finding.about
-        )
+        read_only = tuple(r for r in context.about(file(one.path)) if r.code == "SYS012")
         if read_only:
             yield context.procedure(
                 f"make {one.path} writable again",
@@ -164,7 +150,7 @@ def room(context: Context, storage: Storage) -> Repairs:
 
 @repairs("SYS008")
 def journal_on_disk(context: Context, journal: LogStorage) -> Repairs:
-    cures = tuple(r for r in context.found if r.code == "SYS014")
+    cures = context.coded("SYS014")
     path = f"{_JOURNALD}/99-hadoctor.conf"
     if not cures or context.exists(path):
         return
@@ -188,11 +174,7 @@ def upgrades_by_hand(context: Context, upgrades: Upgrades, site: Site) -> Repair
     names = " ".join(f'"^{name}";' for name in upgrades.packages)
     text = f"// hadoctor:SYS005\nUnattended-Upgrade::Package-Blacklist {{ {names} }};\n"
     if upgrades.program == UNATTENDED_UPGRADES.program and not context.exists(_APT):
-        yield context.repair(
-            _EXCLUDE,
-            WriteFile(_APT, None, text.encode()),
-            risk=risk,
-        )
+        yield context.repair(_EXCLUDE, WriteFile(_APT, None, text.encode()), risk=risk)
     else:
         yield context.procedure(
             _EXCLUDE,
@@ -273,11 +255,9 @@ def key_access(context: Context, key: Authkey) -> Repairs:
 @repairs("RUN100")
 def agent_mode(context: Context) -> Repairs:
     """Pacemaker runs agents as root, so only a file that nobody else can have written."""
-    for agent, cures in context.by_data():
-        if not isinstance(agent, BrokenAgent) or agent.interpreter:
-            continue
+    for agent, cures in context.by_data(BrokenAgent):
         state = context.world.stat(agent.path)
-        if isinstance(state, Unknown) or state.kind != "file":
+        if agent.interpreter or isinstance(state, Unknown) or state.kind != "file":
             continue
         if state.owner == "root" and not state.mode & 0o6022:
             before = Access(state.mode, state.owner, state.group)
@@ -354,13 +334,10 @@ def writable(context: Context, files: ClusterFiles) -> Repairs:
             r for r in context.found if r.finding.at.source.name == sh("ls -ld -- {}", state.path)
         )
         if cures:
-            before = Access(state.mode, state.owner, state.group)
+            shared = state.path.startswith("/var/")
+            title = "stop other users from changing" if shared else "allow only root to change"
             yield context.repair(
-                f"allow only root to change {state.path}"
-                if not state.path.startswith("/var/")
-                else f"stop other users from changing {state.path}",
-                SetAccess(state.path, before, _narrowed(state)),
-                cures=cures,
+                f"{title} {state.path}", *_access(state, _narrowed(state)), cures=cures
             )
 
 
@@ -405,12 +382,8 @@ def remote_key(context: Context, files: ClusterFiles, site: Site) -> Repairs:
     path = files.remote_key
     state = files.get(path)
     if state is not None:
-        before = Access(state.mode, state.owner, state.group)
-        if before != OF_REMOTE_KEY:
-            yield context.repair(
-                f"allow only root and the group haclient to read {path}",
-                SetAccess(path, before, OF_REMOTE_KEY),
-            )
+        title = f"allow only root and the group haclient to read {path}"
+        yield context.repair(title, *_access(state, OF_REMOTE_KEY))
         return
     folder = sh("mkdir -p --mode=0750 /etc/pacemaker; chgrp haclient /etc/pacemaker")
     copy, take = send(site.peers, path, "640"), fetch(site.peers, path, path, mode="640")
@@ -439,60 +412,41 @@ def remote_key(context: Context, files: ClusterFiles, site: Site) -> Repairs:
 
 # Kernel settings: now, and after every reboot.
 
-SYSCTL_FOLDER = "/etc/sysctl.d"
 SIZE_MAX = 65536
 
 
 @repairs("RES028")
 def bind_without_the_address(context: Context, sysctls: Sysctls) -> Repairs:
+    risk = f"any program can then bind any address; {EVERY_NODE}"
     for family in (4, 6):
         name = f"net.ipv{family}.ip_nonlocal_bind"
-        yield from _one(
-            context,
-            Setting(
-                name,
-                f"60-hadoctor-ip{family}-nonlocal-bind.conf",
-                "RES028",
-                f"let services bind an IPv{family} address that is on another node ({name})",
-                f"any program can then bind any address; {EVERY_NODE}",
-                Disruption.RELOAD,
-            ),
-            sysctls,
-        )
+        title = f"let services bind an IPv{family} address that is on another node ({name})"
+        if sysctls.get(name) == "0":
+            label = f"ip{family}-nonlocal-bind"
+            yield from _switch_on(context, name, label, title, risk, Disruption.RELOAD)
 
 
 @repairs("RES029")
 def keep_the_other_addresses(context: Context, sysctls: Sysctls) -> Repairs:
-    setting = Setting(
-        "net.ipv4.conf.all.promote_secondaries",
-        "60-hadoctor-promote-secondaries.conf",
-        "RES029",
-        "keep the secondary addresses of a network when the primary one is removed",
-        EVERY_NODE,
-    )
-    yield from _one(context, setting, sysctls)
+    name = "net.ipv4.conf.all.promote_secondaries"
+    title = "keep the secondary addresses of a network when the primary one is removed"
+    if sysctls.get(name) == "0":
+        yield from _switch_on(
+            context, name, "promote-secondaries", title, EVERY_NODE, Disruption.NONE
+        )
 
 
-class Setting(NamedTuple):
-    """A setting that is 0 and must be 1."""
-
-    name: str
-    file: str
-    code: str
-    title: str
-    risk: str
-    disruption: Disruption = Disruption.NONE
-
-
-def _one(context: Context, setting: Setting, sysctls: Sysctls) -> Repairs:
-    name, path = setting.name, f"{SYSCTL_FOLDER}/{setting.file}"
-    cures = tuple(r for r in context.found if option(name) in r.finding.about)
-    if not cures or sysctls.get(name) != "0":
+def _switch_on(
+    context: Context, name: str, label: str, title: str, risk: str, disruption: Disruption
+) -> Repairs:
+    """Sets a kernel parameter to 1. `label` is part of the name of its file in sysctl.d."""
+    path, cures = f"/etc/sysctl.d/60-hadoctor-{label}.conf", context.about(option(name))
+    if not cures:
         return
     others = list(_set(context.world, name))
     if others or context.exists(path):
         yield context.procedure(
-            setting.title,
+            title,
             f"{others[0] if others else path} sets it, probably on purpose",
             sh("$ grep -Hn -- {} {}", name.rpartition(".")[2], others or [path]),
             "If nothing needs the old value, change it in that file. Then, on every node:",
@@ -501,12 +455,12 @@ def _one(context: Context, setting: Setting, sysctls: Sysctls) -> Repairs:
         )
         return
     yield context.repair(
-        setting.title,
-        *context.new_file(path, f"# hadoctor:{setting.code}\n{name} = 1\n".encode()),
+        title,
+        *context.new_file(path, f"# hadoctor:{cures[0].code}\n{name} = 1\n".encode()),
         Run(("sysctl", "-w", f"{name}=1"), ("sysctl", "-w", f"{name}=0"), harmless=True),
         cures=cures,
-        disruption=setting.disruption,
-        risk=setting.risk,
+        disruption=disruption,
+        risk=risk,
     )
 
 

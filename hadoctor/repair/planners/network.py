@@ -238,45 +238,43 @@ def address_of_a_link(context: Context, site: Site) -> Repairs:
 
 @repairs("NET017")
 def leased_addresses(context: Context) -> Repairs:
-    for local, cures in context.by_data():
-        if isinstance(local, Local):
-            device = local.interface
-            address = f"{local.literal}/{local.length}"
-            yield context.procedure(
-                f"make {local.literal} on {local.interface} a fixed address",
-                _AFAR,
-                "Either reserve it for this interface on the DHCP server:",
-                sh("$ ip link show {}    # shows the MAC address", device),
-                "or set it by hand, with gateway and name servers. For example with NetworkManager:",
-                sh(
-                    "  nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}",
-                    address,
-                ),
-                sh("  nmcli device reapply -- {}", device),
-                "Then exclude it from the range of the DHCP server.",
-                cures=cures,
-            )
+    for local, cures in context.by_data(Local):
+        device = local.interface
+        address = f"{local.literal}/{local.length}"
+        yield context.procedure(
+            f"make {local.literal} on {local.interface} a fixed address",
+            _AFAR,
+            "Either reserve it for this interface on the DHCP server:",
+            sh("$ ip link show {}    # shows the MAC address", device),
+            "or set it by hand, with gateway and name servers. For example with NetworkManager:",
+            sh(
+                "  nmcli connection modify CONNECTION ipv4.method manual ipv4.addresses {}",
+                address,
+            ),
+            sh("  nmcli device reapply -- {}", device),
+            "Then exclude it from the range of the DHCP server.",
+            cures=cures,
+        )
 
 
 @repairs("NET019")
 def routes_to_peers(context: Context, interfaces: Interfaces | Unknown, site: Site) -> Repairs:
-    for route, cures in context.by_data():
-        if isinstance(route, Route):
-            local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
-            yield context.procedure(
-                f"route packets to {route.peer} over link {route.link}",
-                _AFAR,
-                *_route(route, local),
-                *_for_one_host(route, site),
-                sh(
-                    "$ ip route get {} from {}    # must show the right interface",
-                    route.peer,
-                    route.own,
-                ),
-                "Make the same change in the network configuration of this host.",
-                _LOOK,
-                cures=cures,
-            )
+    for route, cures in context.by_data(Route):
+        local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
+        yield context.procedure(
+            f"route packets to {route.peer} over link {route.link}",
+            _AFAR,
+            *_route(route, local),
+            *_for_one_host(route, site),
+            sh(
+                "$ ip route get {} from {}    # must show the right interface",
+                route.peer,
+                route.own,
+            ),
+            "Make the same change in the network configuration of this host.",
+            _LOOK,
+            cures=cures,
+        )
 
 
 def _route(route: Route, local: Local | None) -> Iterator[str]:
@@ -323,52 +321,49 @@ def _for_one_host(route: Route, site: Site) -> Iterator[Part]:
 
 @repairs("NET024")
 def fixed_neighbours(context: Context, site: Site) -> Repairs:
-    for route, cures in context.by_data():
-        if isinstance(route, Route):
-            hop = route.gateway or route.peer
-            entry = (hop, "dev", route.interface)
-            again = ("ip", "neigh", "replace", *entry, "lladdr", route.mac, "nud", "permanent")
-            yield context.procedure(
-                f"let the kernel find the hardware address of {hop}",
-                "somebody has set it by hand",
-                here(site, ("ip", "neigh", "del", *entry), again),
-                _LOOK,
-                cures=cures,
-            )
+    for route, cures in context.by_data(Route):
+        hop = route.gateway or route.peer
+        entry = (hop, "dev", route.interface)
+        again = ("ip", "neigh", "replace", *entry, "lladdr", route.mac, "nud", "permanent")
+        yield context.procedure(
+            f"let the kernel find the hardware address of {hop}",
+            "somebody has set it by hand",
+            here(site, ("ip", "neigh", "del", *entry), again),
+            _LOOK,
+            cures=cures,
+        )
 
 
 @repairs("NET100")
 def arp(context: Context, site: Site) -> Repairs:
-    for one in context.found:
-        interface = one.finding.data
-        if isinstance(interface, Interface) and "NOARP" in interface.flags:
+    for interface, cures in context.each(Interface):
+        if "NOARP" in interface.flags:
             switch = ("ip", "link", "set", "dev", interface.name, "arp")
             yield context.procedure(
                 f"switch ARP on for {interface.name}",
                 "it may be off on purpose",
                 here(site, (*switch, "on"), (*switch, "off")),
                 _LOOK,
-                cures=(one,),
+                cures=cures,
             )
 
 
 @repairs("NET020")
 def port_of_another(context: Context, site: Site) -> Repairs:
-    for socket, cures in context.by_data():
-        if isinstance(socket, UdpSocket):
-            yield context.procedure(
-                f"free udp port {socket.port} for corosync",
-                f"hadoctor cannot know whether '{socket.process}' is needed",
-                sh("$ systemctl status -- {}    # shows its service", socket.pid),
-                "Configure another port for it, or stop it if nobody needs it.",
-                sh(
-                    "$ ss -a -u -n -p {}    # must show nothing or corosync",
-                    f"sport = :{socket.port}",
-                ),
-                "Then, if corosync does not run:",
-                f"  {site.start}",
-                cures=cures,
-            )
+    for socket, cures in context.by_data(UdpSocket):
+        yield context.procedure(
+            f"free udp port {socket.port} for corosync",
+            f"hadoctor cannot know whether '{socket.process}' is needed",
+            sh("$ systemctl status -- {}    # shows its service", socket.pid),
+            "Configure another port for it, or stop it if nobody needs it.",
+            sh(
+                "$ ss -a -u -n -p {}    # must show nothing or corosync",
+                f"sport = :{socket.port}",
+            ),
+            "Then, if corosync does not run:",
+            f"  {site.start}",
+            cures=cures,
+        )
 
 
 @repairs("NET021")
@@ -415,10 +410,8 @@ def _given_up(local: Local, corosync: Corosync, site: Site) -> Script:
 def not_in_the_nodelist(
     context: Context, corosync: Corosync, interfaces: Interfaces | Unknown, site: Site
 ) -> Repairs:
-    addresses = [] if isinstance(interfaces, Unknown) else interfaces.addresses
-    own = [
-        a.literal for a in addresses if isinstance(a.literal, Literal) and not a.literal.loopback
-    ]
+    addresses = () if isinstance(interfaces, Unknown) else interfaces.addresses
+    own = [local.literal for local in addresses if not local.literal.loopback]
     if all(isinstance(one.finding.data, Strange) for one in context.found):
         yield context.procedure(
             "make this host match an entry in the nodelist",

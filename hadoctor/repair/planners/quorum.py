@@ -43,7 +43,7 @@ def missing_nodes(
     links: KnetLinks | Unknown,
     routes: Routes | Unknown,
 ) -> Repairs:
-    cures = tuple(one for one in context.found if one.code in _MISSING)
+    cures = context.coded(*_MISSING)
     known = any(
         one.severity is Severity.ERROR and one.code.startswith(_LOCAL) for one in context.every
     )
@@ -141,14 +141,10 @@ def _without(silent: list[str], site: Site, quorum: QuorumState) -> Iterator[str
     yield f"Only if somebody has checked at the machine that {names} is switched off and will stay off:"
     if quorum.total >= quorum.quorum > 0 and "WaitForAll" in quorum.flags:
         yield "  corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"
+    elif site.proxmox:
+        yield "  pvecm expected 1"
     else:
-        yield (
-            "  pvecm expected 1"
-            if site.proxmox
-            else (
-                f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
-            )
-        )
+        yield f"  remove it from {CONF} on all remaining nodes; then, on one: corosync-cfgtool -R"
     if site.pacemaker:
         yield from (sh("  stonith_admin --confirm {}", name) for name in map(site.uname, silent))
 
@@ -162,7 +158,7 @@ CONNECTED = "$ corosync-qdevice-tool -s    # must show: State: Connected"
 @repairs("RUN004", "FW007")
 def server(context: Context, device: QdeviceState) -> Repairs:
     """Not if the firewall of this node blocks the connection."""
-    cures = tuple(r for r in context.found if daemon("corosync-qnetd") in r.finding.about)
+    cures = context.about(daemon("corosync-qnetd"))
     shut = (r.finding.data for r in context.found if r.code == "FW007")
     if not cures or any(isinstance(one, Obstacle) and one.service == "qnetd" for one in shut):
         return
@@ -183,7 +179,7 @@ def server(context: Context, device: QdeviceState) -> Repairs:
 
 @repairs("RUN001")
 def certificates(context: Context, corosync: Corosync, site: Site) -> Repairs:
-    cures = tuple(r for r in context.found if r.code == "RUN022")
+    cures = context.coded("RUN022")
     if cures:
         yield context.procedure(
             "get the certificates for the quorum device",
@@ -221,10 +217,9 @@ def certified(corosync: Corosync, site: Site) -> Iterator[str]:
 @repairs("PCM006")
 def ghost(context: Context, cluster: ClusterState | Unknown, site: Site) -> Repairs:
     online = [] if isinstance(cluster, Unknown) else [n.name for n in cluster.nodes if n.online]
-    for one in context.found:
-        lost = one.finding.data
-        if isinstance(lost, ForgottenNode) and lost.name not in online:
-            name = lost.name
+    for lost, cures in context.each(ForgottenNode):
+        if (name := lost.name) not in online:
+            forget = site.shell.forget_node(name)
             yield context.procedure(
                 f"remove the node {name} from Pacemaker, if it is gone for good",
                 "the removal cannot be undone",
@@ -237,11 +232,7 @@ def ghost(context: Context, cluster: ClusterState | Unknown, site: Site) -> Repa
                     name,
                 ),
                 "If both are true, on one node:",
-                sh(
-                    "  {} && stonith_admin --cleanup --history {}",
-                    site.shell.forget_node(name),
-                    name,
-                ),
+                sh("  {} && stonith_admin --cleanup --history {}", forget, name),
                 f"If it belongs to the cluster, add it to {site.edited} instead.",
-                cures=(one,),
+                cures=cures,
             )

@@ -13,7 +13,6 @@ from hadoctor.facts.node.sbd_disks import SbdDisk, SbdDisks
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.stack import Stack
 from hadoctor.facts.node.watchdogs import Softdog, Watchdogs
-from hadoctor.finding import Reported
 from hadoctor.model.distributions import EDITOR
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.fence_device import effective_timeout, fence_devices
@@ -60,7 +59,7 @@ def at_boot(
     disks: SbdDisks | Unknown,
     site: Site,
 ) -> Repairs:
-    cures = tuple(one for one in context.found if thing.unit("sbd") in one.finding.about)
+    cures = context.about(thing.unit("sbd"))
     unit = services.get("sbd")
     if not cures or unit is None or not services.systemd:
         return
@@ -111,7 +110,7 @@ def _against(watchdogs: Watchdogs | Unknown, disks: SbdDisks | Unknown) -> str:
 def time_to_start(
     context: Context, services: Services, settings: SbdFile, disks: SbdDisks | Unknown
 ) -> Repairs:
-    cures = tuple(r for r in context.found if thing.unit("sbd") in r.finding.about)
+    cures = context.about(thing.unit("sbd"))
     first = None if isinstance(disks, Unknown) else disks.first
     wait = settings.sbd.delay(first.msgwait if first is not None else None)
     if not cures or not wait or not services.systemd:
@@ -338,7 +337,7 @@ def settings_of_all(
         f"raise {name} to {max(times)} s on all nodes",
         "it must be the same on all nodes",
         script(site, Require(Need.MEMBERS, site.nodes), *first, *last),
-        cures=_of(context, code),
+        cures=context.coded(code),
     )
 
 
@@ -385,15 +384,15 @@ def properties(
 ) -> Repairs:
     """SBD stays as it is, but Pacemaker does not wait long enough for it."""
     sbd, disk = settings.sbd, None if isinstance(disks, Unknown) else disks.first
-    short = tuple(one for one in _of(context, "FEN006") if one.finding.fix)
+    short = tuple(one for one in context.coded("FEN006") if one.finding.fix)
     own = sbd.watchdog_timeout // 1000 if short else 0
     waits = [*_waiting_for(pacemaker, own, disk.msgwait if disk else 0)]
     # A finding with data is about a device's own timeout.
-    general = (low for low in _of(context, "FEN017") if low.finding.data is None)
+    general = (low for low in context.coded("FEN017") if low.finding.data is None)
     cures = (*short, *general) if waits else ()
-    if _of(context, "FEN140") and (delay := sbd.delay(disk.msgwait if disk else None)):
+    if context.coded("FEN140") and (delay := sbd.delay(disk.msgwait if disk else None)):
         waits += _raised(pacemaker, "dc-deadtime", delay + _MARGIN)
-        cures += _of(context, "FEN140")
+        cures += context.coded("FEN140")
     if not cures or not site.nodes or (stack.pacemaker is None and not short):
         return
     stored = stack.pacemaker is None
@@ -405,13 +404,9 @@ def properties(
     )
 
 
-def _of(context: Context, code: str) -> tuple[Reported, ...]:
-    return tuple(one for one in context.found if one.code == code)
-
-
 def _wanted(context: Context, code: str) -> list[int]:
     """The seconds that findings ask for."""
-    return [one.finding.data for one in _of(context, code) if isinstance(one.finding.data, int)]
+    return [one.finding.data for one in context.coded(code) if isinstance(one.finding.data, int)]
 
 
 def _waiting_for(pacemaker: Pacemaker, watchdog: int, msgwait: int) -> Iterator[SetProperty]:

@@ -47,11 +47,11 @@ _TAG = "# hadoctor:SYS007 "
 
 @repairs("SYS003")
 def cluster_at_boot(context: Context, services: Services, site: Site) -> Repairs:
-    forbidden = tuple(r for r in context.found if unit_of("corosync") in r.finding.about)
+    forbidden = context.about(unit_of("corosync"))
     if forbidden:
         yield _unmasked(context, "corosync", forbidden, site, start=False)
     for name in ("pacemaker", "corosync-qdevice"):
-        cures = tuple(one for one in context.found if unit_of(name) in one.finding.about)
+        cures = context.about(unit_of(name))
         unit = services.get(name)
         if not services.systemd or not cures or unit is None:
             continue
@@ -139,7 +139,7 @@ def _interface(context: Context, one: Reported) -> Procedure:
 @repairs("FW005")
 def firewall_at_boot(context: Context, firewall: FirewallUnits) -> Repairs:
     for unit in firewall.units:
-        cures = tuple(r for r in context.found if unit_of(unit.name) in r.finding.about)
+        cures = context.about(unit_of(unit.name))
         if unit.active and unit.boots is False and cures:
             yield context.repair(f"start {unit.name} at boot", enable(unit.name), cures=cures)
 
@@ -155,7 +155,7 @@ def started_by_the_cluster(
         if starters and not passive(resource):
             found.setdefault(starters, []).append(resource.id)
     for starters, names in found.items():
-        cures = tuple(r for r in context.found if {*resources(*names)} & {*r.finding.about})
+        cures = context.about(*resources(*names))
         if cures:
             more = ", ".join(dict.fromkeys(disabled_too(context.world, *starters)))
             yield context.repair(
@@ -175,7 +175,7 @@ def restarted_by_the_cluster_alone(
         found = restarts.get(unit)
         folder = f"/etc/systemd/system/{unit}.d"
         path = f"{folder}/zz-hadoctor-cluster.conf"
-        cures = tuple(r for r in context.found if unit_of(unit) in r.finding.about)
+        cures = context.about(unit_of(unit))
         if found is None or not cures or found.path.startswith("/run/"):
             continue
         if not context.exists(path):

@@ -16,7 +16,8 @@ from hadoctor.repair.cib_status import MAINTENANCE, PROPERTIES
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import ADDRESSES_MAX
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import CATCH_UP, Accepted, LossKind
+from hadoctor.repair.health import CATCH_UP, Accepted, LossKind, node_health, node_losses
+from hadoctor.repair.membership import source
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
@@ -136,7 +137,7 @@ def stage(watch: Watch, identity: str, number: int, action: Install) -> None:
     if isinstance(content, Edited):
         sessions.ask_all(action.nodes, "stage", identity, number, content.after)
     elif isinstance(content, Copied):
-        origin = guards.source(action, content.sources, watch.access, watch.poll())
+        origin = source(action, content.sources, watch.access, watch.poll())
         if origin is None:
             raise RefusedError(f"no node on which corosync runs has a different {action.path}")
         if action.path in TEXTS:
@@ -236,10 +237,15 @@ def to_reload(watch: Watch, first: str, changed: frozenset[str]) -> list[str]:
 
 
 def reload(watch: Watch, nodes: list[str]) -> None:
-    before = watch.poll()
+    before = node_health(watch.access, watch.poll())
+
+    def weaker(status: ClusterStatus) -> Iterator[str]:
+        losses = node_losses(before, node_health(watch.access, status))
+        return (loss.text for loss in losses if loss.kind is LossKind.MEMBER)
+
     for name in nodes:
         watch.sessions.execute([name], ("corosync-cfgtool", "-R"))
-    watch.until(partial(_weaker, before), times=3)
+    watch.until(weaker, times=3)
 
 
 def _running(action: WhileStopped, units: tuple[str, ...], status: ClusterStatus) -> Iterator[str]:
@@ -252,14 +258,6 @@ def _apart(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
     down = (name for name in action.nodes if name not in status.running(COROSYNC))
     refuse(f"corosync is not running on {name}" for name in down)
     return list(guards.apart(status, action.nodes))
-
-
-def _weaker(before: ClusterStatus, after: ClusterStatus) -> Iterator[str]:
-    for name, node in before.nodes.items():
-        if left := sorted(before.partition(name) - after.partition(name)):
-            yield f"{left[0]} has left the cluster"
-        elif node.quorate and not after.nodes[name].quorate:
-            yield f"{name} has lost quorum"
 
 
 # Settings in Pacemaker; each function goes by the latest status of the watch.

@@ -10,7 +10,8 @@ from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import drill
-from hadoctor.repair.drill import UnsettledError, lost
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.drill import lost
 from hadoctor.repair.status import PacemakerStatus
 from hadoctor.source import Source, Span
 
@@ -107,7 +108,7 @@ def test_a_node_that_is_lost_ends_a_drill() -> None:
         (two(standby=True), "'n2' is on standby"),
         (SOUND._replace(quorate=False), "lost quorum"),
     ):
-        with pytest.raises(UnsettledError, match=said):
+        with pytest.raises(RefusedError, match=said):
             lost(SOUND, PacemakerStatus(seen, "S_IDLE"), "n1")
     offline = two(online=False)
     lost(offline, PacemakerStatus(offline, "S_IDLE"), "n1")  # it was before

@@ -9,7 +9,8 @@ import time
 import pytest
 
 from hadoctor.model.address import Literal, parse
-from hadoctor.repair.ping import EVERY, Poller, checksum, is_reply, request, silence
+from hadoctor.probe.echo import SMALL, echo_request, reply_number
+from hadoctor.repair.ping import EVERY, Poller, silence
 
 
 def asked(start: float, end: float) -> list[float]:
@@ -62,17 +63,15 @@ def test_what_never_answered_is_not_measured() -> None:
     assert silence(asked(0, 5), asked(2, 5), 1.0, 5.0) is None
 
 
-def test_echo() -> None:
-    asked_ = request(4, 0x1234, 7)
-    assert checksum(asked_) == 0  # as the receiver computes it
-    header = bytes([0x45, *([0] * 19)])
-    reply = bytes([0, 0, 0, 0, 0x12, 0x34, 0, 7])
-    assert is_reply(4, header + reply, 0x1234)
-    assert not is_reply(4, header + reply, 0x1235)
-    assert not is_reply(4, header + asked_, 0x1234)
-    assert is_reply(6, bytes([129]) + reply[1:], 0x1234)
-    for short in (b"", b"\x45", b"\x4f" * 30, header, reply[:7]):
-        assert not is_reply(4, short, 0x1234)
+def test_only_a_reply_with_the_mark_counts() -> None:
+    mark, header = b"12345678", bytes([0x45, *([0] * 19)])
+    request = echo_request(mark, 7, SMALL, six=False)
+    reply = b"\0" + request[1:]
+    assert reply_number(mark, header + reply, six=False) == 7
+    assert reply_number(mark, bytes([129]) + reply[1:], six=True) == 7
+    assert reply_number(b"87654321", header + reply, six=False) is None
+    for other in (header + request, b"", b"\x45", header, reply[:7], mark):
+        assert reply_number(mark, other, six=False) is None
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="echo requests need root")
