@@ -13,6 +13,7 @@ from . import mishaps
 from .cluster import Cluster
 from .faults import CONF, KEY
 from .fixtures import lab
+from .from_outside import PLAN
 from .judge import (
     Observed,
     false_claims,
@@ -28,6 +29,7 @@ from .plan import FLOATING
 
 __all__ = ["lab"]
 TUTORIAL = Path(__file__).parents[2] / "fixtures" / "tutorial"
+RELEASED = TUTORIAL.with_name("released") / "ad235615" / "rollouts"
 RESTART = ("--allow", "restart")
 FAILOVER = ("--allow", "failover")
 STOP_CLUSTER = ("--stop-cluster", "lab")
@@ -208,3 +210,18 @@ def test_the_tutorial_works_after_one_run(lab: Lab, place: str) -> None:
         report, plan, _ = f"\n{repaired.ran.out}".partition("\nplan:")
         assert plan
         assert report.count("\n") <= 40
+
+
+def test_a_rollout_of_an_earlier_release_is_undone(lab: Lab) -> None:
+    (run,) = RELEASED.iterdir()
+    with lab.cluster(**PLAN) as cluster:
+        everywhere(cluster, f"install -d -m 700 /var/lib/hadoctor/rollouts/{run.name}")
+        everywhere(
+            cluster, f"cp {run}/* /var/lib/hadoctor/rollouts/{run.name}; cp {run}/1.after {CONF}"
+        )
+        done = cluster.desk.hadoctor("undo", "--on", "n1", "--yes", timeout=LIMIT)
+        assert done.code == 0, done
+        for node in cluster.nodes:
+            assert node.read(CONF) == (run / "1.before").read_text()
+            assert node.run("corosync-cmapctl", "-g", "quorum.two_nodes").code == 0
+        assert cluster.sound() == []
