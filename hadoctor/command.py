@@ -6,6 +6,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
+HOST = r"[\w:][\w.:%-]{0,252}"
+
 
 class Command(str):
     """Text for the shell, in which every name is quoted. Only this module creates one."""
@@ -44,6 +46,11 @@ def joined(separator: str, commands: Iterable[Command]) -> Command:
 def as_word(command: Command) -> Command:
     """For a program that hands its argument to another shell, as ssh does."""
     return Command(_word(str(command)))
+
+
+def is_host(text: str) -> bool:
+    """Returns whether a name is safe to give to ssh, which may pass it to a shell (ProxyCommand)."""
+    return re.fullmatch(HOST, text, re.ASCII) is not None
 
 
 def is_plain(name: str) -> bool:

@@ -108,8 +108,7 @@ class _Session(Console):
         from hadoctor.facts import Unknown
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
         from hadoctor.probe.pacemaker import live_cib
-        from hadoctor.repair.drill import Plan, own_name, standby_preview
-        from hadoctor.repair.ping import floating, holders
+        from hadoctor.repair.drill import Plan, floating, holders, own_name, standby_preview
         from hadoctor.scheduler.simulate import SchedulerError
 
         pacemaker, own = looked.facts.get(Pacemaker), own_name(self.world)

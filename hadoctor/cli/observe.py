@@ -205,9 +205,9 @@ def possible_repairs(found: Diagnosis) -> Plan | None:
         return None
     from hadoctor.probe.machine import Machine
     from hadoctor.repair.journal import Journal
-    from hadoctor.repair.plan import by_urgency, plan, without_failed
+    from hadoctor.repair.plan import by_urgency, plan_node, without_failed
 
     (node,) = found.snapshots.members
     with working("looking for repairs"):
-        planned = without_failed(plan(report, node.facts, Machine(), node.targets), Journal())
+        planned = without_failed(plan_node(report, node.facts, Machine(), node.targets), Journal())
     return by_urgency(planned, report)

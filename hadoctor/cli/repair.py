@@ -24,7 +24,7 @@ from hadoctor.repair.gate import Gate
 from hadoctor.repair.jobs import Job, RepairPlan
 from hadoctor.repair.journal import State as EntryState
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.rollout.record import Run, State
+from hadoctor.repair.rollout.actions import Run, State
 from hadoctor.repair.rollout.run import runs
 from hadoctor.repair.sessions import Sessions, stored
 from hadoctor.repair.status import NodeAccess

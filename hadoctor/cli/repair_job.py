@@ -14,16 +14,22 @@ from hadoctor.repair.apply import DeferSignals, StoppedError
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import Transfer, unverified
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import Accepted, Loss, LossKind, described
+from hadoctor.repair.health import (
+    Accepted,
+    Baseline,
+    Loss,
+    LossKind,
+    added_errors,
+    described,
+    unresolved,
+)
 from hadoctor.repair.jobs import Job
 from hadoctor.repair.rollout import run as rollouts
-from hadoctor.repair.rollout.actions import Rollout
-from hadoctor.repair.rollout.record import Run, State
+from hadoctor.repair.rollout.actions import Rollout, Run, State
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import Tell, poll, unsettled
 from hadoctor.repair.step import Repair, Status, of_repair
 from hadoctor.repair.step import Run as Command
-from hadoctor.repair.verification import Baseline, added_errors, unresolved
 
 SETTLE = 45.0
 """Seconds after a rollout within which its findings must be gone."""

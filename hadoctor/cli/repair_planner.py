@@ -26,7 +26,7 @@ from hadoctor.repair.distribute import Host, Proposal, Transfer, proposals
 from hadoctor.repair.gate import Gate, opens_links, seen_from
 from hadoctor.repair.jobs import SELECTED_WITH, RepairPlan, plan_on, repair_plan
 from hadoctor.repair.journal import Journal
-from hadoctor.repair.plan import Plan, by_urgency, plan, without_failed
+from hadoctor.repair.plan import Plan, by_urgency, plan_node, without_failed
 from hadoctor.repair.sessions import reading, this_machine
 from hadoctor.repair.status import NodeAccess, poll, wait
 from hadoctor.repair.step import Disruption, Repair
@@ -149,7 +149,7 @@ class Planner:
         def shown(finding: Reported) -> bool:
             return self._wants(finding) and (options.verbose or finding.severity > Severity.INFO)
 
-        planned = plan(report, node.facts, access.world(node.name), node.targets, shown)
+        planned = plan_node(report, node.facts, access.world(node.name), node.targets, shown)
         return by_urgency(without_failed(planned, Journal()), report, selected=bool(options.select))
 
     def causes(self) -> dict[str, set[str]]:

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.repair.executor import Listed
 from hadoctor.repair.journal import State, Unreadable
-from hadoctor.repair.rollback import Listed
 from hadoctor.repair.step import Symptom
 from hadoctor.report.text import printable
 

@@ -22,21 +22,20 @@ from hadoctor.probe.local_releases import with_installed
 from hadoctor.probe.node import configurations
 from hadoctor.remote.connection import LostError
 from hadoctor.remote.survey import Visit
-from hadoctor.repair import rollback as journal_undo
+from hadoctor.repair import executor as journal_undo
 from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.executor import Listed
 from hadoctor.repair.gate import Gate
-from hadoctor.repair.health import Accepted, described
+from hadoctor.repair.health import Accepted, Baseline, described
 from hadoctor.repair.jobs import stops_cluster
 from hadoctor.repair.journal import Journal, Unreadable
 from hadoctor.repair.prediction import Prediction
-from hadoctor.repair.rollback import Listed
-from hadoctor.repair.rollout.record import Run, State, agreed
+from hadoctor.repair.rollout.actions import Run, State, agreed
 from hadoctor.repair.rollout.run import predict_undo, runs, take_back
 from hadoctor.repair.rollout.store import Store
 from hadoctor.repair.sessions import Sessions, listing, stored, this_machine
 from hadoctor.repair.status import refuse
 from hadoctor.repair.step import Status
-from hadoctor.repair.verification import Baseline
 from hadoctor.report.text import printable
 from hadoctor.target import DEFAULTS
 

@@ -18,10 +18,10 @@ from queue import Empty, SimpleQueue
 from typing import IO, Any
 
 from hadoctor.facts.unreachable import Failure
-from hadoctor.remote.agent.wire import HEARTBEAT, LINE_MAX, decode, encode
 from hadoctor.remote.failure import AgentError, LateError, LostError, explain, last_line
 from hadoctor.remote.program import text
 from hadoctor.remote.route import PROMPT, READY, Route
+from hadoctor.util.wire import HEARTBEAT, LINE_MAX, decode, encode
 
 __all__ = ["AgentError", "Connection", "LostError", "connect"]
 

@@ -7,13 +7,13 @@ from collections.abc import Iterable, Iterator
 from functools import partial
 from typing import NamedTuple
 
+from hadoctor.command import is_host
 from hadoctor.facts import Unknown
 from hadoctor.model.address import Literal, parse
 from hadoctor.probe.configuration import corosync, lines
 from hadoctor.probe.routes import own_interfaces
 from hadoctor.probe.texts import CONF_PATH
 from hadoctor.probe.world import World
-from hadoctor.remote.route import is_host
 
 NODES_MAX = 64
 ADDRESSES_MAX = 8

@@ -7,6 +7,8 @@ import shlex
 import sys
 from typing import NamedTuple
 
+from hadoctor.command import HOST
+
 READY = "hadoctor-is-ready"
 """Printed by the node's Python. Anything before it is a greeting of the login shell."""
 PROMPT = "hadoctor-needs-sudo"
@@ -33,7 +35,6 @@ _OPTIONS = (
 )
 _ONLY_READ = ("StrictHostKeyChecking=yes", "UpdateHostKeys=no", "CheckHostIP=no")
 """Keeps ssh from writing to the file with the host keys."""
-_HOST = r"[\w:][\w.:%-]{0,252}"
 # The alarm ends Python if the program never arrives.
 _BOOT = (
     "import signal,sys;signal.alarm(10);sys.hexversion<0x3060000 and sys.exit(sys.argv[2]);"
@@ -41,13 +42,8 @@ _BOOT = (
 )
 
 
-def is_host(text: str) -> bool:
-    """Whether it is safe to give to ssh, which may pass it to a shell (ProxyCommand)."""
-    return re.fullmatch(_HOST, text, re.ASCII) is not None
-
-
 def is_destination(text: str) -> bool:
-    return re.fullmatch(r"(?:\w[\w.@-]*@)?" + _HOST, text, re.ASCII) is not None
+    return re.fullmatch(r"(?:\w[\w.@-]*@)?" + HOST, text, re.ASCII) is not None
 
 
 class Route(NamedTuple):

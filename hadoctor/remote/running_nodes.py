@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hadoctor.command import is_host
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.unreachable import Unreachable
 from hadoctor.remote.nodelist import NODES_MAX
-from hadoctor.remote.route import is_host
 from hadoctor.remote.survey import OTHERS, Visit
 
 

@@ -14,12 +14,13 @@ from functools import cache, partial
 from queue import SimpleQueue
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
+from hadoctor.command import is_host
 from hadoctor.facts.node.offset import ClockOffset
 from hadoctor.facts.unreachable import Failure, Unreachable
 from hadoctor.remote.failure import LostError, last_line
 from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.reach import Connections
-from hadoctor.remote.route import Route, is_host
+from hadoctor.remote.route import Route
 
 if TYPE_CHECKING:
     from hadoctor.inputs.snapshot import NodeSnapshot

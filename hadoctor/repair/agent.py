@@ -31,8 +31,8 @@ from hadoctor.repair.apply import (
     unmasked,
 )
 from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.executor import Listed, listed, recover, undo
 from hadoctor.repair.journal import Entry, Journal, State, Unreadable
-from hadoctor.repair.rollback import Listed, listed, recover, undo
 from hadoctor.repair.rollout import store
 from hadoctor.repair.rollout.store import Store, staged
 from hadoctor.repair.step import Argv, FileRecord, Repair, Result, RunRecord, Status
@@ -43,6 +43,7 @@ KEY_SIZE = 256
 LIMIT = 20.0
 LOCK_WAIT = 2.0
 """Seconds for an interrupted run to finish its rollback."""
+_SERVICE = ("systemd-run", "--quiet", "--property=RuntimeMaxSec=1d")
 _STATUS = {State.KEPT: Status.KEPT, State.UNDONE: Status.UNDONE}
 
 
@@ -208,12 +209,12 @@ def disarm(name: str) -> None:
 
 def arm_start(units: list[str], members: int) -> None:
     disarm(store.START)
-    execute(store.starting(units, members), LIMIT)
+    execute([*_SERVICE, f"--unit={store.START}", *store.starting(units, members)], LIMIT)
 
 
 def arm(name: str, command: list[str]) -> None:
     disarm(name)
-    execute(store.armed(name, store.unlocked(command)), LIMIT)
+    execute([*_SERVICE, f"--unit={name}", "flock", store.LOCK, *command], LIMIT)
 
 
 def holds(path: str, versions: list[bytes | None]) -> None:

@@ -14,17 +14,14 @@ from collections.abc import Callable, Iterator
 from difflib import SequenceMatcher
 from typing import Any, NamedTuple
 
+from hadoctor.command import is_host
 from hadoctor.facts import Unknown
 from hadoctor.probe.command import find, run
-from hadoctor.remote.route import is_host
 from hadoctor.repair import disk
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.executor import Executor
+from hadoctor.repair.executor import Executor, Timer, undo_or_stuck
 from hadoctor.repair.journal import Entry, Journal, State
-from hadoctor.repair.rollback import Timer, undo_or_stuck
 from hadoctor.repair.step import Access, Argv, Repair, Run, SetAccess, Step, WriteFile
-
-# Applies one repair: runs its steps and verifies that it helped. Otherwise everything is rolled back.
 
 CONFIRMED_WITHIN = 120
 """Seconds to confirm that the connection still works, after a repair that could have cut it."""
@@ -100,9 +97,6 @@ def _undone(journal: Journal, identity: str, why: str, *, failed: bool = False) 
     if entry is None or not entry.state.open:
         return entry
     return undo_or_stuck(journal, entry._replace(failed=failed), why)
-
-
-# Handles signals that end the process while a repair is half done.
 
 
 class StoppedError(Exception):

@@ -10,8 +10,8 @@ from typing import NamedTuple
 from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.probe.world import World
-from hadoctor.repair.cib_status import STANDBY
 from hadoctor.repair.step import Argv, Disruption, Repair, Run
+from hadoctor.scheduler.cib_status import STANDBY
 from hadoctor.scheduler.preview import preview
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.scheduler.transition import Action
@@ -319,8 +319,6 @@ def _xpath(path: str) -> str:
 def _cibadmin(action: str, element: ET.Element) -> str:
     return sh("cibadmin {} --xml-text {}", action.split(), ET.tostring(element, encoding="unicode"))
 
-
-# How disruptive a change of the CIB is, according to the scheduler's preview.
 
 SCHEDULER_LIMIT = 20.0
 """Seconds."""

@@ -15,8 +15,6 @@ from typing import NamedTuple
 
 from hadoctor.repair.step import LinkRecord, Saved
 
-# Reads single files and replaces them atomically.
-#
 # Everything is relative to the opened folder, and a symbolic link at the end of a path is not
 # followed: so nobody can redirect a step by replacing a name.
 

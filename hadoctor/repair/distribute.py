@@ -30,7 +30,7 @@ from hadoctor.model.nodes import Node
 from hadoctor.repair.apply import Content, Order, Origin
 from hadoctor.repair.disk import digest
 from hadoctor.repair.planners.conf_change import reads_it, tested
-from hadoctor.repair.planners.shell import all_or_nothing, fetch
+from hadoctor.repair.planners.script import all_or_nothing, fetch
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import FILE, Disruption, for_file
 from hadoctor.source import Source
@@ -100,9 +100,6 @@ def choose(versions: Sequence[Version], unseen: int, *, proven: bool) -> Chosen 
     if proven and best.running:
         reasons.append(f"corosync runs with it and has quorum on {', '.join(best.running)}")
     return Chosen(best, ", and ".join(reasons))
-
-
-# The copies of corosync.conf and of the authkey on the nodes, grouped into versions.
 
 
 class Host(NamedTuple):
@@ -240,8 +237,6 @@ def _alike(one: CorosyncFile, other: CorosyncFile) -> bool:
     )
 
 
-# A transfer: one file, from a node that has the correct version to one that does not.
-
 ADDRESSES_MAX = 2
 _ON_PURPOSE = "somebody may have changed this file on purpose"
 _OWN = re.compile(r"totem\.(?:keyfile|interface\.\d+\.bindnetaddr)|(?:system|uidgid|resources)\..*")
@@ -362,8 +357,6 @@ def _conf_objection(right: CorosyncFile, target: Host) -> str:
 def _own(conf: CorosyncFile) -> dict[str, str]:
     return {key: one.text for key, one in conf.cmap.entries.items() if _OWN.fullmatch(key)}
 
-
-# Plans which file goes from which node to which. Nothing here touches a machine.
 
 PYTHON = (3, 10)
 """Without --fix-cluster, nodes with an older Python stay as they are."""
@@ -491,9 +484,6 @@ def _obstacle(transfer: Transfer, target: Host, everywhere: bool) -> str:
     if not transfer.is_key and target.release.before("3.0"):
         return "corosync 2 has no option to test a new file, so only --fix-cluster installs it"
     return ""
-
-
-# A transfer as commands, with the same checks as when hadoctor carries it out.
 
 
 def commands(transfer: Transfer) -> tuple[str, str]:

@@ -16,23 +16,26 @@ from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.finding import Reported, Severity
+from hadoctor.model.address import Literal
+from hadoctor.model.pacemaker.agent_info import is_address
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
+from hadoctor.model.pacemaker.vip import Address
 from hadoctor.probe.idle import unready
+from hadoctor.probe.outage import Poller, Silence
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.query import ask
 from hadoctor.probe.world import World
-from hadoctor.repair import cib_status
 from hadoctor.repair.apply import DeferSignals, StoppedError
 from hadoctor.repair.cib_patch import online_command, standby_repair
-from hadoctor.repair.cib_status import with_standby
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import LossKind
-from hadoctor.repair.ping import Floating, Poller, Silence, holders
 from hadoctor.repair.sessions import NodeSession, this_machine
 from hadoctor.repair.status import PAUSE, PacemakerStatus, Tell, pacemaker_status, trouble, wait
 from hadoctor.repair.step import Result, Status
+from hadoctor.scheduler import cib_status
+from hadoctor.scheduler.cib_status import with_standby
 from hadoctor.scheduler.moves import Down, Move, down, moves, stopped, without
 from hadoctor.scheduler.preview import BusyError, idle, preview
 from hadoctor.scheduler.reasons import reasons
@@ -78,8 +81,6 @@ def standby_preview(cib: bytes, node: str, pacemaker: Pacemaker) -> Preview:
         program, before, moves(before, after.state, pacemaker), missing, rests=after.finished
     )
 
-
-# Reasons not to run a drill: the cluster is not healthy, is busy, or no other node could take over.
 
 LAYERS = ("quorum", "pacemaker", "resources", "fencing")
 RUNTIME = "RUN"
@@ -155,9 +156,6 @@ def preview_objections(preview: Preview) -> Iterator[str]:
         yield "the cluster would not settle"
 
 
-# The result of a drill.
-
-
 class Leg(NamedTuple):
     """One half of a drill: putting the node on standby, or bringing it back."""
 
@@ -205,9 +203,6 @@ class Outcome(NamedTuple):
     def passed(self) -> bool:
         return not (self.aborted or self.refused or self.stuck or self.problems)
 
-
-# Waits until the cluster has finished reacting to a change, and records when each resource
-# arrives.
 
 _UNDER_WAY = ("Stopped", "Starting", "Stopping")
 
@@ -316,8 +311,6 @@ def _at_rest(world: World) -> ClusterState | str:
     except SchedulerError as error:
         return str(error)
 
-
-# Runs a drill: standby, wait, compare; online, wait, compare again.
 
 WARM_UP = 0.5
 """Seconds of requests to the addresses before the drill begins; only those that reply are measured."""
@@ -538,3 +531,29 @@ class _Drill:
             yield "somebody changed the configuration during the test"
         if cib_status.STANDBY in cib_status.attributes(cib, self.plan.node):
             yield f"'{self.plan.node}' still has the attribute: {sh('{}', online_command(self.plan.node))}"
+
+
+# Measures how long the floating IPs of a cluster do not answer.
+
+
+class Floating(NamedTuple):
+    resource: str
+    address: Literal
+
+
+def floating(pacemaker: Pacemaker) -> tuple[Floating, ...]:
+    """Floating IPs with an address in the configuration that are on one node at a time."""
+    found = []
+    for resource in pacemaker.services:
+        one = Address(resource) if is_address(resource) else None
+        if one is None or one.depends or one.lvs or resource.clone is not None:
+            continue
+        if one.literal is not None and not one.literal.loopback:
+            found.append(Floating(resource.id, one.literal))
+    return tuple(found)
+
+
+def holders(addresses: Iterable[Floating], cluster: ClusterState) -> dict[str, str]:
+    """The node of each address, by resource; addresses that are on no node are missing."""
+    where = {one.id: one.nodes for one in cluster.resources}
+    return {one.resource: nodes[0] for one in addresses if (nodes := where.get(one.resource))}

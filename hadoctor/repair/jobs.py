@@ -4,7 +4,7 @@ first. `--fix`, `--all --fix` and `--fix-cluster` each take their part of it."""
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from typing import NamedTuple
 
 from hadoctor.diagnosis.ranking import when
@@ -19,16 +19,14 @@ from hadoctor.finding import Reported
 from hadoctor.probe.world import absent
 from hadoctor.remote import program
 from hadoctor.remote.connection import LostError, connect
-from hadoctor.remote.route import Route
 from hadoctor.remote.survey import Visit
 from hadoctor.remote.world import Remote
-from hadoctor.repair import plan, sessions
+from hadoctor.repair import sessions
 from hadoctor.repair.apply import IN_A_COMMAND, has_stars
 from hadoctor.repair.distribute import Proposal, Transfer
 from hadoctor.repair.gate import Gate, opens_links
 from hadoctor.repair.journal import Journal
-from hadoctor.repair.plan import Plan, by_urgency, without_failures
-from hadoctor.repair.plan import plan as plan_repair_plan
+from hadoctor.repair.plan import Plan, by_urgency, intent_of_stop, plan_node, without_failures
 from hadoctor.repair.planners.site import Site
 from hadoctor.repair.prediction import Prediction
 from hadoctor.repair.procedure import Procedure, Turn, conditional, written_out
@@ -113,18 +111,12 @@ class RepairPlan(NamedTuple):
     def by_hand(self) -> dict[str, Plan]:
         """Returns for each node the procedures that no job replaces, and that cannot wait."""
         cured = {symptom.key for job in self.jobs for symptom in job.cures}
-        return {
-            name: Plan(
-                (),
-                tuple(
-                    p
-                    for p in plan.procedures
-                    if p.turn is not Turn.LATER and not _cured(p.cures, cured)
-                ),
-                plan.broken,
-            )
-            for name, plan in self.by_node.items()
-        }
+
+        def left(plan: Plan) -> Plan:
+            urgent = (p for p in plan.procedures if p.turn is not Turn.LATER)
+            return Plan((), tuple(p for p in urgent if not _cured(p.cures, cured)), plan.broken)
+
+        return {name: left(plan) for name, plan in self.by_node.items()}
 
 
 def stops_cluster(rollout: Rollout) -> bool:
@@ -192,9 +184,8 @@ def repair_plan(
 def _on_node(node: str, repair: Repair, plan: Plan, gate: Gate) -> Job | Procedure:
     prediction = gate.repair(node, repair)
     if prediction.objections:
-        return _unsafe(
-            Procedure(repair.title, repair.cures, "", (*written_out(repair),)), prediction
-        )
+        procedure = Procedure(repair.title, repair.cures, "", (*written_out(repair),))
+        return _unsafe(procedure, prediction)
     repair = repair._replace(
         disruption=max(repair.disruption, prediction.disruption),
         preview=repair.preview or prediction.lines,
@@ -246,7 +237,7 @@ def _with_standby(rollout: Rollout) -> Rollout | None:
 def _orderly_stops(rollout: Rollout, facts: Mapping[str, Facts]) -> Iterator[str]:
     for action in flattened(rollout.actions):
         for node in action.nodes if isinstance(action, (Start, WhileStopped)) else ():
-            if node in facts and (stop := plan.intent_of_stop(facts[node])):
+            if node in facts and (stop := intent_of_stop(facts[node])):
                 yield f"on {node}, {stop}"
 
 
@@ -274,18 +265,6 @@ def _what(job: Job) -> object:
     return job.work.steps if isinstance(job.work, Repair) else job.work
 
 
-# Plans the repairs of a node through its connection. Nothing here changes the node.
-
-
-@contextmanager
-def reached(route: Route) -> Iterator[Remote]:
-    """A node for one look. Raises LostError, also at the end if any answer was missing for that reason."""
-    with connect(route, program.PROGRAM) as connection:
-        yield Remote(connection)
-        if connection.lost is not None:
-            raise connection.lost
-
-
 def plan_on(
     visit: Visit,
     targets: Targets,
@@ -302,7 +281,7 @@ def plan_on(
     alone = diagnose(this_node(visit.node, targets), rules, settings)
     report = with_upgrade(alone.report, future, rules, settings) if future else alone.report
     try:
-        planned = plan_there(visit.route, report, alone.facts, targets, lambda f: f.code in codes)
+        planned = _plan_there(visit, report, alone.facts, targets, codes)
     except LostError:
         return None
     if Site.derived(alone.facts).own not in ("", visit.name):
@@ -312,24 +291,21 @@ def plan_on(
     return by_urgency(planned, report, selected=selected)
 
 
-def plan_there(
-    route: Route, report: Report, facts: Facts, targets: Targets, shown: Callable[[Reported], bool]
+def _plan_there(
+    visit: Visit, report: Report, facts: Facts, targets: Targets, codes: Collection[str]
 ) -> Plan:
-    """Like `plan` and `without_failed` on the node itself. `report` is about this node alone. Raises
-    LostError."""
-    with reached(route) as world:
-        planned = plan_repair_plan(report, facts, world, targets, shown)
+    """Plans through a connection. Raises LostError if an answer was missing because it ended."""
+    with connect(visit.route, program.PROGRAM) as connection:
+        world = Remote(connection)
+        planned = plan_node(report, facts, world, targets, lambda finding: finding.code in codes)
         if planned.repairs and not absent(world, Journal().folder):
             # As on the node itself, a journal that cannot be read prevents no plan.
-            with suppress(LostError), connect(route, sessions.AGENT) as connection:
-                planned = without_failures(planned, sessions.listing(connection), world)
+            with suppress(LostError), connect(visit.route, sessions.AGENT) as agent:
+                planned = without_failures(planned, sessions.listing(agent), world)
+        if connection.lost is not None:
+            raise connection.lost
     masked = [one for one in planned.repairs if any(map(has_stars, one.steps))]
-    return planned._replace(
-        repairs=tuple(one for one in planned.repairs if one not in masked),
-        procedures=(*map(_on_the_node, masked), *planned.procedures),
-    )
-
-
-def _on_the_node(repair: Repair) -> Procedure:
     lines = ("Run 'hadoctor diagnose --fix' on the node itself, or make this change there.",)
-    return Procedure(repair.title, repair.cures, IN_A_COMMAND, lines)
+    there = (Procedure(repair.title, repair.cures, IN_A_COMMAND, lines) for repair in masked)
+    repairs = tuple(repair for repair in planned.repairs if repair not in masked)
+    return planned._replace(repairs=repairs, procedures=(*there, *planned.procedures))

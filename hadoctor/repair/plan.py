@@ -24,6 +24,7 @@ from hadoctor.probe.machine import Machine
 from hadoctor.probe.systemctl import show
 from hadoctor.probe.world import World
 from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.executor import Listed, listed
 from hadoctor.repair.journal import Entry, Journal, Unreadable
 from hadoctor.repair.procedure import (
     Context,
@@ -35,16 +36,11 @@ from hadoctor.repair.procedure import (
     shared,
     written_out,
 )
-from hadoctor.repair.rollback import Listed, listed
 from hadoctor.repair.step import Repair
 from hadoctor.target import Targets
 from hadoctor.thing import Thing
 
-# Plans repairs and procedures for the findings of a report.
-
-MODULES = (
-    "host firewall network clock services sbd corosync_conf firewall_procedures daemons cib quorum fencing"
-).split()
+MODULES = "host firewall clock services fencing corosync_conf network daemons cib quorum".split()
 """The modules that plan repairs and procedures. Later repairs may depend on earlier ones."""
 
 
@@ -63,7 +59,7 @@ def makers() -> Iterator[Maker]:
         yield from (one for one in vars(module).values() if isinstance(one, Maker))
 
 
-def plan(
+def plan_node(
     report: Report,
     facts: Facts,
     world: World,
@@ -174,9 +170,6 @@ def _setting(intent: Intent, changes: Changes | Unknown) -> str:
     return f"{origin.user or 'somebody'} set it{where} {when}"
 
 
-# Orders the procedures of a plan like the causes in the report, and postpones those that can wait.
-
-
 class _Rank(NamedTuple):
     waits: bool
     """Whether it is only about the configuration or the past."""
@@ -216,8 +209,6 @@ def by_urgency(planned: Plan, report: OutcomeReport, *, selected: bool = False) 
     ordered = sorted(planned.procedures, key=rank)
     return planned._replace(procedures=tuple(one._replace(turn=turn(one)) for one in ordered))
 
-
-# Turns repairs that have failed before into procedures, until something changes on this node.
 
 PLACES = (
     "/etc",

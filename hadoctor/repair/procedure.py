@@ -33,8 +33,6 @@ from hadoctor.rule import fact_kinds
 from hadoctor.target import Targets
 from hadoctor.thing import Thing
 
-# A procedure: what a human is told to do, and what hadoctor can do of it.
-
 
 class Turn(Enum):
     """When a human should follow a procedure."""
@@ -65,9 +63,6 @@ class Procedure(NamedTuple):
 def conditional(lines: Iterable[str]) -> list[str]:
     """Lines of a procedure without `$`: a human must first check the condition above them."""
     return [f"  {line[2:]}" if line.startswith("$ ") else line for line in lines]
-
-
-# The steps of a repair as instructions for a human.
 
 
 def written_out(repair: Repair) -> Iterator[str]:

@@ -18,9 +18,9 @@ from hadoctor.remote.world import SLACK, Remote
 from hadoctor.repair.apply import CONFIRMED_WITHIN
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import Transfer
+from hadoctor.repair.executor import UNATTENDED, Listed
 from hadoctor.repair.journal import Entry, Unreadable
-from hadoctor.repair.rollback import UNATTENDED, Listed
-from hadoctor.repair.rollout import record
+from hadoctor.repair.rollout import actions
 from hadoctor.repair.status import NodeAccess, in_parallel
 from hadoctor.repair.step import Argv, Repair, Result, Run, Status
 from hadoctor.target import Targets
@@ -208,7 +208,7 @@ def _access(visits: Sequence[Visit], world: Callable[[str], Remote]) -> NodeAcce
 
 class Stored(NamedTuple):
     journals: dict[str, Sequence[Listed | Unreadable]]
-    runs: tuple[record.Run, ...]
+    runs: tuple[actions.Run, ...]
     """Oldest first."""
     failures: dict[str, str]
     """Why something could not be read, by node."""
@@ -233,7 +233,7 @@ def stored(visits: Sequence[Visit]) -> Stored:
         return str(why)
 
     failures = {name: why for name, why in in_parallel(read, routes).items() if why}
-    return Stored(journals, tuple(record.agreed(records)), failures)
+    return Stored(journals, tuple(actions.agreed(records)), failures)
 
 
 def listing(connection: Connection) -> tuple[Listed | Unreadable, ...]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from typing import NamedTuple, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
@@ -19,13 +19,13 @@ from hadoctor.probe.idle import IDLE, unready
 from hadoctor.probe.pacemaker import dc_state
 from hadoctor.probe.stack import daemons
 from hadoctor.probe.world import World
-from hadoctor.remote.route import Route
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.rollout.actions import COROSYNC, DEVICE, PACEMAKER
 from hadoctor.repair.step import Disruption, Repair
 from hadoctor.target import Targets
 
-# Polls the nodes for the little that repairs check again and again: daemons, quorum and Pacemaker.
+if TYPE_CHECKING:
+    from hadoctor.remote.route import Route
 
 SBD, DLM = "sbd", "dlm_controld"
 _UNITS = {"corosync-qdevic": DEVICE, **dict.fromkeys(("pacemakerd", *DAEMONS), PACEMAKER)}
@@ -230,10 +230,6 @@ def refuse(objections: Iterable[str]) -> None:
     """Raises RefusedError with the first objection."""
     for why in objections:
         raise RefusedError(why)
-
-
-# Whether the cluster is idle. Repairs are planned for an idle cluster, and verified when it is
-# idle again.
 
 
 def busy(world: World, cluster: ClusterState) -> str:

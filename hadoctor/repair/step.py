@@ -11,8 +11,6 @@ from typing import NamedTuple
 from hadoctor.command import Command, sh
 from hadoctor.thing import Thing
 
-# Repairs and their steps, as data: each step has its states before and after, and its undo.
-#
 # Nothing here touches the machine; `executor.py` runs the steps and undoes them.
 
 Argv = tuple[str, ...]
@@ -291,9 +289,6 @@ def _lasts(do: Argv, undo: Argv) -> bool:
 
 def _traceless(do: Argv) -> bool:
     return do[:2] in _TRACELESS
-
-
-# What a node says about a repair that was sent to it.
 
 
 class Status(Enum):

@@ -23,9 +23,8 @@ from hadoctor.model.reload import Needs
 from hadoctor.phrase import listed
 from hadoctor.repair.distribute import Host, Transfer, conf_versions, encrypted, key_versions
 from hadoctor.repair.planners.corosync_conf import SECRET
-from hadoctor.repair.planners.sbd import levelled
-from hadoctor.repair.planners.script import all_stopped, emptied, in_turn, rollout
-from hadoctor.repair.planners.shell import Writer
+from hadoctor.repair.planners.fencing import levelled
+from hadoctor.repair.planners.script import Writer, all_stopped, emptied, in_turn, rollout
 from hadoctor.repair.planners.site import Site, runs_sample
 from hadoctor.repair.procedure import Procedure, symptoms_of
 from hadoctor.repair.rollout.actions import (
@@ -114,9 +113,8 @@ def _step_by_hand(wanted: _Wanted, name: str) -> tuple[str, Action | None]:
     if name in wanted.members and needs is Needs.NOTHING:
         return "no reload or restart is needed: corosync already runs with these files.", None
     if name in wanted.members and needs is Needs.RELOAD:
-        return "corosync still runs with other settings. When all nodes have the file:", Reload(
-            name
-        )
+        text = "corosync still runs with other settings. When all nodes have the file:"
+        return text, Reload(name)
     if name in wanted.members and wanted.full_stop:
         return "corosync must be stopped on all nodes at once to use the new file.", None
     risk = ", and the other nodes must have quorum without it" * (name in wanted.members)
@@ -141,7 +139,12 @@ def _wanted(transfers: Sequence[Transfer], hosts: Sequence[Host]) -> _Wanted | N
     running = [host for host in hosts if not _is_down(host)]
     clustered = (host for host in running if len(_running(host).nodes) > 1)
     main = max(clustered, key=lambda host: (host.quorate, len(_running(host).joined)), default=None)
-    members = [host for host in running if main and _together(host, main)]
+    joined_ids = _running(main).joined if main else frozenset()
+    members = [
+        h
+        for h in running
+        if h is main or (len(joined_ids) > 1 and _running(h).joined == joined_ids)
+    ]
     # A node on its own, without quorum, has nothing to lose.
     members = members if main and (main.quorate or members[1:]) else []
     site = Site.derived((main if main in members and main else source).facts)
@@ -236,9 +239,8 @@ def _separates(finding: Reported) -> bool:
 
 def _needs(host: Host, conf: Corosync) -> Needs | None:
     drift = host.drift(conf)
-    return (
-        None if drift is None else max((setting.needs for setting in drift), default=Needs.NOTHING)
-    )
+    needs = (setting.needs for setting in drift or ())
+    return None if drift is None else max(needs, default=Needs.NOTHING)
 
 
 def _is_down(host: Host) -> bool:
@@ -249,11 +251,6 @@ def _is_down(host: Host) -> bool:
 def _running(host: Host) -> RunningMap:
     running = host.facts.get(RunningMap)
     return running if isinstance(running, RunningMap) else RunningMap({})
-
-
-def _together(host: Host, other: Host) -> bool:
-    members = _running(host).joined
-    return host is other or (len(members) > 1 and members == _running(other).joined)
 
 
 def _keys_differ(hosts: Sequence[Host]) -> bool:

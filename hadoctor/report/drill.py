@@ -9,8 +9,8 @@ from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
-    from hadoctor.repair.drill import Gap, Leg, Outcome, Preview
-    from hadoctor.repair.ping import Floating, Silence
+    from hadoctor.probe.outage import Silence
+    from hadoctor.repair.drill import Floating, Gap, Leg, Outcome, Preview
     from hadoctor.scheduler.moves import Down, Move
 
 Lines = Iterator[list[Piece]]

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.planners.shell import fetch, on_each, remote, send
+from hadoctor.repair.planners.script import fetch, on_each, remote, send
 from hadoctor.repair.procedure import Procedure
 from hadoctor.report.plan import machine
 from tests.commands.bash import started

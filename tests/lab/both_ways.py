@@ -16,7 +16,7 @@ from hadoctor.probe.node import ask
 from hadoctor.remote import route
 from hadoctor.remote.route import READY, Route
 from hadoctor.repair.jobs import plan_there, reached
-from hadoctor.repair.plan import plan
+from hadoctor.repair.plan import plan_node
 from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.step import of_repair
 
@@ -50,7 +50,7 @@ def main(code: str, python: str) -> None:
     (node,) = here.snapshots.members
     with reached(Route()) as world:
         there = diagnose(this_node(ask(world).node, node.targets), looker.rules, looker.settings)
-    direct = plan(here.report, node.facts, Machine(), node.targets, lambda _: True)
+    direct = plan_node(here.report, node.facts, Machine(), node.targets, lambda _: True)
     bypassed: list[str] = []
     watch(bypassed)
     remote = plan_there(Route(), there.report, there.facts, node.targets, lambda _: True)

@@ -24,13 +24,14 @@ from hadoctor.repair.rollout.actions import (
     Need,
     NewKey,
     OnStandby,
+    Outcome,
     Reload,
     Require,
     Rollout,
     SetProperty,
+    State,
     WhileStopped,
 )
-from hadoctor.repair.rollout.record import Outcome, State
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import refuse
 from hadoctor.repair.step import FILE, Disruption

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from hadoctor.repair.planners.shell import fetch, on_each, send
+from hadoctor.repair.planners.script import fetch, on_each, send
 from tests.extent import only_with_all
 
 from .by_hand import follow

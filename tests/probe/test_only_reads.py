@@ -105,6 +105,7 @@ def test_probes_reach_the_machine_through_the_world_only() -> None:
         if path.name in (
             "command.py",
             "echo.py",
+            "outage.py",
             "packets.py",
             "local.py",
             "local_releases.py",

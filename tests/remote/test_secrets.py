@@ -7,8 +7,8 @@ import sys
 
 import pytest
 
-from hadoctor.remote.agent.wire import decode
 from hadoctor.util.masking import Masks
+from hadoctor.util.wire import decode
 from tests.patience import ends
 from tests.remote.standin import ROOT, conf, hadoctor
 

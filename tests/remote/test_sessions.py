@@ -7,10 +7,11 @@ import shlex
 import pytest
 
 from hadoctor.remote import route
-from hadoctor.remote.connection import LostError
+from hadoctor.remote.connection import LostError, connect
+from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.route import READY, Route
+from hadoctor.remote.world import Remote
 from hadoctor.repair.disk import RefusedError
-from hadoctor.repair.jobs import reached
 from hadoctor.repair.journal import State, Unreadable
 from hadoctor.repair.sessions import NodeSession, listing
 from hadoctor.repair.step import Repair, Run, Status, Symptom, WriteFile
@@ -75,7 +76,8 @@ def test_an_interrupted_repair_is_rolled_back_and_a_damaged_one_is_named(journal
 def test_stars_never_replace_a_secret(journal, files):
     path = files / "fstab"
     path.write_bytes(FSTAB)
-    with reached(N1) as world:
+    with connect(N1, PROGRAM) as connection:
+        world = Remote(connection)
         seen = world.read(str(path))
     assert b"Tr0ub4dor" not in seen
 

@@ -5,11 +5,11 @@ import shutil
 
 import pytest
 
-from hadoctor.remote.agent.wire import decode
 from hadoctor.remote.route import Route
 from hadoctor.scheduler import simulate
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.util.masking import Masks
+from hadoctor.util.wire import decode
 from tests.remote.standin import hadoctor
 from tests.scheduler.test_reasons import settled
 from tests.verdict import available

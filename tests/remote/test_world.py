@@ -22,7 +22,7 @@ from hadoctor.remote.connection import connect
 from hadoctor.remote.program import PROGRAM
 from hadoctor.remote.route import Route
 from hadoctor.remote.world import Remote
-from hadoctor.repair.rollback import UNATTENDED
+from hadoctor.repair.executor import UNATTENDED
 from hadoctor.repair.sessions import AGENT
 from tests import old_python
 from tests.lab.polling import until

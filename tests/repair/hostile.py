@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from hadoctor.facts import Facts
-from hadoctor.repair.plan import plan
+from hadoctor.repair.plan import plan_node
 from hadoctor.repair.planners.site import Site
 from hadoctor.repair.rollout.actions import forbidden
 from hadoctor.report.programs import PROGRAM
@@ -43,7 +43,7 @@ def _check(report, facts, world, targets):
 
     def printed(rename):
         findings, known = _deep(given, rename)
-        made = plan(
+        made = plan_node(
             report._replace(findings=findings), Facts(known), world, targets, lambda _: True
         )
         return [line for one in made.procedures for line in one.lines]

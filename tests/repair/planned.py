@@ -16,7 +16,7 @@ from hadoctor.inputs.snapshot import (
     Text,
 )
 from hadoctor.probe.world import World
-from hadoctor.repair.plan import Plan, plan
+from hadoctor.repair.plan import Plan, plan_node
 from hadoctor.repair.step import Argv, Repair, Run
 from hadoctor.report.plan import machine
 from hadoctor.target import Targets
@@ -56,7 +56,7 @@ def planned(
     node = NodeSnapshot("node", 0.0, given, {type(fact): fact for fact in facts})
     looked = alone(node)
     assert looked.report.broken == ()
-    plans = plan(looked.report, looked.facts, world, Targets(), lambda _: True)
+    plans = plan_node(looked.report, looked.facts, world, Targets(), lambda _: True)
     assert plans.broken == ()
     assert json.loads(json.dumps(machine(plans))) == machine(plans)
     check_plan(plans, looked.report, looked.facts, world, Targets())

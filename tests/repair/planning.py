@@ -11,7 +11,7 @@ from pathlib import Path
 from hadoctor.diagnosis.run import Diagnosis
 from hadoctor.inputs.installed import installed
 from hadoctor.probe import node
-from hadoctor.repair.plan import Plan, plan
+from hadoctor.repair.plan import Plan, plan_node
 from hadoctor.scheduler.simulate import Scheduler
 from tests.diagnosis.recorded import alone
 from tests.probe.frozen import Frozen
@@ -65,7 +65,7 @@ def diagnosed(world: Frozen) -> tuple[Diagnosis, Plan]:
     asked = node.ask(world).node
     targets = installed(asked)
     looked = alone(asked, targets=targets)
-    made = plan(looked.report, looked.facts, world, targets, lambda _: True)
+    made = plan_node(looked.report, looked.facts, world, targets, lambda _: True)
     assert made.broken == ()
     check_plan(made, looked.report, looked.facts, world, targets)
     return looked, made

@@ -15,8 +15,8 @@ import pytest
 from hadoctor.remote.program import script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.executor import UNATTENDED, recover, undo
 from hadoctor.repair.journal import Journal, State
-from hadoctor.repair.rollback import UNATTENDED, recover, undo
 from hadoctor.repair.step import Access, Repair, Run, SetAccess, WriteFile
 from tests.extent import rounds
 

@@ -12,9 +12,9 @@ from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.inputs.installed import installed
 from hadoctor.probe import node
 from hadoctor.remote.survey import Visit
-from hadoctor.repair.plan import plan
+from hadoctor.repair.health import unresolved
+from hadoctor.repair.plan import plan_node
 from hadoctor.repair.step import Disruption
-from hadoctor.repair.verification import unresolved
 from tests.diagnosis.recorded import alone
 from tests.distributions import Constructed, differences
 from tests.probe.frozen import Frozen
@@ -44,7 +44,9 @@ def look(world):
 
 def added(world, looked):
     """The procedures that the target adds. It never adds a repair that `--fix` would apply."""
-    planned = partial(plan, facts=looked.facts, world=world, targets=looked.snapshots[0][0].targets)
+    planned = partial(
+        plan_node, facts=looked.facts, world=world, targets=looked.snapshots[0][0].targets
+    )
     today, both = planned(looked.report._replace(upgrade=None)), planned(looked.report)
     assert (both.repairs, both.broken) == (today.repairs, ())
     return [one for one in both.procedures if one not in today.procedures]

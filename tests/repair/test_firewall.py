@@ -16,7 +16,7 @@ from hadoctor.facts.node.services import Service, Services
 from hadoctor.model.firewall.managers import Zone
 from hadoctor.probe.world import World
 from hadoctor.repair.plan import Plan
-from hadoctor.repair.planners.firewall_procedures import more_ports
+from hadoctor.repair.planners.firewall import more_ports
 from hadoctor.repair.step import NftRule, Run, WriteFile
 from hadoctor.thing import port
 from tests.model.firewall.recorded import text

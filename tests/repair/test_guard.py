@@ -9,7 +9,7 @@ from hadoctor.engine.run import Report
 from hadoctor.facts import Facts
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair import plan as module
-from hadoctor.repair.plan import Plan, makers, plan
+from hadoctor.repair.plan import Plan, makers, plan_node
 from hadoctor.repair.procedure import KEYS, Context, Maker, Repairs
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Access, Run, SetAccess, Step, WriteFile
@@ -53,8 +53,8 @@ def planned_by(
         changes = tuple(Change(one, before=True) for one in found)
         report = report._replace(findings=(), upgrade=Upgrade("sles16", changes, (), (), False, 0))
     if infos:
-        return plan(report, Facts({}), world({}), Targets(), lambda _: True)
-    return plan(report, Facts({}), world({}), Targets())
+        return plan_node(report, Facts({}), world({}), Targets(), lambda _: True)
+    return plan_node(report, Facts({}), world({}), Targets())
 
 
 @pytest.mark.parametrize("maker", MAKERS, ids=lambda m: m.make.__name__)

@@ -7,8 +7,8 @@ import pytest
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.facts.node.quorum import QuorumState, Voter
-from hadoctor.repair import guards
-from hadoctor.repair.membership import Membership
+from hadoctor.repair import gate
+from hadoctor.repair.prediction import Membership
 from hadoctor.repair.rollout.actions import Need, Require, Start, WhileStopped
 from hadoctor.repair.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
 from tests.probe.frozen import Frozen
@@ -43,7 +43,7 @@ def stop(
 ) -> str:
     status, access = ClusterStatus(nodes, {}), NodeAccess(lambda _: Frozen({}), {}, {})
     votes = Membership(access, status).stop(action.nodes, action.units)
-    return "; ".join((*votes, *guards.stopping(status, action, maintenance=maintenance)))
+    return "; ".join((*votes, *gate.stop_objections(status, action, maintenance=maintenance)))
 
 
 @pytest.mark.parametrize(
@@ -117,7 +117,7 @@ def test_corosync_never_stops_under_pacemaker() -> None:
 def test_a_stuck_node_may_be_pending_but_not_unclean() -> None:
     def why(state: NodeState, *excused: str) -> list[str]:
         nodes = part("2", 1, nodes=(state, NodeState("n2", online=True)))
-        return list(guards.unsettled(ClusterStatus(nodes, {}), excused))
+        return list(gate.unsettled(ClusterStatus(nodes, {}), excused))
 
     one = NodeState("n1", online=True)
     assert why(one._replace(pending=True)) == ["node 'n1' is pending"]
@@ -127,25 +127,29 @@ def test_a_stuck_node_may_be_pending_but_not_unclean() -> None:
 
 def test_the_first_pacemaker_needs_all_members() -> None:
     down = {"n1": NodeStatus(), "n2": NodeStatus(), "n3": NodeStatus()}
-    assert not any(guards.starting(ClusterStatus(down, {}), Start(("n1", "n2", "n3"), UNITS)))
-    assert "fence n3" in next(guards.starting(ClusterStatus(down, {}), Start(("n1", "n2"), UNITS)))
-    assert "fence n4" in next(
-        guards.starting(ClusterStatus(down, {"n4": "off"}), Start((*down,), UNITS))
+    assert not any(gate.start_objections(ClusterStatus(down, {}), Start(("n1", "n2", "n3"), UNITS)))
+    assert "fence n3" in next(
+        gate.start_objections(ClusterStatus(down, {}), Start(("n1", "n2"), UNITS))
     )
-    assert not any(guards.starting(ClusterStatus(down | part("23", 2), {}), Start(("n1",), UNITS)))
+    assert "fence n4" in next(
+        gate.start_objections(ClusterStatus(down, {"n4": "off"}), Start((*down,), UNITS))
+    )
+    assert not any(
+        gate.start_objections(ClusterStatus(down | part("23", 2), {}), Start(("n1",), UNITS))
+    )
 
 
 def test_a_node_with_quorum_of_its_own_has_not_joined() -> None:
     split = ClusterStatus(part("1", 1, "2Node") | part("2", 1, "2Node"), {})
-    assert list(guards.apart(split, ["n1"])) == ["n1 did not join n2"]
-    assert not any(guards.apart(ClusterStatus(part("12", 2) | part("3", 2), {}), ["n1"]))
+    assert list(gate.apart(split, ["n1"])) == ["n1 did not join n2"]
+    assert not any(gate.apart(ClusterStatus(part("12", 2) | part("3", 2), {}), ["n1"]))
 
 
 def test_requirements() -> None:
     view = ClusterStatus(part("12", 2) | part("3", 2) | {"n4": NodeStatus()}, {})
 
     def holds(need: Need, *nodes: str) -> bool:
-        return not any(guards.required(view, Require(need, nodes)))
+        return not any(gate.unmet_requirement(view, Require(need, nodes)))
 
     assert [holds(Need.MEMBERS, "n1", one) for one in ("n2", "n3", "n4")] == [True, False, False]
     assert [holds(Need.OUTSIDE, one) for one in ("n2", "n3", "n4")] == [False, True, True]

@@ -1,8 +1,8 @@
 """The previews of repairs are the same with the scheduler of each stack."""
 
 from hadoctor.repair.cib_patch import outlook
-from hadoctor.repair.cib_status import with_standby
 from hadoctor.repair.step import Disruption
+from hadoctor.scheduler.cib_status import with_standby
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
 from tests.repair.drill.test_preview import STAY, cluster

@@ -22,20 +22,20 @@ CASES = (
     *devices.DISK,
 )
 ELSEWHERE = {
-    "planners.sbd.softdog_at_boot": "test_softdog_on_the_blacklist",
-    "planners.sbd.watchdog": "test_a_watchdog_without_its_driver",
-    "procedures.authkey.broken_key": "test_a_key_that_is_cut_off",
-    "procedures.authkey.weak_key": "test_a_weak_key",
-    "procedures.conf.errors": "test_no_node_starts_with_the_file",
-    "procedures.conf.on_all_nodes": "test_improvements",
-    "procedures.firewall.narrower": "test_a_rule_for_more_than_the_cluster",
+    "planners.fencing.softdog_at_boot": "test_softdog_on_the_blacklist",
+    "planners.fencing.watchdog": "test_a_watchdog_without_its_driver",
+    "planners.corosync_conf.broken_key": "test_a_key_that_is_cut_off",
+    "planners.corosync_conf.weak_key": "test_a_weak_key",
+    "planners.corosync_conf.errors": "test_no_node_starts_with_the_file",
+    "planners.corosync_conf.on_all_nodes": "test_improvements",
+    "planners.firewall.narrower": "test_a_rule_for_more_than_the_cluster",
 }
 """Procedures that have a lab test of their own."""
 NOT_TYPED = {
-    "elsewhere._on_the_node": "it has no command: it only says to run --fix on the node",
+    "jobs._plan_there": "it has no command: it only says to run --fix on the node",
     "jobs._on_node": "it has the steps of a repair that the gate has refused",
     "wanted._procedure": "it has no lines, only a rollout",
-    "shared_files.by_hand": "a safeguard against planners that write a shared file; none does",
+    "procedure.by_hand": "a safeguard against planners that write a shared file; none does",
 }
 """One procedure of each of these functions cannot be followed in the lab."""
 

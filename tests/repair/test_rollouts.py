@@ -14,7 +14,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.sbd import read
 from hadoctor.model.reload import Needs
 from hadoctor.repair.planners.conf_change import Change
-from hadoctor.repair.planners.sbd import in_stored_cib, levelled
+from hadoctor.repair.planners.fencing import in_stored_cib, levelled
 from hadoctor.repair.planners.script import in_effect, script
 from hadoctor.repair.planners.site import Site
 from hadoctor.repair.rollout.actions import (

@@ -8,8 +8,8 @@ from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import Report, run
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import status as module
+from hadoctor.repair.health import unresolved
 from hadoctor.repair.step import Repair, Symptom
-from hadoctor.repair.verification import unresolved
 from hadoctor.source import Source
 
 OPEN = "everybody may read the key"

@@ -18,7 +18,7 @@ from queue import Queue
 from types import ModuleType
 from typing import Any
 
-from hadoctor.remote.agent.wire import HEARTBEAT, decode, encode, fits
+from hadoctor.util.wire import HEARTBEAT, decode, encode, fits
 
 PATIENCE = 10
 """Seconds without a heartbeat. If the network is cut, sshd keeps our input open for much longer."""

@@ -1,1 +1,6 @@
-"""The repairs, a file per topic; each file has the makers for some codes of rules."""
+"""Plans repairs and procedures, with a module for each topic.
+
+In a procedure, a line that begins with `$ ` is safe to paste: it first checks its requirements, and
+changes nothing if they are not met. A command without `$` is only right if a human has checked the
+condition in the line above it. `script` turns actions into both these lines and a rollout.
+"""

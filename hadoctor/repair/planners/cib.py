@@ -25,13 +25,13 @@ from hadoctor.probe.agents import FENCE, OCF
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.repair import cib_patch
 from hadoctor.repair.cib_patch import Outlook, at_rest, instructions, outlook
-from hadoctor.repair.cib_status import without_attributes
 from hadoctor.repair.planners.host import executable
-from hadoctor.repair.planners.shell import remote
+from hadoctor.repair.planners.script import remote
 from hadoctor.repair.planners.site import Site
 from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs, symptoms_of
 from hadoctor.repair.status import busy
 from hadoctor.repair.step import Disruption, Repair, Run, Step
+from hadoctor.scheduler.cib_status import without_attributes
 from hadoctor.thing import Kind, option
 
 # Temporary settings that somebody forgot: moves, standby, maintenance, stopped resources.
@@ -234,9 +234,6 @@ def _by_hand(
         cures=(one,),
     )
 
-
-# Ends a temporary standby or maintenance of a node, which is an attribute in the status section of
-# the CIB.
 
 _ENDS = {"standby": "end the standby of '{}'", "maintenance": "end the maintenance of '{}'"}
 

@@ -16,8 +16,7 @@ from hadoctor.probe.clock import UNITS
 from hadoctor.probe.clock_steps import NTP
 from hadoctor.probe.systemctl import UNIT_FOLDERS
 from hadoctor.probe.world import World
-from hadoctor.repair.planners.script import while_stopped
-from hadoctor.repair.planners.shell import on_each, remote
+from hadoctor.repair.planners.script import on_each, remote, while_stopped
 from hadoctor.repair.planners.site import Site, for_host
 from hadoctor.repair.planners.systemd import (
     UnitState,

@@ -23,15 +23,17 @@ from hadoctor.inputs.corosync import subject as conf_subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Needs
 from hadoctor.probe.world import Ran, World
-from hadoctor.repair.planners.script import in_effect, script, shown
-from hadoctor.repair.planners.shell import (
+from hadoctor.repair.planners.script import (
     THE_FILE,
     Writer,
     all_or_nothing,
+    in_effect,
     on_all,
     on_each,
     scp_host,
+    script,
     sed,
+    shown,
 )
 from hadoctor.repair.planners.site import Site
 from hadoctor.repair.procedure import Context, Part, Script
@@ -48,8 +50,6 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.step import FILE, Argv, for_file
 from hadoctor.source import Source, Span
 from hadoctor.target import Target, Targets
-
-# Changes corosync.conf on all nodes at once, or copies it from another node.
 
 NEW = f"{CONF}.new"
 
@@ -262,8 +262,6 @@ def _better(was: frozenset[str] | None, left: frozenset[str], one: Reported) -> 
     # A line that corosync cannot read has no value that could differ.
     return not left and (was is None or one.finding.blocks is not None)
 
-
-# Asks corosync whether it accepts its file, without a line in its log.
 
 _OFF = "to_logfile: no\nto_syslog: no\n"
 QUIET = f"\nlogging {{\n{_OFF}logger_subsys {{\nsubsys: MAIN\n{_OFF}}}\n}}\n"

@@ -47,8 +47,14 @@ from hadoctor.repair.planners.conf_change import (
     spread,
 )
 from hadoctor.repair.planners.quorum import certified
-from hadoctor.repair.planners.script import in_effect, script, started_with
-from hadoctor.repair.planners.shell import fetch, on_each, scp_host
+from hadoctor.repair.planners.script import (
+    fetch,
+    in_effect,
+    on_each,
+    scp_host,
+    script,
+    started_with,
+)
 from hadoctor.repair.planners.site import Site, own_name
 from hadoctor.repair.procedure import Context, Part, Procedure, Repairs, Script, repairs
 from hadoctor.repair.rollout.actions import CONF, Copied, Install, Need, NewKey, Require, Start

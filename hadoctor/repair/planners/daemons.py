@@ -19,15 +19,16 @@ from hadoctor.repair.planners.conf_change import check_conf_quietly
 from hadoctor.repair.planners.corosync_conf import started_with_a_copy
 from hadoctor.repair.planners.host import executable
 from hadoctor.repair.planners.script import (
+    Writer,
     all_stopped,
     emptied,
     here,
     in_turn,
+    remote,
     rollout,
     script,
     unmask,
 )
-from hadoctor.repair.planners.shell import Writer, remote
 from hadoctor.repair.planners.site import Site
 from hadoctor.repair.planners.systemd import RELOAD, UnitState, forget_failure
 from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
@@ -297,10 +298,6 @@ def votes(context: Context, quorum: QuorumState, conf: CorosyncFile, site: Site)
                 ),
             ),
         )
-
-
-# Restarts the cluster services on a node if some of its daemons are missing, while the other nodes
-# continue.
 
 
 @repairs("RUN001")

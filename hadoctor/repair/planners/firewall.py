@@ -4,12 +4,13 @@ the other nodes."""
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator
+import re
+from collections.abc import Collection, Iterable, Iterator
 from fnmatch import fnmatch
 from functools import cache
 from typing import NamedTuple
 
-from hadoctor.command import sh
+from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.boot_firewall import BootFirewall
 from hadoctor.facts.node.cluster_host import Crossing
@@ -20,15 +21,26 @@ from hadoctor.model.distributions import BOOT_FILES, EDITOR
 from hadoctor.model.firewall import obstacles as blocked
 from hadoctor.model.firewall import stored, ufw_rules
 from hadoctor.model.firewall.after_boot import worse
+from hadoctor.model.firewall.iptables_rule import words
 from hadoctor.model.firewall.judge import Standing
-from hadoctor.model.firewall.lasting import passing, ports_of
-from hadoctor.model.firewall.managers import zone_of, zones
-from hadoctor.model.firewall.opening import TAG, Gate, Opening, Place, gates, obstacles, opening
-from hadoctor.model.firewall.packet import Packet
-from hadoctor.model.firewall.ruleset import Rule, RuleSet
+from hadoctor.model.firewall.lasting import SERVICE, passing, ports_of
+from hadoctor.model.firewall.managers import Keeper, keeper, table_of, zone_of, zones
+from hadoctor.model.firewall.opening import (
+    TAG,
+    Gate,
+    Opening,
+    Place,
+    gates,
+    obstacles,
+    opening,
+    plain,
+)
+from hadoctor.model.firewall.packet import Direction, Packet
+from hadoctor.model.firewall.ruleset import Rule, RuleSet, Table
+from hadoctor.model.firewall.traffic import packets
 from hadoctor.probe.world import World
-from hadoctor.repair.planners.firewall_procedures import by_hand, lines_of, obstacles_of
-from hadoctor.repair.procedure import Context, Repairs, repairs
+from hadoctor.repair.planners.script import all_or_nothing
+from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
 from hadoctor.repair.step import FILE, Argv, NftRule, Run, Step, WriteFile
 
 _CERTAIN = (Standing.SHUT, Standing.LUCK)
@@ -331,3 +343,285 @@ def _texts(text: str, world: World, depth: int) -> Iterator[str]:
                 data = world.read(f"{folder}/{name}") if fnmatch(name, wanted) else None
                 if isinstance(data, bytes):
                     yield from _texts(data.decode("latin-1"), world, depth - 1)
+
+
+# Procedures for firewall rules that hadoctor cannot or must not change.
+
+_AT_BOOT = "Make the same change in the file that is loaded at boot."
+_PORTS = re.compile(r"dports? (\{[^}]*\}|\S+)")
+
+
+def by_hand(
+    context: Context,
+    title: str,
+    place: Place,
+    rule: Rule,
+    why: str,
+    through: tuple[Gate, ...],
+    cured: Collection[blocked.Obstacle],
+) -> Procedure:
+    """`cured`: obstacles that other repairs remove."""
+    return context.procedure(
+        title,
+        why,
+        f"The blocking rule in {rule.place}: {rule.text}",
+        *_orders(place, rule, why, through),
+        "$ hadoctor diagnose",
+        cures=tuple(r for r in context.found if r.finding.data not in cured),
+    )
+
+
+def _orders(place: Place, rule: Rule, why: str, through: tuple[Gate, ...]) -> Iterator[str]:
+    peers = list(dict.fromkeys(str(gate.peer) for gate in through))
+    tool = place.keeper.tool
+    if "fail2ban" in why:
+        yield "Add the nodes to ignoreip in /etc/fail2ban/jail.local. Then:"
+        yield "$ fail2ban-client reload"
+        yield from (sh("$ fail2ban-client unban -- {}", peer) for peer in peers)
+    elif "crowdsec" in why:
+        yield from (sh("$ cscli decisions delete --ip {}", peer) for peer in peers)
+        yield "Then add the nodes to a CrowdSec allowlist."
+    elif tool == "ufw" and place.keeper.hopeless:
+        path = "/etc/ufw/before.rules" if through[0].peer.family == 4 else "/etc/ufw/before6.rules"
+        yield f"Add to {path}, before that rule:"
+        yield from (f"  -A {rule.chain} {' '.join(plain(gate))} -j ACCEPT" for gate in through)
+        yield "$ ufw reload"
+    elif tool == "ufw":
+        yield "ufw already has these rules, but they come too late. Move them to the top:"
+        yield "$ ufw status numbered"
+        for gate in through:
+            (one,) = opening(
+                place._replace(keeper=place.keeper._replace(first=True)), gate, tag=f"{TAG}:FW001"
+            )
+            yield sh("$ {}", one.undo)
+            yield sh("$ {}", one.do)
+    elif tool == "firewalld" and "panic" in why:
+        yield "$ firewall-cmd --panic-off"
+    elif tool == "firewalld":
+        yield "Find out what created this rule: zones, policies, direct rules or rp_filter."
+        yield "$ firewall-cmd --list-all-zones"
+        yield "$ firewall-cmd --list-all-policies"
+        yield "$ firewall-cmd --direct --get-all-rules"
+        yield "These packets must be accepted:"
+        yield from lines_of(through)
+    else:
+        yield "Find out which program created this rule. These packets must be accepted before it:"
+        yield from lines_of(through)
+
+
+def lines_of(through: tuple[Gate, ...]) -> Iterator[str]:
+    """The packets, for people."""
+    for gate in through:
+        way = "from" if gate.direction is Direction.IN else "to"
+        on = f" on {gate.interface}" if gate.interface else ""
+        yield f"  {gate.protocol}/{gate.ports('-')} {way} {gate.peer}{on}"
+
+
+def obstacles_of(crossing: Crossing, corosync: Corosync) -> list[blocked.Obstacle]:
+    rules, host = crossing.rules, crossing.host
+    return [] if isinstance(host, Unknown) else list(blocked.obstacles(rules, corosync, host))
+
+
+@repairs("FW001", "RUN004", "RUN005")
+def perhaps_blocked(context: Context, corosync: Corosync, crossing: Crossing) -> Repairs:
+    """Links are down, and a rule with unknown effect may be the cause."""
+    found = obstacles_of(crossing, corosync)
+    if any(one.standing in (Standing.SHUT, Standing.LUCK) for one in found):
+        return
+    for one in found:
+        if one.text:
+            own = tuple(r for r in context.found if r.finding.data == one)
+            yield context.procedure(
+                f"check whether the firewall drops {one.what}",
+                f"the effect of a rule is uncertain: {one.why}",
+                f"The rule in {one.place}: {one.text}",
+                "Do its counters grow while a link is down?",
+                "$ nft list ruleset",
+                "$ iptables-save --counters",
+                "If so, these packets must be accepted before it:",
+                *lines_of(gates(one.packets)),
+                cures=own or context.found,
+            )
+
+
+@repairs("FW002")
+def narrower(
+    context: Context,
+    corosync: Corosync,
+    crossing: Crossing,
+    units: FirewallUnits | Unknown,
+) -> Repairs:
+    host = crossing.host
+    if isinstance(host, Unknown):
+        return
+    rules = crossing.rules
+    incoming = [p for p in packets(corosync, host) if p.direction is Direction.IN]
+    ports: dict[tuple[str, int], list[str]] = {}
+    doors = list(blocked.doors(rules, corosync, host))
+    for door in doors:
+        ports.setdefault((door.rule.place, door.rule.number), []).append(door.what)
+    for door in doors:
+        opened = ports.pop((door.rule.place, door.rule.number), [])
+        table = table_of(rules, door.rule)
+        theirs = [p for p in incoming if f"{p.protocol}/{p.destination_port}" in opened]
+        if table and theirs:
+            found = keeper(table, door.rule)
+            by_service = _by_service(found, units)
+            narrow = _serve if by_service else _narrow
+            numbers = {what.split("/")[1] for what in opened}
+            more = () if by_service else more_ports(door.rule.text, numbers)
+            removable = not more or found.tool == "nft"
+            away = [*_away(found, door.rule, more, by_service)] if removable else []
+            also = [f"It also allows port {', '.join(more)}. That does not change."] if more else []
+            cures = tuple(cure for hit, (cure,) in context.each(blocked.Door) if hit.what in opened)
+            yield context.procedure(
+                f"allow {' and '.join(opened)} only from the other nodes",
+                "other hosts may rely on the rule that allows everyone",
+                f"  The rule in {door.rule.place}: {door.rule.text}",
+                *also,
+                "Run this on every node. It allows the other nodes before it removes the old rule:"
+                if away
+                else "Run this on every node. It allows the other nodes:",
+                "$ " + all_or_nothing(*narrow(table, door.rule, gates(theirs)), *away),
+                *_rest(found, more, by_service),
+                cures=cures,
+            )
+
+
+def more_ports(text: str, opened: set[str]) -> tuple[str, ...]:
+    """The other ports that a rule allows, as in its text."""
+    found = _PORTS.search(text)
+    ranges = re.findall(r"(\d+)(?:[:-](\d+))?", found[1]) if found else []
+    more = []
+    for low, high in ranges:
+        first = int(low)
+        for port in sorted(int(one) for one in opened):
+            if first <= port <= int(high or low):
+                more += [_range(first, port - 1)]
+                first = port + 1
+        more += [_range(first, int(high or low))]
+    return tuple(filter(None, more))
+
+
+def _range(low: int, high: int) -> str:
+    return "" if high < low else f"{low}" if low == high else f"{low}-{high}"
+
+
+def _narrow(table: Table, rule: Rule, through: tuple[Gate, ...]) -> Iterator[Command]:
+    place = Place(keeper(table, rule), rule.table, rule.chain)
+    place = place._replace(keeper=place.keeper._replace(hopeless="", first=False))
+    for gate in through:
+        for one in opening(place, gate, tag=f"{TAG}:FW002"):
+            yield sh("{}", one.do)
+
+
+def _by_service(found: Keeper, units: FirewallUnits | Unknown) -> bool:
+    """Whether firewalld's service for clusters allows the port, or this is unknown."""
+    if found.tool != "firewalld":
+        return False
+    known = () if isinstance(units, Unknown) else units.runtime
+    theirs = [zone for zone in known if found.scope == f"--zone={zone.name}"]
+    return not theirs or SERVICE in theirs[0].services
+
+
+def _serve(table: Table, rule: Rule, through: tuple[Gate, ...]) -> Iterator[Command]:
+    """Allows the whole service: otherwise pcsd, pacemaker_remote and DLM would be blocked, too."""
+    where = keeper(table, rule).scope
+    for peer in dict.fromkeys(gate.peer for gate in through):
+        rich = f'rule family="ipv{peer.family}" source address="{peer}" service name="{SERVICE}" accept'
+        for option in (["--permanent", where], [where]):
+            yield sh("firewall-cmd {}", [*filter(None, option), f"--add-rich-rule={rich}"])
+
+
+def _away(found: Keeper, rule: Rule, more: tuple[str, ...], by_service: bool) -> Iterator[Command]:
+    """Removes the rule, or the cluster's ports from it; nothing if a human must choose."""
+    if found.tool == "nft" and more:
+        text = _PORTS.sub(f"dport {{ {', '.join(more)} }}", rule.text, count=1)
+        yield sh("nft {}", f"replace rule {rule.place} handle {rule.number} {text}")
+    elif found.tool == "nft":
+        yield sh("nft delete rule {} handle {}", rule.place.split(" ", 2), rule.number)
+    elif found.tool == "firewalld" and by_service:
+        for option in (["--permanent", found.scope], [found.scope]):
+            yield sh("firewall-cmd {}", [*filter(None, option), f"--remove-service={SERVICE}"])
+    elif found.tool not in ("ufw", "firewalld"):
+        name = rule.table.partition(" ")[2]
+        yield sh("{} -t {} -D {}", found.tool, name, words(rule.text)[1:])
+
+
+def _rest(found: Keeper, more: tuple[str, ...], by_service: bool) -> Iterator[str]:
+    """The remaining steps."""
+    if by_service:
+        yield "Also allow other hosts that use pcsd, pacemaker_remote, DLM, booth or qnetd on this node."
+    elif found.tool == "ufw":
+        yield "Then remove the rule: ufw status numbered; ufw delete NUMBER"
+    elif found.tool == "firewalld":
+        remove = sh("firewall-cmd --permanent {} --remove-port=PORT/udp", found.scope or [])
+        yield f"Then remove the rule: {remove}; firewall-cmd --reload"
+    elif more and found.tool != "nft":
+        yield f"Then replace the rule with one that only allows port {', '.join(more)}."
+    if found.tool not in ("ufw", "firewalld"):
+        yield _AT_BOOT
+
+
+@repairs("FW008")
+def neighbours(context: Context) -> Repairs:
+    for one in context.found:
+        place = one.finding.at.source.name
+        chain = place.rpartition(" ")[2]
+        if chain.isupper():
+            order = sh("$ ip6tables -I {} -p ipv6-icmp -j ACCEPT    # or ip6tables-legacy", chain)
+        else:
+            kinds = "{ nd-neighbor-solicit, nd-neighbor-advert }"
+            order = sh("$ nft insert rule {} icmpv6 type {} accept", place.split(" ", 2), kinds)
+        yield context.procedure(
+            "allow IPv6 neighbour discovery",
+            "hadoctor can only open ports, and neighbour discovery has none",
+            f"The blocking rule in {place}: {one.finding.at.text}",
+            order,
+            _AT_BOOT,
+            "$ ip -6 neigh    # the other nodes must be REACHABLE",
+            cures=(one,),
+        )
+
+
+@repairs("FW006")
+def one_manager(context: Context, firewall: FirewallUnits) -> Repairs:
+    boots = [unit.name for unit in firewall.units if unit.boots]
+    off = {"ufw": "ufw disable", "firewalld": "systemctl disable --now firewalld"}
+    yield context.procedure(
+        "manage the firewall with only one program",
+        "hadoctor cannot know which rules you want",
+        f"Several are loaded at boot: {', '.join(boots)}. Choose one and move all rules to it:",
+        *("$ " + _SHOWN[name] for name in boots if name in _SHOWN),
+        "Then disable the other one, on one node at a time. Work at the console:",
+        *("  " + off.get(name, sh("systemctl disable -- {}", name)) for name in boots),
+        "After each node, all links must be connected: corosync-cfgtool -s",
+    )
+
+
+_SHOWN = {
+    "ufw": "ufw status verbose",
+    "firewalld": "firewall-cmd --list-all-zones",
+    "nftables": "nft list ruleset",
+    # Reversed, so that a service for both families shows IPv4.
+    **{one.unit: f"{one.tool}-save" for one in reversed(BOOT_FILES) if one.tool != "nft"},
+}
+
+
+@repairs("FW005")
+def begins_with_the_next_start(
+    context: Context, firewall: FirewallUnits, corosync: Corosync
+) -> Repairs:
+    for one in passing(firewall.runtime, firewall.permanent, ports_of(corosync)):
+        cures = tuple(r for r in context.found if r.finding.data == one)
+        if cures and not one.now:
+            where = sh("firewall-cmd --zone={}", one.zone)
+            yield context.procedure(
+                f"apply or remove firewalld's permanent {one.what}",
+                "it may have been removed from the running firewall on purpose",
+                "Either apply it now:",
+                sh("  {} {}", where, one.option("add")),
+                "or remove it permanently:",
+                sh("  {} --permanent {}", where, one.option("remove")),
+                cures=cures,
+            )

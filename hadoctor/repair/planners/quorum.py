@@ -17,13 +17,11 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import Obstacle
-from hadoctor.repair.planners.shell import on_all, on_each, remote, scp_host
+from hadoctor.repair.planners.script import on_all, on_each, remote, scp_host
 from hadoctor.repair.planners.site import Site
 from hadoctor.repair.procedure import Context, Repairs, repairs
 from hadoctor.repair.rollout.actions import CONF
 from hadoctor.thing import daemon, node
-
-# Procedure for missing nodes if no finding on this node explains the cause.
 
 _MISSING = ("RUN002", "RUN010", "RUN028", "RUN029")
 _LOCAL = ("COR", "FW", "NET", "SEC", "TOT")
@@ -208,10 +206,6 @@ def certified(corosync: Corosync, site: Site) -> Iterator[str]:
         yield sh("$ mkdir -p {}; {}", NET, on_each(site.peers, copy))
     yield "If no node has them, create them for all. This needs SSH access to the server:"
     yield sh("$ corosync-qdevice-net-certutil -Q -n {}", names)
-
-
-# A node that is missing in corosync.conf but not in Pacemaker: either remove it there, or add it
-# to the file.
 
 
 @repairs("PCM006")

@@ -248,8 +248,6 @@ def _commented(context: Context, paths: tuple[str, ...], words: list[str]) -> It
             yield WriteFile(path, data, after)
 
 
-# Stops the host from mounting the cluster's file systems at boot. Mounted file systems stay mounted.
-
 _RISK = f"{INTENTIONAL}; if not, {EVERY_NODE}"
 
 

@@ -115,26 +115,24 @@ class Site(NamedTuple):
             device = device or bool(conf.votes.device)
         joined = frozenset() if isinstance(running, Unknown) else running.joined
         missing = tuple(n.name for n in listed if n.nodeid not in joined)
-        agents = () if isinstance(cluster, Unknown) else (one.agent for one in cluster.resources)
         sbd = not isinstance(stack, Unknown) and stack.sbd is not None
+        state = ClusterState("") if isinstance(cluster, Unknown) else cluster
         return Site(
             own=own,
             peers=tuple(name for name in names if name != own),
             missing=tuple(name for name in missing if name != own) if joined else (),
             complete=bool(listed) and bool(joined) and not missing,
-            pacemaker=not isinstance(stack, Unknown)
+            pacemaker=isinstance(stack, Stack)
             and stack.pacemaker_installed
             and stack.pacemaker_used,
             device=device,
-            tied=sbd or any(agent.lower().endswith(TIED) for agent in agents),
+            tied=sbd or any(resource.agent.lower().endswith(TIED) for resource in state.resources),
             proxmox=facts.get(Proxmox) == Proxmox(present=True),
-            maintenance=not isinstance(cluster, Unknown) and cluster.maintenance,
-            unames=()
-            if isinstance(cluster, Unknown)
-            else tuple((n.name, cluster.name_of(n.nodeid) or n.name) for n in listed),
+            maintenance=state.maintenance,
+            unames=tuple((node.name, state.name_of(node.nodeid) or node.name) for node in listed),
             quorum=None if isinstance(quorum, Unknown) else quorum,
             shell=shell_of(facts.get(Identity)),
-            primaries=0 if isinstance(cluster, Unknown) else cluster.primaries,
+            primaries=state.primaries,
         )
 
 
@@ -163,9 +161,6 @@ def own_name(
     known = Names(()) if isinstance(names, Unknown) else names
     here = Here(interfaces, identity, known).node(conf)
     return here.label if isinstance(here, Node) else ""
-
-
-# Commands for the package manager of the host.
 
 
 def for_host(identity: Identity | Unknown, command: Callable[[Distribution], Command]) -> list[str]:

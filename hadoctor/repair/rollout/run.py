@@ -15,9 +15,8 @@ from typing import Any
 from hadoctor.command import sh
 from hadoctor.facts.serialize import LoadError, load
 from hadoctor.phrase import listed
-from hadoctor.repair import guards
+from hadoctor.repair import gate
 from hadoctor.repair.apply import DeferSignals, StoppedError
-from hadoctor.repair.cib_status import MAINTENANCE
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate, narrowed
 from hadoctor.repair.health import Accepted
@@ -30,22 +29,29 @@ from hadoctor.repair.rollout.actions import (
     InMaintenance,
     Install,
     OnStandby,
+    Outcome,
+    Progress,
     Reload,
     Require,
     Rollout,
+    Run,
     SetProperty,
     Start,
+    State,
     Task,
     WhileStopped,
+    agreed,
+    encode_record,
     every,
+    flattened,
     tasks_of,
 )
-from hadoctor.repair.rollout.record import Outcome, Progress, Run, State, agreed, written
 from hadoctor.repair.rollout.steps import Watch, value_of
 from hadoctor.repair.rollout.store import START, UNDO
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import SBD, Tell, refuse
 from hadoctor.repair.step import Argv
+from hadoctor.scheduler.cib_status import MAINTENANCE
 
 _SURPRISES = (RefusedError, StoppedError)
 
@@ -79,7 +85,7 @@ def carry_out(
     try:
         refuse(_unfinished(sessions))
         quorate = any(node.quorate for node in watch.poll().nodes.values())
-        actions = (task.action for task in every(tasks_of(rollout)))
+        actions = flattened(rollout.actions)
         names = (action.name for action in actions if isinstance(action, SetProperty))
         properties = {name: value_of(watch, name) for name in names}
     except RefusedError as error:
@@ -235,7 +241,7 @@ class Walk:
         """Unless it is `needed`, a full disk or a lost node must not prevent the way back."""
         run = self.run = self.run._replace(serial=self.run.serial + 1, **changes)
         try:
-            self.sessions.ask_all(run.rollout.nodes, "save", run.identity, written(run))
+            self.sessions.ask_all(run.rollout.nodes, "save", run.identity, encode_record(run))
         except RefusedError:
             if needed or not (self.back or self.watch.lenient):
                 raise
@@ -321,16 +327,16 @@ class Walk:
         action, watch = task.action, self.watch
         status = watch.poll()
         if isinstance(action, (Require, Expect)):
-            refuse(guards.unmet([action], (), watch.access, status))
+            refuse(gate.unmet_conditions([action], (), watch.access, status))
         elif isinstance(action, Reload):
-            actions = (other.action for other in every(tasks_of(self.run.rollout)))
+            actions = flattened(self.run.rollout.actions)
             changed = frozenset(n for a in actions if isinstance(a, Install) for n in a.nodes)
             nodes = steps.to_reload(watch, action.node, changed)
             self._admit(task)
             self._begin(task, "reloading corosync")
             steps.reload(watch, nodes)
         elif isinstance(action, Start):
-            refuse(guards.starting(status, action))
+            refuse(gate.start_objections(status, action))
             self._admit(task)
             self._begin(task, f"starting {listed(action.units)} on {listed(action.nodes)}")
             steps.start(watch, action)
@@ -364,9 +370,9 @@ class Walk:
         if isinstance(action, WhileStopped):
             watch.idle(action.nodes)
             self._alone = self._admit(task, patient=True).alone
-            refuse(guards.stopping(watch.latest, action))
-            refuse(guards.starting(watch.latest, action))
-            refuse(guards.watchdogs(watch.access, watch.latest, action))
+            refuse(gate.stop_objections(watch.latest, action))
+            refuse(gate.start_objections(watch.latest, action))
+            refuse(gate.watchdog_objections(watch.access, watch.latest, action))
             self._hold(task, f"stopping {listed(action.units[::-1])} on {listed(action.nodes)}")
             steps.stop(watch, action)
         elif isinstance(action, OnStandby):

@@ -11,14 +11,12 @@ from hadoctor.facts import Unknown
 from hadoctor.probe.corosync import running
 from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.tasks import key_summary
-from hadoctor.repair import cib_patch, guards
-from hadoctor.repair.cib_status import MAINTENANCE, PROPERTIES
+from hadoctor.repair import cib_patch, gate
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import ADDRESSES_MAX
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import CATCH_UP, Accepted, LossKind, node_health, node_losses
-from hadoctor.repair.membership import source
-from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.prediction import Prediction, source
 from hadoctor.repair.rollout.actions import (
     COROSYNC,
     PACEMAKER,
@@ -43,8 +41,7 @@ from hadoctor.repair.status import (
     wait,
 )
 from hadoctor.repair.step import FILE
-
-# Watches the cluster between the steps of a rollout. Anything unexpected raises RefusedError.
+from hadoctor.scheduler.cib_status import MAINTENANCE, PROPERTIES
 
 PATIENCE = 90.0
 """Seconds for a condition while the cluster does nothing."""
@@ -82,7 +79,7 @@ class Watch:
     def idle(
         self, excused: Collection[str] = (), obstacles: Obstacles = lambda _: ()
     ) -> ClusterStatus:
-        return self.until(lambda now: (*obstacles(now), *guards.unsettled(now, excused)), times=2)
+        return self.until(lambda now: (*obstacles(now), *gate.unsettled(now, excused)), times=2)
 
     def admit(self, predict: Callable[[Gate], Prediction], *, patient: bool) -> Prediction:
         """Passes the next step through the gate, by the latest status. If it would do more harm than
@@ -122,8 +119,6 @@ class Watch:
         new = sorted(failures - self._failures)
         refuse("the {} of '{}' on '{}' has failed".format(*failure) for failure in new)
 
-
-# The single steps of a rollout: files, daemons, and settings in Pacemaker. All raise RefusedError.
 
 START_LIMIT = 600.0
 """Seconds; SBD may delay a start by some minutes."""
@@ -196,7 +191,7 @@ def stop(watch: Watch, action: WhileStopped) -> None:
     watch.sessions.ask_all(action.nodes, "arm_start", action.units, members)
     for unit in reversed(action.units):
         if unit == COROSYNC:
-            refuse(guards.stopping(watch.latest, action))
+            refuse(gate.stop_objections(watch.latest, action))
             refuse(_running(action, (PACEMAKER, DLM), watch.latest))
             # Pacemaker may have taken long to stop, and a vote may be gone by now.
             refuse(Gate(watch.access, watch.nodes, watch.latest).stop_of_corosync(action.nodes))
@@ -212,13 +207,13 @@ def start(watch: Watch, action: Start | WhileStopped, *, alone: bool = False) ->
         if unit == PACEMAKER and alone:
             return
         if unit == PACEMAKER:
-            refuse(guards.starting(watch.until(partial(_apart, action)), action))
+            refuse(gate.start_objections(watch.until(partial(_apart, action)), action))
         # Fails for a unit that is not loaded.
         with suppress(RefusedError):
             sessions.execute(nodes, ("systemctl", "reset-failed", unit))
         sessions.execute(nodes, ("systemctl", "start", unit), START_LIMIT)
     if PACEMAKER in action.units:
-        watch.idle(obstacles=lambda now: _apart(action, now) or guards.offline(now, nodes))
+        watch.idle(obstacles=lambda now: _apart(action, now) or gate.offline(now, nodes))
     elif not alone:
         watch.until(partial(_apart, action))
     sessions.ask_all(nodes, "disarm", START)
@@ -231,7 +226,7 @@ def to_reload(watch: Watch, first: str, changed: frozenset[str]) -> list[str]:
     chosen: list[str] = []
     for name in (first, *sorted(changed)):
         if name in status.running(COROSYNC) and status.partition(name).isdisjoint(chosen):
-            refuse(guards.reloading(watch.access, status, name))
+            refuse(gate.reload_objections(watch.access, status, name))
             chosen.append(name)
     return chosen
 
@@ -257,7 +252,7 @@ def _apart(action: Start | WhileStopped, status: ClusterStatus) -> list[str]:
     refuse(why for name, why in status.lost.items() if name in action.nodes)
     down = (name for name in action.nodes if name not in status.running(COROSYNC))
     refuse(f"corosync is not running on {name}" for name in down)
-    return list(guards.apart(status, action.nodes))
+    return list(gate.apart(status, action.nodes))
 
 
 # Settings in Pacemaker; each function goes by the latest status of the watch.
@@ -315,7 +310,7 @@ def end_standby(watch: Watch, node: str) -> None:
         watch.sessions.execute([_pacemaker_node(watch, node)], online)
     watch.sessions.ask(node, "disarm", ONLINE)
     if not watch.lenient:
-        watch.idle(obstacles=lambda now: guards.offline(now, [node]))
+        watch.idle(obstacles=lambda now: gate.offline(now, [node]))
 
 
 def _pacemaker_node(watch: Watch, *avoid: str) -> str:

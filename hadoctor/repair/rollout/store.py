@@ -119,7 +119,7 @@ def _draft(identity: str) -> str:
 
 START, ONLINE, UNDO = "hadoctor-start-again", "hadoctor-end-standby", "hadoctor-undo-command"
 """The names of the services."""
-_LOCK = f"{BASE}/lock"
+LOCK = f"{BASE}/lock"
 _PATH = "/run/hadoctor-start-again.sh"
 # Pacemaker fences the nodes that it does not see. So it only starts once this node has had quorum and
 # enough members for some seconds, which never happens if the nodes were left with different files.
@@ -130,7 +130,7 @@ joined() {{
     state=$(timeout 5 corosync-quorumtool -s) || return 1
     [ "$(echo "$state" | sed -n 's/^Nodes: *//p')" -ge "$members" ]
 }}
-flock {_LOCK} true
+flock {LOCK} true
 sleep 2  # for the last command of hadoctor to reach systemd
 while systemctl is-active "$@" | grep -qx deactivating; do sleep 1; done
 for unit; do
@@ -140,7 +140,7 @@ for unit; do
             if joined; then seen=$((seen + 1)); else seen=0; fi
             [ $seen -ge 3 ] || {{ sleep 1; continue; }}
         fi
-        flock -n {_LOCK} systemctl start --no-block "$unit" && break
+        flock -n {LOCK} systemctl start --no-block "$unit" && break
         sleep 1
     done
 done
@@ -148,18 +148,10 @@ done
 
 
 def starting(units: list[str], members: int) -> list[str]:
-    """The command that arms the start of units."""
+    """Writes the script that starts these units again, and returns its command."""
     like = disk.Making(0o600, os.geteuid(), os.getegid())
     disk.put_file(_PATH, ".hadoctor-start-again", _SCRIPT.encode(), like)
-    return armed(START, ["/bin/sh", _PATH, str(members), *units])
-
-
-def unlocked(command: list[str]) -> list[str]:
-    return ["flock", _LOCK, *command]
-
-
-def armed(name: str, command: list[str]) -> list[str]:
-    return ["systemd-run", "--quiet", f"--unit={name}", "--property=RuntimeMaxSec=1d", *command]
+    return ["/bin/sh", _PATH, str(members), *units]
 
 
 def forget() -> None:

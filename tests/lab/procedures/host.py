@@ -90,7 +90,7 @@ CASES = (
         clear=f"umount {_STATE}",
     ),
     Case(
-        "planners.stack._by_hand",
+        "planners.daemons._by_hand",
         "start corosync on this node",
         f"{_LIMIT}; systemctl start corosync",
         ("corosync -t", "systemctl"),
@@ -99,7 +99,7 @@ CASES = (
         always=True,
     ),
     Case(
-        "failed_before._procedure",
+        "plan._procedure",
         "start corosync",
         f"{_LIMIT}; hadoctor diagnose --fix --yes --allow failover; systemctl reset-failed",
         ("systemctl",),
@@ -123,7 +123,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.kernel._one",
+        "planners.host._one",
         "let services bind an IPv4 address that is on another node (net.ipv4.ip_nonlocal_bind)",
         MENDS["service-binds-the-address"].inject
         + "; echo net.ipv4.ip_nonlocal_bind=0 > /etc/sysctl.d/lab.conf",

@@ -19,7 +19,7 @@ CASES = (
         packages=("chrony",),
     ),
     Case(
-        "procedures.firewall.by_hand",
+        "planners.firewall.by_hand",
         "allow cluster traffic",
         f"mkdir /etc/fail2ban; printf '{_JAIL}' > /etc/fail2ban/jail.local;"
         " apt-get install fail2ban python3-systemd;"
@@ -30,7 +30,7 @@ CASES = (
         packages=("fail2ban", "python3-systemd"),
     ),
     Case(
-        "procedures.firewall.by_hand",
+        "planners.firewall.by_hand",
         "allow cluster traffic",
         "mkdir /etc/crowdsec; echo '# offline' > /etc/crowdsec/online_api_credentials.yaml;"
         " apt-get install crowdsec; apt-get install crowdsec-firewall-bouncer;"
@@ -39,7 +39,7 @@ CASES = (
         packages=("crowdsec", "crowdsec-firewall-bouncer"),
     ),
     Case(
-        "procedures.network.leased_addresses",
+        "planners.network.leased_addresses",
         "make 10.10.1.1 on eth1 a fixed address",
         "apt-get install network-manager dnsmasq-base;"
         f" scp /usr/sbin/dnsmasq n2:/run; ssh n2 /run/dnsmasq {_DHCP}; nmcli device set eth1 managed yes;"
@@ -49,7 +49,7 @@ CASES = (
         packages=("network-manager", "dnsmasq-base"),
     ),
     Case(
-        "procedures.quorum.missing_nodes",
+        "planners.quorum.missing_nodes",
         "find out why n2 is missing",
         "apt-get install tcpdump; ssh root@n2 systemctl stop corosync",
         told={"status corosync": "ssh root@n2 systemctl start corosync"},

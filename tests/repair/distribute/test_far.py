@@ -6,8 +6,8 @@ from hadoctor.facts.serialize import dump
 from hadoctor.repair.agent import Node
 from hadoctor.repair.apply import Content, Order, Origin
 from hadoctor.repair.disk import digest
+from hadoctor.repair.executor import undo
 from hadoctor.repair.journal import Journal, State
-from hadoctor.repair.rollback import undo
 
 OLD, NEW = b"old\n", b"new\n"
 

@@ -10,7 +10,7 @@ import pytest
 
 from hadoctor.model.address import Literal, parse
 from hadoctor.probe.echo import SMALL, echo_request, reply_number
-from hadoctor.repair.ping import EVERY, Poller, silence
+from hadoctor.probe.outage import EVERY, Poller, silence
 
 
 def asked(start: float, end: float) -> list[float]:

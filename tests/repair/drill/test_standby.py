@@ -12,8 +12,8 @@ from hadoctor.probe import command
 from hadoctor.remote.program import script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.cib_patch import standby_repair
+from hadoctor.repair.executor import UNATTENDED, undo
 from hadoctor.repair.journal import Journal, State
-from hadoctor.repair.rollback import UNATTENDED, undo
 
 TIMER = script(UNATTENDED)
 PROGRAM = """#!/bin/sh

@@ -16,17 +16,22 @@ from hadoctor.repair.rollout.actions import (
     Need,
     NewKey,
     OnStandby,
+    Progress,
     Reload,
     Require,
     Rollout,
+    Run,
     SetProperty,
     Start,
+    State,
     WhileStopped,
+    agreed,
+    encode_record,
     every,
+    read_record,
     tasks_of,
     undoing,
 )
-from hadoctor.repair.rollout.record import Progress, Run, State, agreed, read, written
 from hadoctor.repair.step import Disruption
 
 ID = "20260101T000000Z-all-00ff"
@@ -51,7 +56,7 @@ def test_each_action_is_read_as_what_it_was() -> None:
         TIMEOUT,
         Execute(NODES, ("corosync-quorumtool", "-e", "2")),
     )
-    assert repr(read(ID, written(run))) == repr(run)
+    assert repr(read_record(ID, encode_record(run))) == repr(run)
 
 
 @pytest.mark.parametrize(
@@ -74,10 +79,10 @@ def test_each_action_is_read_as_what_it_was() -> None:
 )
 def test_what_is_not_on_the_lists(action: Action) -> None:
     with pytest.raises(ValueError, match=r"hadoctor does not|secret|not a node"):
-        read(ID, written(run_of(action)))
+        read_record(ID, encode_record(run_of(action)))
 
 
-@pytest.mark.parametrize("data", [b"", b"[]", b"{}", b"[" * 9999, written(run_of())[:-9]])
+@pytest.mark.parametrize("data", [b"", b"[]", b"{}", b"[" * 9999, encode_record(run_of())[:-9]])
 def test_a_damaged_record(data: bytes) -> None:
     (run,) = agreed({"n1": {ID: data}})
     assert (run.open, run.rollout.actions) == (False, ())
@@ -86,19 +91,19 @@ def test_a_damaged_record(data: bytes) -> None:
 
 def test_a_newer_record() -> None:
     with pytest.raises(ValueError, match="upgrade hadoctor"):
-        read(ID, written(run_of()).replace(b"rollout-1", b"rollout-2"))
+        read_record(ID, encode_record(run_of()).replace(b"rollout-1", b"rollout-2"))
 
 
 def test_the_latest_copy_counts() -> None:
     old = run_of(CONF)
     new = old._replace(serial=2, forward=Progress((0,)))
-    assert list(agreed({"n1": {ID: written(old)}, "n2": {ID: written(new)}})) == [new]
+    assert list(agreed({"n1": {ID: encode_record(old)}, "n2": {ID: encode_record(new)}})) == [new]
 
 
-@pytest.mark.parametrize("other", [{}, {ID: written(run_of(CONF))}])
+@pytest.mark.parametrize("other", [{}, {ID: encode_record(run_of(CONF))}])
 def test_one_node_cannot_order_anything(other: dict[str, bytes]) -> None:
     forged = run_of(KEY)._replace(serial=9, forward=Progress((0,)))
-    (run,) = agreed({"n1": {ID: written(forged)}, "n2": other})
+    (run,) = agreed({"n1": {ID: encode_record(forged)}, "n2": other})
     assert (run.state, run.doubt) == (State.STUCK, "n2 does not have the same record")
 
 
@@ -106,12 +111,12 @@ def test_one_node_cannot_order_anything(other: dict[str, bytes]) -> None:
 def test_one_node_cannot_open_a_finished_run(claimed: State) -> None:
     done = run_of(KEY)._replace(state=State.DONE)
     forged = done._replace(state=claimed, serial=9)
-    (run,) = agreed({"n1": {ID: written(forged)}, "n2": {ID: written(done)}})
+    (run,) = agreed({"n1": {ID: encode_record(forged)}, "n2": {ID: encode_record(done)}})
     assert run.state is State.DONE
 
 
 def test_a_run_that_ended_before_all_nodes_had_its_record() -> None:
-    (run,) = agreed({"n1": {ID: written(run_of(KEY))}, "n2": {}})
+    (run,) = agreed({"n1": {ID: encode_record(run_of(KEY))}, "n2": {}})
     assert run.state is State.UNDONE
 
 
