@@ -123,7 +123,7 @@ CASES = (
         plan=PACEMAKER,
     ),
     Case(
-        "planners.host._one",
+        "planners.host._switch_on",
         "let services bind an IPv4 address that is on another node (net.ipv4.ip_nonlocal_bind)",
         MENDS["service-binds-the-address"].inject
         + "; echo net.ipv4.ip_nonlocal_bind=0 > /etc/sysctl.d/lab.conf",
