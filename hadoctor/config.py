@@ -14,7 +14,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.engine.registry import split_codes
 from hadoctor.engine.settings import Settings
@@ -22,7 +22,6 @@ from hadoctor.finding import Severity
 from hadoctor.phrase import did_you_mean, either
 from hadoctor.source import suggest
 from hadoctor.target import DEFAULTS, PROGRAMS, Targets
-from hadoctor.util.record import NamedTuple
 
 NAMES = ("hadoctor.toml", "pyproject.toml")
 PROFILES = ("lab", "default", "strict")

@@ -7,7 +7,7 @@ one.
 
 from __future__ import annotations
 
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 
 class ForgottenNode(NamedTuple):

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from enum import Enum, IntEnum
+from typing import NamedTuple
 
 from hadoctor.condition import Condition
 from hadoctor.defect import Intent
 from hadoctor.source import Span
 from hadoctor.thing import Thing
-from hadoctor.util.record import NamedTuple
 
 
 class Severity(IntEnum):

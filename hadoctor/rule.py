@@ -13,12 +13,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from enum import Enum
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.condition import Condition as Condition
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.finding import Reach as Reach
-from hadoctor.util.record import NamedTuple
 
 Findings = Iterator[Finding | Unchecked]
 Check = Callable[..., Findings]

@@ -9,8 +9,8 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import MutableSequence
 from functools import cached_property, lru_cache
+from typing import NamedTuple
 
-from hadoctor.util.record import NamedTuple
 from hadoctor.util.secret import secrets, starred
 
 LARGE = 1_000_000

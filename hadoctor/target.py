@@ -9,9 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from functools import lru_cache
-from typing import Literal
-
-from hadoctor.util.record import NamedTuple
+from typing import Literal, NamedTuple
 
 Release = tuple[int, ...]
 Origin = Literal["chosen", "node", "cib", "file", "installed", "default"]

@@ -6,8 +6,7 @@ Causes, repairs and summaries compare these values. Only `report/` uses the word
 from __future__ import annotations
 
 from enum import Enum
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 
 class Kind(Enum):

@@ -13,7 +13,7 @@ REAL = ("daemon", "differential", "lab", "shell", "stacks", "verdict")
 
 SLOW = {
     ".": """
-        architecture buffer corpus corpus_crm distributions fix hostile postpone readme secrets
+        architecture buffer corpus corpus_crm distributions fix hostile readme secrets
         sound_sbd tutorial
         """,
     "bundle": "diagnose large",

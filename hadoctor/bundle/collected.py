@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from typing import NamedTuple
 
 from hadoctor.bundle.tree import Tree
 from hadoctor.facts import Unknown
 from hadoctor.probe.declared import Recorded
-from hadoctor.util.record import NamedTuple
 
 NOT_COLLECTED = Unknown("not in the bundle")
 CONF_FILE = "etc/corosync/corosync.conf"

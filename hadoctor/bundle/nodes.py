@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.bundle.collected import NOT_COLLECTED
 from hadoctor.bundle.layouts import TOGETHER, collected
@@ -21,7 +21,6 @@ from hadoctor.inputs import saved
 from hadoctor.inputs.compression import UnpackError
 from hadoctor.inputs.language import SAVED
 from hadoctor.inputs.snapshot import NodeSnapshot
-from hadoctor.util.record import NamedTuple
 
 Key = TypeVar("Key")
 NO_BUNDLE = (

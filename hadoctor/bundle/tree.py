@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from hadoctor.probe.world import FileStat
-from hadoctor.util.record import NamedTuple
 
 LINKS_MAX = 16
 

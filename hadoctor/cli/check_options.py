@@ -3,11 +3,10 @@ a quick look that does without it. To import typer takes a quarter of a run."""
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.cli.parsed import DEFAULTS, Options
 from hadoctor.report import FORMATS
-from hadoctor.util.record import NamedTuple
 
 
 class Option(NamedTuple):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.cli.exit import Exit
-from hadoctor.util.record import NamedTuple
 
 
 class Guide(NamedTuple):

@@ -5,10 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from textwrap import wrap
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.cli.guide import GUIDES
-from hadoctor.util.record import NamedTuple
 
 UNGROUPED = "Help"
 """The heading of the options that no guide names. That should only be --help."""

@@ -7,10 +7,9 @@ import os
 import stat
 import sys
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any, TextIO
+from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.cli.overwrite import Watched

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, NoReturn
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.parsed import Options
 from hadoctor.report.history import FORMATS, Account, render
-from hadoctor.util.postpone import postponed
 
 if TYPE_CHECKING:
     from hadoctor.history.sources.hosts import Logs
@@ -58,11 +57,8 @@ def run_history(
 def _account(logs: Logs, period: Period) -> Account:
     """Ends the program if there is no log for the period."""
     from hadoctor.cli.progress import working
+    from hadoctor.history.sources.selection import OutsideError, selected
     from hadoctor.report.history.words import moment
-
-    # dataclasses needs it only for a class without a docstring.
-    with postponed("inspect"):
-        from hadoctor.history.sources.selection import OutsideError, selected
 
     if not logs.nodes:
         fail(list(logs.gaps) or "found no log line in this period", Exit.INPUT)

@@ -33,6 +33,7 @@ from hadoctor.plan.pacemaker.change import Change, Text, read_change, text_of
 from hadoctor.plan.pacemaker.predict import LIMIT, Old, predict
 from hadoctor.plan.pacemaker.script import beyond_corosync
 from hadoctor.plan.pacemaker.types import Mode, Prediction
+from hadoctor.repair.distribute import rejection
 from hadoctor.report import forecast as report
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.source import Source
@@ -126,7 +127,7 @@ class _Planner:
             snapshots = Looker(self.options, self.on, self.against).look().snapshots
             inputs = (one for member in snapshots.members for one in member.inputs)
             current = Current(self.name, _subjects(inputs), snapshots)
-        part = predict_corosync(new, current)
+        part = predict_corosync(new, current, rejection)
         for old in (one for one in current.subjects if one.language == COROSYNC):
             targets = old.targets or self.targets
             return part, findings.of_corosync(old.source, part.text, self._check, targets)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Sequence
 from functools import cache
+from typing import NamedTuple
 
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.graph import FROM_PEERS, UNSEEN, leads_to
@@ -14,7 +15,6 @@ from hadoctor.facts.peers import Paths
 from hadoctor.facts.subject import FLEET, PEERS
 from hadoctor.finding import Reported, Severity
 from hadoctor.rule import When
-from hadoctor.util.record import NamedTuple
 
 LOGGED, OBSERVED, COMPARED = range(3)
 """How much a finding knows. Of two that show the same condition, the better informed one explains

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.diagnosis.snapshots import Roster
 from hadoctor.engine.registry import rule_of
@@ -10,7 +11,6 @@ from hadoctor.facts.node.measured import OnPath
 from hadoctor.facts.peers import Paths
 from hadoctor.finding import Note, Reported
 from hadoctor.thing import Kind, Thing
-from hadoctor.util.record import NamedTuple
 
 
 class _Seen(NamedTuple):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.diagnosis.advice import advised
 from hadoctor.diagnosis.causes import by_cause
@@ -23,7 +23,6 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.peers import cib_version
 from hadoctor.facts.subject import Input, Subject
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.history.incident import History

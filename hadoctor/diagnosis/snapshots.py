@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Container, Mapping, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Facts
 from hadoctor.facts.node.copies import FailedOn
@@ -16,7 +16,6 @@ from hadoctor.inputs.snapshot import NodeSnapshot, subjects
 from hadoctor.source import Span
 from hadoctor.target import Targets
 from hadoctor.thing import Kind
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.remote.survey import Visit

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Sequence
 from functools import reduce
 from operator import or_
+from typing import NamedTuple
 
 from hadoctor import thing
 from hadoctor.condition import Condition
@@ -24,7 +25,6 @@ from hadoctor.history.evidence import ROUNDED
 from hadoctor.lead import Kind, Lead
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import listed
-from hadoctor.util.record import NamedTuple
 
 C = Condition
 MOST = 3

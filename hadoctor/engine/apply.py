@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.facts import OF_NODES, Facts, Unknown
 from hadoctor.finding import Finding, Unchecked, guided
 from hadoctor.rule import Rule
 from hadoctor.util.memory import exhausted
-from hadoctor.util.record import NamedTuple
 
 MOST = 1000
 """The maximum number of findings of one rule on one group: a hostile file could produce a million."""

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.engine.suppress import Unused
 from hadoctor.facts.subject import Input, Subject
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.source import Span
 from hadoctor.target import Target, Targets
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.facts import Missing

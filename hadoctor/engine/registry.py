@@ -16,11 +16,11 @@ from importlib import import_module
 from importlib.machinery import ModuleSpec, SourceFileLoader
 from importlib.util import module_from_spec
 from types import ModuleType
+from typing import NamedTuple
 
 from hadoctor.facts.subject import COROSYNC, SCOPES, Input
 from hadoctor.rule import Rule, group_code
 from hadoctor.util.package_data import list_folder, read_text, zipped
-from hadoctor.util.record import NamedTuple
 
 _LOADING = threading.RLock()
 """Plans for several nodes are made at once, and none may see a module that is half loaded."""

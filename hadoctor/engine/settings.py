@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from hadoctor.finding import Reported, Severity, guided
 from hadoctor.thing import Kind
-from hadoctor.util.record import NamedTuple
 
 
 class Settings(NamedTuple):

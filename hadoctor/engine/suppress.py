@@ -13,11 +13,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.source import Span, suggest
 from hadoctor.syntax.remarks import Remark
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from datetime import date

@@ -11,9 +11,7 @@ from __future__ import annotations
 
 from enum import Enum
 from functools import cache
-from typing import Any, TypeVar, cast
-
-from hadoctor.util.record import NamedTuple
+from typing import Any, NamedTuple, TypeVar, cast
 
 T = TypeVar("T")
 

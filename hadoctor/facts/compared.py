@@ -9,9 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from enum import Flag, IntEnum
-from typing import Any, TypeVar
-
-from hadoctor.util.record import NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 Record = TypeVar("Record", bound=type)
 

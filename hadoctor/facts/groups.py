@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.kinds import SbdInUse
@@ -19,7 +20,6 @@ from hadoctor.facts.subject import (
     Input,
     Subject,
 )
-from hadoctor.util.record import NamedTuple
 
 
 class Group(NamedTuple):

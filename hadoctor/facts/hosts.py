@@ -6,10 +6,10 @@ from __future__ import annotations
 
 import re
 from functools import cached_property
+from typing import NamedTuple
 
 from hadoctor.model.address import Literal, parse
 from hadoctor.source import Source, Span
-from hadoctor.util.record import NamedTuple
 
 _LINE = rb"[^\n#\0]*"
 _WORD = rb"[^ \t\v\f\r]+"

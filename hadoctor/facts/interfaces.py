@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from functools import cached_property
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.model.address import Literal, parse
@@ -13,7 +13,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.network import BITS, Network, network
 from hadoctor.model.nodes import Node
 from hadoctor.source import Source
-from hadoctor.util.record import NamedTuple
 
 _MAC = r"[0-9a-f]{2}(?::[0-9a-f]{2}){5}"
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Facts
 from hadoctor.source import Source
 from hadoctor.syntax.tree import Document
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.finding import Finding

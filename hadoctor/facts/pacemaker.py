@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.defect import Dated
 from hadoctor.finding import Blocks, Finding, Unchecked
@@ -12,7 +12,6 @@ from hadoctor.model.refusal import Refusal, Topic
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.target import Targets
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.model.pcs.cib import OldForm

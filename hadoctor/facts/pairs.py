@@ -6,11 +6,10 @@ import os
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
 from operator import eq
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.subject import COROSYNC, PACEMAKER, Subject
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.model.corosync import Corosync

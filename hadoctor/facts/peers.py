@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator
 from functools import cached_property
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
@@ -22,7 +22,6 @@ from hadoctor.model.clusters import clusters
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.nodes import Node
 from hadoctor.source import Source, Span
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.facts.pacemaker import PacemakerFile

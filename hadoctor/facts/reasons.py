@@ -6,6 +6,7 @@ Where it was not asked, only the few reasons are given that need no scores and n
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from typing import NamedTuple
 
 from hadoctor.facts import Facts
 from hadoctor.facts.node.cluster import ClusterState
@@ -14,7 +15,6 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import UNPROMOTED, Resource
-from hadoctor.util.record import NamedTuple
 
 NONE_FOUND = "no reason found"
 _WHOLE = (None, "Started")

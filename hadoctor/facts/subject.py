@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.facts import Facts
 from hadoctor.finding import Edit, Finding, Reach, Reported
 from hadoctor.source import Source
 from hadoctor.syntax.remarks import Remark
 from hadoctor.target import Targets
-from hadoctor.util.record import NamedTuple
 
 # Scopes: what a rule checks. Each folder of rules has one of them.
 COROSYNC = "corosync"

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding, Unchecked
 from hadoctor.source import Span
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.syntax.derived import Derived

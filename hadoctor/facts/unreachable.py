@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from enum import Enum
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 
 class Failure(Enum):

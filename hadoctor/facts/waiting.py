@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.model.pacemaker.needs import Need, needs
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.util.record import NamedTuple
 
 
 class Wait(NamedTuple):

@@ -9,12 +9,12 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.history.evidence import ROUNDED, Seen
 from hadoctor.history.incident import Line, Skew
 from hadoctor.history.logged import NodeLog
 from hadoctor.logs.events import Event
-from hadoctor.util.record import NamedTuple
 
 ZONE_STEP = 900
 ZONE_MAX = 26 * 3600

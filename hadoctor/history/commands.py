@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from hadoctor.history.evidence import merged
 from hadoctor.history.incident import Line, Step
 from hadoctor.history.logged import NodeLog
-from hadoctor.util.record import NamedTuple
 
 _SHELLS = ("pcs", "crm")
 _TOOLS = "cibadmin booth attrd_updater crm_resource crm_attribute crm_standby crm_ticket crm_shadow"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import defaultdict, deque
 from collections.abc import Container, Iterable, Mapping, Sequence
+from typing import NamedTuple
 
 from hadoctor.history.incident import Line, Step
 from hadoctor.history.logged import NodeLog
 from hadoctor.logs.events import Event
-from hadoctor.util.record import NamedTuple
 
 ROUNDED = 1.1
 """Seconds by which the stamps of one message differ, as some logs have no fractions."""

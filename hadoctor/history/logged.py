@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from hadoctor.logs.events import Event
-from hadoctor.util.record import NamedTuple
 
 
 class Covered(NamedTuple):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.history.evidence import ROUNDED, Seen
 from hadoctor.history.incident import Incident, Step, Trigger
@@ -15,7 +16,6 @@ from hadoctor.history.nodes.shared import Account, shared
 from hadoctor.history.nodes.splits import device_lost, seconds
 from hadoctor.history.nodes.words import duration
 from hadoctor.phrase import listed
-from hadoctor.util.record import NamedTuple
 
 _EXPLANATIONS = (
     orders.ordered,

@@ -6,10 +6,11 @@ import io
 import os
 import stat
 import tarfile
+import zipfile
 import zlib
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import IO, Any, cast
+from typing import IO, Any, NamedTuple, cast
 
 from hadoctor.inputs.compression import (
     CHUNK,
@@ -19,11 +20,6 @@ from hadoctor.inputs.compression import (
     chunks,
     decompressed,
 )
-from hadoctor.util.postpone import postponed
-from hadoctor.util.record import NamedTuple
-
-with postponed("zipfile"):
-    import zipfile
 
 PACKED_MAX = 4096 * MIB
 UNPACKED_MAX = 32768 * MIB

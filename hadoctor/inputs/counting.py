@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection
+from typing import NamedTuple
 
 from hadoctor.facts.subject import Subject
 from hadoctor.inputs.language import CIB, CONF, CRM, FACTS
-from hadoctor.util.record import NamedTuple
 
 SCRIPTS = "scripts"
 PLAYBOOKS = "playbooks"

@@ -5,12 +5,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.inputs import embedded, foreign
 from hadoctor.inputs.pcs_signs import is_pcs_output
 from hadoctor.source import Source, suggest
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.inputs.restore import Alteration

@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.inputs.pcs_signs import is_pcs_output
-from hadoctor.util.record import NamedTuple
 
 
 class Alteration(Enum):

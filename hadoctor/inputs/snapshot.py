@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.facts import Facts, Missing, Unknown, interfaces
 from hadoctor.facts.hosts import Hosts
@@ -19,7 +19,6 @@ from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse
 from hadoctor.target import Targets
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.logs.events import quotable
 from hadoctor.logs.gist import complaints_in
 from hadoctor.logs.records import Record
-from hadoctor.util.record import NamedTuple
 
 MOST = 3
 NEAR = 300.0

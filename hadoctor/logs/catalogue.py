@@ -8,10 +8,9 @@ from __future__ import annotations
 import os
 import re
 from functools import cache
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.util.package_data import list_folder, read_text
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.logs.records import Sign

@@ -8,12 +8,12 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
+from typing import NamedTuple
 
 from hadoctor.logs.catalogue import Kind, causes, kinds
 from hadoctor.logs.events import Event, quotable
 from hadoctor.logs.explanation import matching
 from hadoctor.logs.records import Record
-from hadoctor.util.record import NamedTuple
 
 SOON = 60.0
 """Seconds within which two messages belong together."""

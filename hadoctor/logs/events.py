@@ -6,11 +6,11 @@ import re
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
+from typing import NamedTuple
 
 from hadoctor.logs.catalogue import Kind, kinds, signs
 from hadoctor.logs.records import Record, showing
 from hadoctor.logs.times import wall_time
-from hadoctor.util.record import NamedTuple
 from hadoctor.util.secret import masked
 
 PERIOD = 72 * 3600

@@ -6,13 +6,13 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache, partial, reduce
 from operator import or_
+from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.logs.catalogue import Kind, causes, kinds
 from hadoctor.logs.records import LINE_MAX
 from hadoctor.phrase import listed
-from hadoctor.util.record import NamedTuple
 
 _FIELD = re.compile(r"\{(\w+)(?::(\w+))?\}")
 _OPTIONAL = re.compile(r"<<(.*?)>>")

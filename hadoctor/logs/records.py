@@ -7,10 +7,9 @@ import re
 from bisect import bisect
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import accumulate
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.logs.times import line_time, stamp
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     Sign = tuple[str, list[list[str]], str, int]

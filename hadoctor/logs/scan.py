@@ -11,11 +11,10 @@ import re
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import compress, count
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.logs.records import LINE_MAX, having, in_json, record, showing
 from hadoctor.logs.times import line_time, stamp
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.logs.records import Sign

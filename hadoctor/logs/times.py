@@ -6,8 +6,7 @@ import re
 import time
 from datetime import datetime, timezone
 from functools import lru_cache
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 _MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()
 _TRANSLATED = {"Mär": 3, "Mai": 5, "Okt": 10, "Dez": 12, "Ene": 1, "Abr": 4, "Ago": 8, "Dic": 12}

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 
 class Literal(NamedTuple):

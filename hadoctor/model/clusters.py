@@ -9,13 +9,13 @@ from __future__ import annotations
 import re
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from functools import cached_property
+from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import DEFAULT_PORT, Link
 from hadoctor.model.nodes import LINKS_MAX, Node
 from hadoctor.source import Span
-from hadoctor.util.record import NamedTuple
 
 BROADCAST = address.Literal(4, 0xFFFFFFFF)
 """The address that udp sends to with `broadcast: yes`."""

@@ -10,6 +10,7 @@ corosync cannot store becomes a fault. Source: corosync, each release tested; se
 from __future__ import annotations
 
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.model.numbers import dscp, strtol
 from hadoctor.model.option import Kind, Option
@@ -17,7 +18,6 @@ from hadoctor.model.schema import Schema, schema
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Pair, Section
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 PATH_MAX = 255
 """Corosync rejects paths of this length or more."""

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.model.cmap import Cmap
 from hadoctor.model.options.crypto import CIPHERS, KNET_CIPHERS
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 
 class Crypto(NamedTuple):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.clusters import Cluster
@@ -14,7 +15,6 @@ from hadoctor.model.nodes import Node
 from hadoctor.model.option import Kind
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Section
-from hadoctor.util.record import NamedTuple
 
 SHARED = ("totem", "nodelist", "quorum")
 """Sections that must be equal on all nodes; logging, system, uidgid and resources may differ."""

@@ -10,10 +10,9 @@ Linux 8 and 9) and of openSUSE Factory.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from hadoctor.command import Command, sh
-from hadoctor.util.record import NamedTuple
 
 T = TypeVar("T")
 

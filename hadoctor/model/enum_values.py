@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.finding import Blocks
 from hadoctor.model.cmap import Entry, FaultKind
@@ -16,7 +17,6 @@ from hadoctor.model.logging import logfiles
 from hadoctor.model.numbers import dscp, strtol
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.stray_text import bare
-from hadoctor.util.record import NamedTuple
 
 PARSED = (
     "totem.ip_version",

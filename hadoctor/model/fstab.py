@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 FSTAB = "/etc/fstab"
 _OCTAL = re.compile(r"\\([0-7]{3})")

@@ -9,12 +9,12 @@ node knows which node is local. A file alone is checked for the first node that 
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.cmap import Cmap, Entry
 from hadoctor.model.nodes import LINKS_MAX, Node
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 DEFAULT_PORT = 5405
 _PATH = re.compile(r"totem\.interface\.([^.]+)\.(.+)")

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
 from hadoctor.model.outline import also
 from hadoctor.source import Span
 from hadoctor.thing import Thing
-from hadoctor.util.record import NamedTuple
 
 
 class LineFault(NamedTuple):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.model.cmap import CmapFault, FaultKind
 from hadoctor.model.corosync import CorosyncFile
@@ -13,7 +14,6 @@ from hadoctor.model.schema import Schema
 from hadoctor.model.stray_text import illegal
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Pair, Section
-from hadoctor.util.record import NamedTuple
 
 
 class BadName(NamedTuple):

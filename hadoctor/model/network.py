@@ -7,10 +7,10 @@ tenth of a check's time.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
-from hadoctor.util.record import NamedTuple
 
 BITS = {4: 32, 6: 128}
 

@@ -4,9 +4,9 @@ options, which the loader, the suggestions, the rules and `hadoctor explain` use
 from __future__ import annotations
 
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 
 class Kind(Enum):

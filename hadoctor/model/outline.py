@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
+from typing import NamedTuple
 
 from hadoctor.finding import Note
 from hadoctor.model.schema import Schema
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Junk, Kind, Node, Pair, Section
-from hadoctor.util.record import NamedTuple
 
 RESOURCE = "resources.process."
 """In this section every name is the name of a process."""

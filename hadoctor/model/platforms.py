@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 GUEST_AGENT_SETTINGS = (
     "ip_forwarding = false in [NetworkInterfaces] and target_instance_ips = false in [IpForwarding]"

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.finding import Note
 from hadoctor.phrase import did_you_mean
 from hadoctor.source import Span
-from hadoctor.util.record import NamedTuple
 
 MOST_REFUSALS = 10_000
 """Nobody reads more, and each takes time and memory."""

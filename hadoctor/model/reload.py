@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from enum import IntEnum
 from functools import cached_property
+from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
@@ -18,7 +19,6 @@ from hadoctor.model.differences import default_of
 from hadoctor.model.nodes import Node
 from hadoctor.model.option import Option
 from hadoctor.source import Span
-from hadoctor.util.record import NamedTuple
 
 NODE = "nodelist.node"
 """The key of an edit that adds or removes a node."""

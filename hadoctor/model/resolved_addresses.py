@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.finding import Blocks
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Link
 from hadoctor.model.nodes import LINKS_MAX, Node
-from hadoctor.util.record import NamedTuple
 
 
 class Use(NamedTuple):

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.model.address import Literal, parse
-from hadoctor.util.record import NamedTuple
 
 FILES = {
     "haproxy": ("/etc/haproxy/haproxy.cfg",),

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from hadoctor.model.cmap import Cmap, Entry
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 TOKEN_COEFFICIENT = 650
 _32_BITS = 0xFFFFFFFF

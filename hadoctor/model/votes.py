@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.model.cmap import Cmap, Entry
 from hadoctor.model.nodes import Node
 from hadoctor.target import DEFAULT, Target
-from hadoctor.util.record import NamedTuple
 
 PROVIDERS = ("corosync_votequorum", "corosync_ykd")
 _UINT32 = 0xFFFFFFFF

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from hadoctor.facts.subject import Input, Subject, holds_in_excerpt, never
 from hadoctor.finding import Finding
@@ -16,7 +17,6 @@ from hadoctor.pasted.part import Found, Part, Reader
 from hadoctor.pasted.readers.configurations import CONFIGURE, SECTIONS, STATEMENTS
 from hadoctor.source import Source
 from hadoctor.target import Targets
-from hadoctor.util.record import NamedTuple
 
 _HEADS = {
     CONF: rf"(?m)^[ \t]*({SECTIONS}) ?\{{",

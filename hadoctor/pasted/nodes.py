@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.bundle.collected import CONF_FILE, NOT_COLLECTED, Collected, command_name
 from hadoctor.bundle.snapshot import snapshot, undecided
@@ -34,7 +34,6 @@ from hadoctor.probe.log import node_names
 from hadoctor.probe.texts import SBD_PATHS
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Targets
-from hadoctor.util.record import NamedTuple
 
 Key = TypeVar("Key")
 NOT_PASTED = Unknown("not in the pasted text")

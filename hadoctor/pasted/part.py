@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any
-
-from hadoctor.util.record import NamedTuple
+from typing import Any, NamedTuple
 
 
 class Part(NamedTuple):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from hadoctor.bundle import nodes
 from hadoctor.bundle.nodes import Capture
@@ -18,7 +19,6 @@ from hadoctor.pasted.nodes import Told, told
 from hadoctor.pasted.part import Found, Part
 from hadoctor.pasted.readers import readers
 from hadoctor.pasted.split import split
-from hadoctor.util.record import NamedTuple
 
 STDIN = "<stdin>"
 NOTHING = (

@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterator, Sequence
 from functools import cache, lru_cache
 from textwrap import dedent
+from typing import NamedTuple
 
 from hadoctor.pasted.lines import FENCE, GAP, PROSE, Prompt, prompt
 from hadoctor.pasted.part import Part, Reader
 from hadoctor.pasted.readers import readers
-from hadoctor.util.record import NamedTuple
 
 HEAD = 400
 """So much of a line decides what it is."""

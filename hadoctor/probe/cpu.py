@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cpu import CpuTime, Quota
 from hadoctor.probe.configuration import lines
@@ -10,7 +12,6 @@ from hadoctor.probe.sample import grown, twice
 from hadoctor.probe.stack import daemons
 from hadoctor.probe.watched import optional
 from hadoctor.probe.world import ProcessorTimes, World
-from hadoctor.util.record import NamedTuple
 
 GROUPS = "/sys/fs/cgroup"
 POLICIES = (

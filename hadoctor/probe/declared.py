@@ -11,10 +11,9 @@ import os
 import re
 from functools import cache, lru_cache
 from importlib import import_module
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.util.package_data import list_folder, read_text
-from hadoctor.util.record import NamedTuple
 
 
 class Recorded(NamedTuple):

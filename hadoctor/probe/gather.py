@@ -9,12 +9,11 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.world import World
 from hadoctor.util.memory import exhausted
-from hadoctor.util.record import NamedTuple
 
 T = TypeVar("T")
 WHOLE = 30.0

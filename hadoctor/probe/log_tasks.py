@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import time
+from typing import NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.logs.records import Record, having, in_json, in_text
 from hadoctor.probe.world import World
-from hadoctor.util.record import NamedTuple
 
 TAIL = 1024 * 1024
 """Maximum number of bytes to read from the end of a log file."""

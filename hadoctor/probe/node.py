@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure
@@ -20,7 +20,6 @@ from hadoctor.probe.texts import Texts
 from hadoctor.probe.trouble import quietly_set, troubled
 from hadoctor.probe.watched import Watched, optional
 from hadoctor.probe.world import World
-from hadoctor.util.record import NamedTuple
 
 HEAD_START = 0.2
 """At most, in seconds."""

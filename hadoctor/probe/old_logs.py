@@ -7,13 +7,12 @@ import os
 import re
 import time
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.logs.scan import JOURNAL, Scan, Scanner
 from hadoctor.logs.times import DAY
 from hadoctor.probe.system import System
-from hadoctor.util.record import NamedTuple
 
 LIMIT = 90.0
 """Seconds for one call of journalctl."""

@@ -6,10 +6,10 @@ from __future__ import annotations
 import re
 import socket
 import time
+from typing import NamedTuple
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.world import World
-from hadoctor.util.record import NamedTuple
 
 LIMIT = 2.0
 """Seconds for the whole conversation."""

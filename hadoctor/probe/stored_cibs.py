@@ -6,9 +6,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterator
-from typing import Any
-
-from hadoctor.util.record import NamedTuple
+from typing import Any, NamedTuple
 
 INPUTS = "/var/lib/pacemaker/pengine"
 INPUT = r"pe-(?:input|warn|error)-(\d{1,9})(?:\.bz2)?"

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.probe.last_change import changed_since, monotonic_origin
@@ -19,7 +20,6 @@ from hadoctor.probe.stored_cibs import stored_cibs
 from hadoctor.probe.sudo_task import refused_by_sudo
 from hadoctor.probe.touched import difference, touched
 from hadoctor.probe.world import World
-from hadoctor.util.record import NamedTuple
 
 KEY_MAX = 4096
 """The number of bytes that corosync 3 uses of a key."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts import Unknown
 from hadoctor.inputs.snapshot import ADDRESSES, CIB, CONF, DEFAULTS, HOSTS, SBD, SERVICES, Text
 from hadoctor.model.distributions import settings_files
@@ -10,7 +12,6 @@ from hadoctor.probe.pacemaker import live_cib
 from hadoctor.probe.query import ask
 from hadoctor.probe.watched import optional, unanswered
 from hadoctor.probe.world import World
-from hadoctor.util.record import NamedTuple
 
 CONF_PATH = "/etc/corosync/corosync.conf"
 SERVICES_PATH = "/etc/corosync/service.d"

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.probe.world import FileStat, World
-from hadoctor.util.record import NamedTuple
 from hadoctor.util.secret import masked
 
 ENTRIES_MAX = 20_000

@@ -8,13 +8,12 @@ mislead a root shell.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from typing import Any, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol, TypeVar
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.arp import ArpAnswer
 from hadoctor.facts.node.pings import Ping
 from hadoctor.facts.node.traffic import Capture
-from hadoctor.util.record import NamedTuple
 
 T = TypeVar("T")
 Item = TypeVar("Item")

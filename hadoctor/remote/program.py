@@ -12,9 +12,7 @@ LOADER = "hadoctor.remote.agent.loader"
 SERVER = "hadoctor.remote.agent.server"
 PROGRAM = "hadoctor.remote.agent.questions"
 """The agent for the probes."""
-_IMPORT = re.compile(
-    r"^from (hadoctor\.(?!util\.record\b)[\w.]+) import (\([^)]*|.*)", re.MULTILINE
-)
+_IMPORT = re.compile(r"^from (hadoctor\.[\w.]+) import (\([^)]*|.*)", re.MULTILINE)
 
 
 @cache

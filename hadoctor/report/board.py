@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.defect import KeptFromRunning
 from hadoctor.diagnosis.ranking import layer, layer_of, pressing, section
@@ -21,7 +21,6 @@ from hadoctor.report.summary import skipped
 from hadoctor.report.text import plural, printable, shortened
 from hadoctor.report.unseen import reason, sentences
 from hadoctor.rule import LAYERS, When
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.engine.outcome import Cause, Report

@@ -8,6 +8,7 @@ for an older one.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.defect import Obsolete
 from hadoctor.engine.registry import rule_of
@@ -15,7 +16,6 @@ from hadoctor.finding import Applicability, Finding, Fix, Note, Reported, guided
 from hadoctor.source import Span
 from hadoctor.target import release
 from hadoctor.thing import Kind, Thing
-from hadoctor.util.record import NamedTuple
 
 _ANYTHING = Thing(Kind.OPTION, "")
 """Used as the thing of a finding that names none."""

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.report.text import printable, width
 from hadoctor.source import Source, Span, shown
-from hadoctor.util.record import NamedTuple
 from hadoctor.util.secret import masked
 
 TAB = "    "

@@ -6,7 +6,7 @@ The first findings are shown in full, the others get a line each, so that the re
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Iterator, Sequence
-from typing import TYPE_CHECKING, TextIO
+from typing import TYPE_CHECKING, NamedTuple, TextIO
 
 from hadoctor.engine.registry import files
 from hadoctor.facts.subject import COROSYNC
@@ -19,7 +19,6 @@ from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.summary import fixable_files, skipped, summary
 from hadoctor.report.terminal import columns_of, write
 from hadoctor.report.text import printable
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.engine.run import Report

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, TextIO
+from typing import TYPE_CHECKING, NamedTuple, TextIO
 from xml.sax.saxutils import escape, quoteattr
 
 from hadoctor.report.gaps import NOT_CHECKED, gaps
 from hadoctor.report.text import printable
 from hadoctor.report.uncounted import marked
 from hadoctor.report.unseen import sentences
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

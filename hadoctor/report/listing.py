@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.finding import Severity
 from hadoctor.report.entry import also, line_numbers, places
 from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.text import plural, printable, shortened
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.finding import Finding

@@ -6,13 +6,13 @@ from __future__ import annotations
 import os
 from collections import Counter
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from hadoctor.defect import Dated
 from hadoctor.finding import Reported, Severity
 from hadoctor.phrase import listed
 from hadoctor.report.text import plural, printable
 from hadoctor.target import Targets
-from hadoctor.util.record import NamedTuple
 
 _NAMED = 3
 

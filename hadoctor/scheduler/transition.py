@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.probe.pacemaker import read_cluster
 from hadoctor.probe.reply import reply
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 
 class Action(NamedTuple):

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from hadoctor.source import Source, Span
 from hadoctor.syntax.crm_lines import Logical, logical
 from hadoctor.syntax.crm_words import Word, plain_words, words, xml_words
 from hadoctor.syntax.element import Comment
 from hadoctor.syntax.grammar import parser
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from lark import Token

@@ -5,9 +5,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.syntax.crm_lines import Logical
-from hadoctor.util.record import NamedTuple
 
 
 class Word(NamedTuple):

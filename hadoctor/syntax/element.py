@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from sys import intern
+from typing import NamedTuple
 
 from hadoctor.source import Source, Span, TooLargeError
-from hadoctor.util.record import NamedTuple
 
 NOWHERE = -1
 """The offset of anything that is not in the text, but was added by the shell or the reader."""

@@ -14,7 +14,6 @@ from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from hadoctor.util.package_data import read_text
-from hadoctor.util.postpone import postponed
 
 if TYPE_CHECKING:
     from lark import Lark, Token, Tree
@@ -34,12 +33,7 @@ def grammar(language: str) -> str:
 
 @cache
 def parser(language: str) -> Lark:
-    # Lark needs these only for its cache, for grammars that import others, and for other parsers than LALR.
-    others = (f"lark.parsers.{name}" for name in ("earley:Parser", "xearley", "cyk"))
-    # Its imports of `logging` and `dataclasses` bring these along.
-    indirect = ("ast", "linecache", "tokenize", "traceback")
-    with postponed("getpass", "hashlib", "pickle", "pkgutil", "tempfile", *others, *indirect):
-        from lark import Lark
+    from lark import Lark
 
     return Lark(grammar(language), parser="lalr", lexer="basic")
 

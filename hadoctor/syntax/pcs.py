@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from typing import Any, cast
+from typing import Any, NamedTuple, cast
 
 from hadoctor.source import Source, Span, shown
 from hadoctor.syntax.element import NOWHERE, Value
 from hadoctor.syntax.grammar import parser
-from hadoctor.util.record import NamedTuple
 
 _QUOTING = re.compile(r"""\\\r?\n|\\([\s\S])|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)\"""")
 _IN_DOUBLE_QUOTES = re.compile(r"""\\\r?\n|\\([$`"\\])""")

@@ -6,8 +6,9 @@ return, then blanks. Blanks are spaces and tabs, and since 3.1.8 also the single
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 BLANKS = " \t"
 

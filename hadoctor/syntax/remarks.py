@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Comment, Document, Section
-from hadoctor.util.record import NamedTuple
 
 MARK = b"hadoctor:"
 

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from enum import Enum, auto
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 
 class Kind(Enum):

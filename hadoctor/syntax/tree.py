@@ -7,9 +7,9 @@ thousand nodes cheap.
 from __future__ import annotations
 
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.source import Source, Span, shown
-from hadoctor.util.record import NamedTuple
 
 
 class Pair(NamedTuple):

@@ -10,12 +10,11 @@ from __future__ import annotations
 import re
 from bisect import bisect_right
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import NO_CHILDREN, Budget, Comment, Element, Value
 from hadoctor.syntax.xml_faults import fault
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from pyexpat import XMLParserType

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import re
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 # The error codes of expat.h. `xml.parsers.expat.errors` has the same ones, but importing it takes
 # time.

@@ -10,8 +10,7 @@ own, because the first two releases reject unknown fields.
 from __future__ import annotations
 
 import re
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 
 class Format(NamedTuple):

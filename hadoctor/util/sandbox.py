@@ -16,8 +16,7 @@ import tempfile
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 SIZE_MAX = 64 * 1024 * 1024
 """Maximum size in bytes of the output, and of each file that is written."""

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.node.cluster import RESULTS, Failure
 from hadoctor.facts.node.running import number
 from hadoctor.probe.pacemaker import UNFIT
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 OK, NOT_RUNNING, PROMOTED, FAILED_PROMOTED = 0, 7, 8, 9
 _DEGRADED = {190: OK, 191: PROMOTED}

@@ -6,6 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache
+from typing import NamedTuple
 
 from hadoctor.diagnosis.compare.items import Item, of_facts
 from hadoctor.diagnosis.compare.texts import of_texts
@@ -18,7 +19,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.used_paths import mount_points, values_of
 from hadoctor.util.masking import Masks
-from hadoctor.util.record import NamedTuple
 from hadoctor.util.secret import is_secret_name, secrets
 
 _GUEST = re.compile(r"\b(?:veth|vnet|tap|fwbr|fwln|fwpr|macvtap|cali|br-)[\da-f]\w*")

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Mapping
 from enum import Enum
 from functools import cache
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import DECLARED, Compared, Field, Nature, Topic
@@ -15,7 +15,6 @@ from hadoctor.facts.node.gaps import Gaps
 from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.probe.gather import Probe
 from hadoctor.probe.node import probes
-from hadoctor.util.record import NamedTuple
 
 
 class Item(NamedTuple):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.compare.contrast import Difference
@@ -15,7 +16,6 @@ from hadoctor.facts.compared import Nature, Topic
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.used_paths import used_paths
 from hadoctor.thing import Kind
-from hadoctor.util.record import NamedTuple
 
 _PATHS = (
     Condition.CUT_OFF

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.routes import Route, Routes
 from hadoctor.facts.node.running import RunningMap, RunningNode
 from hadoctor.model.address import Literal, parse
-from hadoctor.util.record import NamedTuple
 
 
 class Absent(NamedTuple):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import MODE, VARYING, Field, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 
 @compared("agent {agent}", path=VARYING, mode=MODE, interpreter="missing interpreter")

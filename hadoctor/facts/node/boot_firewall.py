@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import Field, Nature, Topic, compared
 from hadoctor.facts.node.firewall import Firewall
-from hadoctor.util.record import NamedTuple
 
 
 @compared("firewall at boot", Topic.NONE, files="file {}", firewall=Field(nature=Nature.OWN))

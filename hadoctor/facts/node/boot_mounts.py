@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import Field, compared
 from hadoctor.model.fstab import BootMount
-from hadoctor.util.record import NamedTuple
 
 
 @compared(

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import VARYING, Topic, compared
 from hadoctor.facts.interfaces import Interface, Interfaces
-from hadoctor.util.record import NamedTuple
 
 
 @compared("port {name}")

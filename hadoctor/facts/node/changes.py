@@ -6,12 +6,12 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.defect import Intent
 from hadoctor.facts import Unknown
 from hadoctor.facts.compared import varying
 from hadoctor.thing import Kind, Thing
-from hadoctor.util.record import NamedTuple
 
 
 class Sort(Enum):

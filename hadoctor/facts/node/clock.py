@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import AT_BOOT, STATE, VARYING, compared
-from hadoctor.util.record import NamedTuple
 
 
 @compared("time service {kind}", enabled=AT_BOOT, conflicts=VARYING)

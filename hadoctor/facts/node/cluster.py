@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.facts.compared import STATE, VARYING, Field, Nature, compared
-from hadoctor.util.record import NamedTuple
 
 RESULTS = {
     0: "ok",

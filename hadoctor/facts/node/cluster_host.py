@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
@@ -15,7 +16,6 @@ from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.ruleset import RuleSet
 from hadoctor.model.firewall.traffic import Host
-from hadoctor.util.record import NamedTuple
 
 
 class Crossing(NamedTuple):

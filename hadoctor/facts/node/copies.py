@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from functools import lru_cache
+from typing import NamedTuple
 
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, ResourceState
 from hadoctor.facts.node.cluster import plain as plain
-from hadoctor.util.record import NamedTuple
 
 INFINITY = 1_000_000
 

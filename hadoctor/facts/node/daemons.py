@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.facts.node.stack import Stack
-from hadoctor.util.record import NamedTuple
 
 
 class Unreachable(NamedTuple):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import STATE, VARYING, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 CLIENT = "Client"
 """The state of a volume that intentionally has no disk here."""

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from typing import NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.quorum import QuorumState
@@ -25,7 +26,6 @@ from hadoctor.model.option import Option
 from hadoctor.model.reload import NODE, Needs, edits
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse as parse_conf
-from hadoctor.util.record import NamedTuple
 
 COMPARED = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
 RUNNING = "the running corosync"

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from hadoctor.facts.compared import varying
-from hadoctor.util.record import NamedTuple
 
 
 class Coverage(NamedTuple):

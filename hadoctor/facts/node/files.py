@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import MODE, STATE, VARYING, Field, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 AUTHKEY = "/etc/corosync/authkey"
 REMOTE_KEY = "/etc/pacemaker/authkey"

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import VARYING, Field, Topic, compared
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.ruleset import RuleSet, Verb, combined
-from hadoctor.util.record import NamedTuple
 
 
 def _rules(firewall: Firewall) -> tuple[str, ...] | None:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Topic, compared
 from hadoctor.model.firewall.managers import Zone
-from hadoctor.util.record import NamedTuple
 
 
 @compared("unit {name}", boots=AT_BOOT, conflicts=VARYING, flushes="deletes all rules")

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import LinkDowns, Log
 from hadoctor.facts.node.running import RunningMap, number
-from hadoctor.util.record import NamedTuple
 
 LEAST = 3
 """Fewer times may be a single network disturbance, or somebody who reconfigured an interface."""

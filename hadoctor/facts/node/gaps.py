@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from typing import NamedTuple
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.compared import varying
-from hadoctor.util.record import NamedTuple
 
 
 @varying

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import VARYING, Topic, compared
 from hadoctor.facts.node.routes import NetworkRoute
-from hadoctor.util.record import NamedTuple
 
 
 @compared("guest agent", Topic.RESOURCES, forwards="adds local routes", routes=VARYING)

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts.compared import VARYING, Field, Nature, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.model.distributions import Distribution

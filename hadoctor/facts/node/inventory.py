@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from hadoctor.facts.compared import MODE, Field, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 _PROGRAMS = Topic.DAEMONS | Topic.RESOURCES
 

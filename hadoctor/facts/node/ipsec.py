@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 
 class Policy(NamedTuple):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import Field, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 
 @compared(topic=Topic.NETWORK | Topic.RESOURCES, values=Field("sysctl {}", partial=True))

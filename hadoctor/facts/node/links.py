@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import varying
 from hadoctor.facts.node.running import RunningMap, number
-from hadoctor.util.record import NamedTuple
 
 
 class LinkState(NamedTuple):

@@ -6,12 +6,12 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
+from typing import NamedTuple
 
 from hadoctor.facts.compared import VARYING, compared, varying
 from hadoctor.logs.catalogue import kinds, known
 from hadoctor.logs.complaints import Complaint
 from hadoctor.logs.events import STARTS_AND_EXITS, Event
-from hadoctor.util.record import NamedTuple
 
 ECHO = 5.0
 """Seconds within which all daemons have noticed the same thing."""

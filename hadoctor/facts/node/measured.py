@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from typing import NamedTuple
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap, number
 from hadoctor.model import timers
 from hadoctor.model.corosync import Corosync
-from hadoctor.util.record import NamedTuple
 
 NOT_MEASURED = Unknown("needs test packets: hadoctor diagnose --probe", Missing.NOT_GIVEN)
 HEAVY = 0.2

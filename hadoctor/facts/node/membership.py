@@ -3,6 +3,8 @@ and pasted text that only have Pacemaker's record of them."""
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.absent import Absent, absent
 from hadoctor.facts.node.cluster import ClusterState
@@ -11,7 +13,6 @@ from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap, RunningMember, number
 from hadoctor.model.corosync import Corosync
-from hadoctor.util.record import NamedTuple
 
 
 class Members(NamedTuple):

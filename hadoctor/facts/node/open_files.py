@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import varying
-from hadoctor.util.record import NamedTuple
 
 
 class FilesOfDaemon(NamedTuple):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.node.arp import ArpAnswer
-from hadoctor.util.record import NamedTuple
 
 LOSSY = 0.08
 """The share of lost pings from which a path counts as lossy."""

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import VARYING, compared
-from hadoctor.util.record import NamedTuple
 
 DEFAULT = "poweroff"
 """The default of HandlePowerKey, logind.conf(5)."""

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import varying
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.model.corosync import Corosync
-from hadoctor.util.record import NamedTuple
 
 CONF = "/etc/pve/corosync.conf"
 """The file to edit, with an increased config_version. pmxcfs then replaces

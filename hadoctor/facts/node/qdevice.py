@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import STATE, Topic, compared
 from hadoctor.facts.node.quorum import Voter, Voters
-from hadoctor.util.record import NamedTuple
 
 
 @compared("quorum device", Topic.NETWORK, state=STATE)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import STATE, VARYING, Field, Nature, compared
-from hadoctor.util.record import NamedTuple
 
 
 class Voter(NamedTuple):

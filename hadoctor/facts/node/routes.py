@@ -3,8 +3,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import VARYING, Field, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 
 @compared(

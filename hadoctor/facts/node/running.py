@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from hadoctor.facts.compared import Field, Topic, compared
 from hadoctor.model.links import DEFAULT_PORT
-from hadoctor.util.record import NamedTuple
 
 # Corosync 2 stores them under the name of its ring protocol.
 _MEMBER = re.compile(r"runtime\.(?:totem\.pg\.mrp\.srp\.)?members\.(\d+)\.(\w+)")

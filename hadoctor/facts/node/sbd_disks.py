@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.compared import VARYING, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 NAME_MAX = 63
 """The maximum length of a node's name in a slot, in bytes."""

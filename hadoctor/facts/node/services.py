@@ -3,9 +3,10 @@ init scripts in /etc/rc?.d."""
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.command import sh
 from hadoctor.facts.compared import VARYING, Field, Nature, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 
 @compared("line '{line}' in {path}")

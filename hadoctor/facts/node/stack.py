@@ -3,8 +3,9 @@ knows what it has started. Processes in containers and other process namespaces 
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import STATE, VARYING, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 
 @compared("process {name}", whole=STATE, pid=VARYING, state=VARYING)

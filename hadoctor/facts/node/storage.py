@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import VARYING, Field, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 
 @compared("file system of {path}", whole=VARYING, read_only="read-only", temporary="in memory")

@@ -4,8 +4,7 @@ Also runs on remote nodes, under Python 3.6."""
 from __future__ import annotations
 
 from collections.abc import Mapping
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 CLOSED, PROHIBITED, UNREACHABLE, LOOP = "closed", "prohibited", "unreachable", "loop"
 

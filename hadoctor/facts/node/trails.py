@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from typing import NamedTuple
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.routes import Route, Routes
@@ -11,7 +12,6 @@ from hadoctor.facts.node.sockets import Sockets
 from hadoctor.facts.node.traffic import Capture, Exchange, Flow, Refusal, Traffic
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.util.record import NamedTuple
 
 ORIGIN = "packet headers"
 REPEATED = 2

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.facts.compared import VARYING, Field, Topic, compared
-from hadoctor.util.record import NamedTuple
 
 KINDS = ("service", "socket", "timer", "path")
 """Kinds of units that start a service: the service itself, or another unit with its name."""

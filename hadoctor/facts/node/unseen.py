@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from enum import Enum
-from typing import TypeGuard
+from typing import NamedTuple, TypeGuard
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
@@ -16,7 +16,6 @@ from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.stack import Stack
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.util.record import NamedTuple
 
 
 class Part(Enum):

@@ -5,11 +5,11 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.history.evidence import ROUNDED, Seen, between
 from hadoctor.history.nodes.index import NEVER, Index
 from hadoctor.history.nodes.splits import FENCING, TOGETHER, Split, returns, splits, victims
-from hadoctor.util.record import NamedTuple
 
 STOPS = ("host-stopping", "ha-shutdown", "pacemaker-stopping", "peer-stopping", "corosync-ending")
 DEATHS = ("out-of-memory", "killed", "corosync-expelled", "daemon-died", "corosync-lost")

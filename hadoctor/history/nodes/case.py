@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.history.evidence import ROUNDED, Seen
 from hadoctor.history.incident import Step, Trigger
 from hadoctor.history.nodes import suspects
@@ -9,7 +11,6 @@ from hadoctor.history.nodes.absences import STARTS, Absence
 from hadoctor.history.nodes.fencing import Fencing
 from hadoctor.history.nodes.index import NEVER, Index
 from hadoctor.history.nodes.splits import TOGETHER, Split
-from hadoctor.util.record import NamedTuple
 
 
 class Fate(NamedTuple):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.history.evidence import ROUNDED, Seen
@@ -11,7 +12,6 @@ from hadoctor.history.nodes.absences import ATTEMPTS, DECISIONS, SUCCESSES, Abse
 from hadoctor.history.nodes.index import NEVER, Index
 from hadoctor.history.nodes.splits import FENCING
 from hadoctor.history.nodes.words import duration
-from hadoctor.util.record import NamedTuple
 
 CONTROLLERS = ("pacemaker-controld", "crmd", "")
 """The clients that act for the scheduler."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.history.incident import Incident, Trigger
 from hadoctor.history.nodes.absences import STARTS
@@ -11,7 +12,6 @@ from hadoctor.history.nodes.fencing import delayed, trouble
 from hadoctor.history.nodes.splits import FENCING
 from hadoctor.history.nodes.words import named
 from hadoctor.phrase import listed
-from hadoctor.util.record import NamedTuple
 
 TOGETHER = 60.0
 """Seconds between nodes that are stopped, or go silent, together."""

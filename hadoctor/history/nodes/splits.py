@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.history.evidence import ROUNDED, Seen
 from hadoctor.history.nodes.index import NEVER, Index
-from hadoctor.util.record import NamedTuple
 
 TOGETHER = 5.0
 """Seconds within which the nodes log the same change of the membership."""

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from typing import NamedTuple
 
 from hadoctor.history.commands import Typed
 from hadoctor.history.evidence import Seen
 from hadoctor.history.incident import Step
 from hadoctor.history.nodes.index import Index
 from hadoctor.history.nodes.words import duration
-from hadoctor.util.record import NamedTuple
 
 BEFORE = 15.0
 """Seconds from a command to its effect."""

@@ -6,13 +6,13 @@ from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from enum import Enum, auto
+from typing import NamedTuple
 
 from hadoctor.history.commands import Typed, changes_cluster
 from hadoctor.history.evidence import ROUNDED, Seen, merged
 from hadoctor.history.logged import NodeLog
 from hadoctor.history.resources.plans import Action
 from hadoctor.phrase import listed
-from hadoctor.util.record import NamedTuple
 
 SLOW = 60.0
 """Seconds that may pass from a command, a join or a damped attribute to its plan."""

@@ -5,13 +5,13 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Container, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.history.incident import Outage, Trigger
 from hadoctor.history.resources.chains import Chain
 from hadoctor.history.resources.changes import SLOW
 from hadoctor.history.resources.operations import NOT_RUNNING, TIMED_OUT, Operation
 from hadoctor.history.resources.plans import Plan
-from hadoctor.util.record import NamedTuple
 
 _RUNS = ("start", "monitor", "probe", "migrate_from")
 

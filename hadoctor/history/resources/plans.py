@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from hadoctor.history.evidence import Seen, merged
 from hadoctor.history.logged import NodeLog
 from hadoctor.history.resources.operations import Operation
-from hadoctor.util.record import NamedTuple
 
 _PRIMARY = ("Master", "Promoted")
 _REPLICA = ("Slave", "Unpromoted")

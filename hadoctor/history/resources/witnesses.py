@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.history.commands import Typed
 from hadoctor.history.evidence import ROUNDED, Seen, between, merged
@@ -11,7 +12,6 @@ from hadoctor.history.incident import Step
 from hadoctor.history.logged import NodeLog
 from hadoctor.history.resources.changes import SLOW
 from hadoctor.history.resources.operations import Operation
-from hadoctor.util.record import NamedTuple
 
 _AGENT = ("agent-logged", "agent-error")
 _HOST = ("oom-kill", "unit-died", "nic-down")

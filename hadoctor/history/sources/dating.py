@@ -6,11 +6,11 @@ import re
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.logs.records import LINE_MAX, Record, record
 from hadoctor.logs.scan import FOUND, Scan
 from hadoctor.logs.times import DAY, QUARTER, Stamp, stamp, wall_time
-from hadoctor.util.record import NamedTuple
 
 Zones = Sequence[tuple[float, int]]
 """Zones in seconds east of UTC, each with a time that a clock showed in it; in order of time."""

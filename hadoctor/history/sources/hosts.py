@@ -6,13 +6,13 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
+from typing import NamedTuple
 
 from hadoctor.history.logged import Covered, NodeLog
 from hadoctor.history.sources.dating import Line, Zones, dated, in_utc, zones
 from hadoctor.logs.events import Event, events
 from hadoctor.logs.records import known_host
 from hadoctor.logs.scan import FIRST, FOUND, JOURNAL, LAST, SILENCE, SKIPPED, Scan
-from hadoctor.util.record import NamedTuple
 
 NODES_MAX = 128
 _DAEMONS = (

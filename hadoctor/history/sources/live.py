@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.history.sources.hosts import Log, Logs, by_node, node_names
@@ -14,7 +15,6 @@ from hadoctor.model.distributions import settings_files
 from hadoctor.probe.old_logs import OldLogs, old_logs
 from hadoctor.probe.texts import CONF_PATH
 from hadoctor.probe.world import World
-from hadoctor.util.record import NamedTuple
 
 
 class Answer(NamedTuple):

@@ -9,12 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from importlib import import_module
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.inputs.foreign import SOURCES
 from hadoctor.inputs.pcs_signs import is_pcs_output
 from hadoctor.source import Source, TooLargeError
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.finding import Finding

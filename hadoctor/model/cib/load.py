@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from itertools import islice
+from typing import NamedTuple
 
 from hadoctor.model.cib.schemas import NAMES, newest
 from hadoctor.model.refusal import MOST_REFUSALS, Refusal, Stage, Topic
@@ -10,7 +11,6 @@ from hadoctor.source import Source
 from hadoctor.syntax.element import Budget, Element
 from hadoctor.syntax.xml import XmlProblem, parse
 from hadoctor.target import DEFAULTS, Targets
-from hadoctor.util.record import NamedTuple
 
 ROOTS = ("cib", "configuration")
 _REQUIRED = ("crm_config", "nodes", "resources", "constraints")

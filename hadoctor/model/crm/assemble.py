@@ -8,7 +8,7 @@ options into their sets.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.model.crm import constrained, fatal, members, monitors, reread
 from hadoctor.model.crm.identify import Identified, identify, named
@@ -24,7 +24,6 @@ from hadoctor.model.refusal import Refusal
 from hadoctor.source import Source
 from hadoctor.syntax.element import Element
 from hadoctor.target import PACEMAKERS, Target
-from hadoctor.util.record import NamedTuple
 
 if TYPE_CHECKING:
     from hadoctor.model.crm.dialect import Dialect

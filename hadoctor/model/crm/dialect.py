@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from functools import lru_cache
+from typing import NamedTuple
 
 from hadoctor.target import CRMSHS, Target
-from hadoctor.util.record import NamedTuple
 
 _ROLES = ("Stopped", "Started", "Promoted", "Unpromoted", "Master", "Slave")
 _OPERATION = (

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from hadoctor.finding import Note
 from hadoctor.model.crm.copying import bare
@@ -10,7 +11,6 @@ from hadoctor.model.crm.ids import Ids, is_object_id
 from hadoctor.model.crm.kinds import DEFAULTS, FENCING_ID, KINDS, SETTINGS
 from hadoctor.model.refusal import Refusal, Stage, Topic
 from hadoctor.syntax.element import Element, Value
-from hadoctor.util.record import NamedTuple
 
 _MERGED = SETTINGS | {"node"}
 """Kinds for which a session may have several statements about the same object."""

@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from itertools import islice
+from typing import NamedTuple
 
 from hadoctor.model.cib.schemas import newest, number_of
 from hadoctor.model.crm.assemble import assemble
@@ -17,7 +18,6 @@ from hadoctor.source import Source, Span, TooLargeError
 from hadoctor.syntax.crm import Script, parse
 from hadoctor.syntax.element import Budget, Element
 from hadoctor.target import DEFAULTS, Targets
-from hadoctor.util.record import NamedTuple
 
 
 class Loaded(NamedTuple):

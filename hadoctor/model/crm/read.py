@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
+from typing import NamedTuple
 
 from hadoctor.model.crm.dialect import Dialect
 from hadoctor.model.crm.reading.acl import read_acl_group, read_role, read_target, read_user
@@ -35,7 +36,6 @@ from hadoctor.model.refusal import Refusal, Stage
 from hadoctor.source import Span
 from hadoctor.syntax.crm import Script, Statement
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 
 class _Kind(NamedTuple):

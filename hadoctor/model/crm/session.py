@@ -18,12 +18,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from copy import copy
+from typing import NamedTuple
 
 from hadoctor.model.crm.kinds import KINDS
 from hadoctor.model.refusal import Refusal, Stage
 from hadoctor.source import Source, Span, suggest
 from hadoctor.syntax.derived import origin
-from hadoctor.util.record import NamedTuple
 
 COMMANDS = frozenset(
     "assist bye cd cib cibstatus commit default-timeouts delete down edit end erase exit filter"

@@ -8,6 +8,7 @@ a rule applies, both cases are followed; if they end the same way, the uncertain
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.model.firewall.hooks import TRACKING, Stop, stops, values
 from hadoctor.model.firewall.packet import Packet, State
@@ -24,7 +25,6 @@ from hadoctor.model.firewall.ruleset import (
     Values,
     Verb,
 )
-from hadoctor.util.record import NamedTuple
 
 _DEPTH = 64
 """Nested jumps; the kernel allows 16 (NFT_JUMP_STACK_SIZE)."""

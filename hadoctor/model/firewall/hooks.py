@@ -7,11 +7,11 @@ Source: Linux, net/netfilter (nf_hooks, nf_conntrack, nft_meta, nft_ct).
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.model.firewall.packet import Cast, Direction, Packet, Ports, State
 from hadoctor.model.firewall.ruleset import Chain, Field, RuleSet, Table, Values
 from hadoctor.model.firewall.words import PROTOCOLS
-from hadoctor.util.record import NamedTuple
 
 TRACKING = -200
 """The priority at which connection tracking looks at packets."""

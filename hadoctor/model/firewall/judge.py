@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.evaluate import (
@@ -21,7 +22,6 @@ from hadoctor.model.firewall.evaluate import (
 )
 from hadoctor.model.firewall.packet import Direction, Packet, State, reverse
 from hadoctor.model.firewall.ruleset import RuleSet
-from hadoctor.util.record import NamedTuple
 
 
 class Standing(Enum):

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.managers import Zone
 from hadoctor.model.firewall.services import SERVICES
-from hadoctor.util.record import NamedTuple
 
 SERVICE = "high-availability"
 """firewalld's service for the ports of a cluster."""

@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from hadoctor.model.address import Literal
 from hadoctor.model.firewall import words
 from hadoctor.model.firewall.ruleset import Action, Rule, RuleSet, Table
-from hadoctor.util.record import NamedTuple
 
 _DISPATCH = ("INPUT_ZONES", "INPUT_POLICIES", "INPUT_dispatch")
 """The chain in which firewalld chooses the zone, in releases 1.3, 2.3 and 2.5."""

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.model.firewall.pool import Numbers
 from hadoctor.model.firewall.ruleset import Condition, Field, Test
 from hadoctor.model.firewall.words import PROTOCOLS
-from hadoctor.util.record import NamedTuple
 
 
 class Asked(NamedTuple):

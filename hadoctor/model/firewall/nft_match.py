@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.model.firewall import words
 from hadoctor.model.firewall.nft_fields import Asked, asked
 from hadoctor.model.firewall.pool import Component, Element, Pool, pool
 from hadoctor.model.firewall.ruleset import Condition, Doubt, Field, Test
-from hadoctor.util.record import NamedTuple
 
 _FAMILIES = {"ipv4": 4, "ipv6": 6, "ip": 4, "ip6": 6, "arp": 0, "vlan": 0, "8021q": 0, "8021ad": 0}
 _ADDRESSES = (Field.SADDR, Field.DADDR)

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from hadoctor.model.firewall.nft_fields import asked
 from hadoctor.model.firewall.nft_match import Sets, element, family_of, match
 from hadoctor.model.firewall.ruleset import Action, Choice, Doubt, Test, Verb
-from hadoctor.util.record import NamedTuple
 
 NEXT = Action(Verb.NEXT)
 _VERBS = {

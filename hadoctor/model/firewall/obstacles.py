@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.evaluate import Undecided
@@ -11,7 +12,6 @@ from hadoctor.model.firewall.judge import Judgement, Standing, judge, strangers
 from hadoctor.model.firewall.packet import Direction, Packet
 from hadoctor.model.firewall.ruleset import Rule, RuleSet
 from hadoctor.model.firewall.traffic import ITSELF, Host, packets
-from hadoctor.util.record import NamedTuple
 
 
 class Obstacle(NamedTuple):

@@ -8,13 +8,13 @@ everybody.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.model.address import Literal
 from hadoctor.model.firewall.evaluate import Blocked, walked
 from hadoctor.model.firewall.managers import Keeper, keeper
 from hadoctor.model.firewall.packet import Direction, Packet, State
 from hadoctor.model.firewall.ruleset import Rule, RuleSet
-from hadoctor.util.record import NamedTuple
 
 Argv = tuple[str, ...]
 TAG = "hadoctor"

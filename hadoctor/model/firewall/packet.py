@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.model.address import Literal
-from hadoctor.util.record import NamedTuple
 
 
 class Direction(Enum):

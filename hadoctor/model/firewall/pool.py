@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 Span = tuple[int, int]
 """An inclusive range of numbers."""

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import Enum, auto
+from typing import NamedTuple
 
 from hadoctor.model.firewall.pool import Element, Pool, Rows, inside
-from hadoctor.util.record import NamedTuple
 
 
 class Field(Enum):

@@ -8,6 +8,7 @@ booth 9929, dlm 21064.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.address import Literal
@@ -15,7 +16,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packet import EPHEMERAL, Direction, Packet, Ports, port
 from hadoctor.model.firewall.traffic import End, Host, end, ends, pair
 from hadoctor.model.numbers import strtol
-from hadoctor.util.record import NamedTuple
 
 
 class Service(NamedTuple):

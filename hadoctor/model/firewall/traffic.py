@@ -15,6 +15,7 @@ Sources: corosync's exec/totemknet.c, totemudpu.c, totemudp.c; 2.4 to 3.1:
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.address import Literal
@@ -23,7 +24,6 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.packet import EPHEMERAL, Cast, Direction, Packet, Ports, port
 from hadoctor.model.links import Link
 from hadoctor.model.nodes import Node
-from hadoctor.util.record import NamedTuple
 
 LOOPBACK = "lo"
 ITSELF = "itself"

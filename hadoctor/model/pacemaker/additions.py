@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from hadoctor.finding import Edit
 from hadoctor.model.pacemaker.edits import is_pcs, is_xml, is_xml_file
@@ -12,7 +13,6 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import Allowed
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 _PLAIN = re.compile(r"[\w.:/@%+-]+", re.ASCII)
 _SETS = {"rsc_defaults": "rsc-options", "op_defaults": "op-options"}

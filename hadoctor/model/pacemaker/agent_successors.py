@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from types import MappingProxyType
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 
 class Retired(NamedTuple):

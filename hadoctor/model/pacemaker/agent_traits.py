@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Literal
-
-from hadoctor.util.record import NamedTuple
+from typing import Literal, NamedTuple
 
 
 class Need(NamedTuple):

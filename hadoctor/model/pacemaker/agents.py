@@ -14,10 +14,10 @@ import re
 from collections.abc import Iterator, Mapping
 from functools import cache, reduce
 from types import MappingProxyType
+from typing import NamedTuple
 
 from hadoctor.source import suggest
 from hadoctor.util.package_data import list_folder, read_text
-from hadoctor.util.record import NamedTuple
 
 MADE_FROM = (
     "resource-agents 1:4.12.0-2, pacemaker 2.1.5-1+deb12u1, fence-agents 4.12.1-1 and others"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import cached_property
 from itertools import pairwise
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 INFINITY = values.INFINITY
 

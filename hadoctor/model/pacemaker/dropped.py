@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import NamedTuple
 
 from hadoctor.target import DISTRIBUTIONS
-from hadoctor.util.record import NamedTuple
 
 
 class Dropped(NamedTuple):

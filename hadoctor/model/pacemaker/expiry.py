@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.model.pacemaker.timing import Allowed, allowed, interval
-from hadoctor.util.record import NamedTuple
 
 LEAST = 120_000
 """Milliseconds; after a shorter time a cluster may not have recovered a resource yet."""

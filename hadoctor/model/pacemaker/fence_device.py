@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from functools import cached_property
+from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
@@ -17,7 +18,6 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.model.pacemaker.watchdog import fencing_timeout
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 SBD = ("external/sbd", "fence_sbd")
 """Agents that fence with messages on a shared disk."""

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from itertools import pairwise
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import Constraint
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.util.record import NamedTuple
 
 MAX_VISITED = 500
 """Limit for the search for a path between two resources."""

@@ -9,8 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-
-from hadoctor.util.record import NamedTuple
+from typing import NamedTuple
 
 _PART = re.compile(r"\\.|[^\\]", re.DOTALL)
 _NAME = re.compile(r"[a-zA-Z0-9_.-]+")

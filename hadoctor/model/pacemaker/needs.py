@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import pairwise
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY, Member
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
-from hadoctor.util.record import NamedTuple
 
 Relation = Literal["group", "after", "with", "apart", "near"]
 """`near`: on a node that has the same value of an attribute."""

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from hadoctor.model import nodes
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.membership import corosync_names
 from hadoctor.model.pacemaker.nodes import Node
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.util.record import NamedTuple
 
 
 class Lists(NamedTuple):

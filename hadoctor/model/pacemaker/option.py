@@ -4,11 +4,11 @@ options are in `options/`."""
 from __future__ import annotations
 
 from enum import Enum
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
 from hadoctor.phrase import either
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 
 class Place(Enum):

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import cached_property, lru_cache
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
 from hadoctor.model.pacemaker.agent_traits import Traits, traits
@@ -16,7 +17,6 @@ from hadoctor.model.pacemaker.operations import Operation
 from hadoctor.model.pacemaker.settings import NONE, Find, Setting, Settings
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 PROMOTED = ("promoted", "master")
 UNPROMOTED = ("unpromoted", "slave")

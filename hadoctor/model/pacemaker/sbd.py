@@ -7,9 +7,9 @@ quotes, of which the last one applies. Defaults are those of sbd(8).
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
 from hadoctor.source import Source, Span
-from hadoctor.util.record import NamedTuple
 
 WATCHDOG_TIMEOUT = 5_000
 """The default of SBD_WATCHDOG_TIMEOUT in milliseconds."""

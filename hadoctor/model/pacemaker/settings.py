@@ -9,11 +9,11 @@ true.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 BOOTSTRAP = "cib-bootstrap-options"
 Find = Callable[[str], Element | None]

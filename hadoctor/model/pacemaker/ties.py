@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import plain
@@ -11,7 +12,6 @@ from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
 from hadoctor.model.pacemaker.relations import pairs
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 
 def named(pacemaker: Pacemaker, *kinds: type[Colocation] | type[Order]) -> set[str]:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.ties import complete
 from hadoctor.model.pacemaker.timing import STANDARD, Allowed, seconds
 from hadoctor.phrase import quoted
-from hadoctor.util.record import NamedTuple
 
 
 class Short(NamedTuple):

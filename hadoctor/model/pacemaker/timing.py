@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
+from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
 from hadoctor.model.pacemaker.agent_info import known
@@ -13,7 +14,6 @@ from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.source import Span
 from hadoctor.target import Target
-from hadoctor.util.record import NamedTuple
 
 STANDARD = 20_000
 """The default timeout in milliseconds."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
@@ -10,7 +11,6 @@ from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import banned_from, bans
 from hadoctor.source import Span
-from hadoctor.util.record import NamedTuple
 
 
 class Unusable(NamedTuple):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
 
 from hadoctor.finding import Unchecked
 from hadoctor.model.pcs.arguments import MADE_UP
@@ -13,7 +14,6 @@ from hadoctor.source import Source, Span, TooLargeError, suggest
 from hadoctor.syntax.element import Budget, Element, Value
 from hadoctor.syntax.pcs import Pair, Word
 from hadoctor.target import Targets
-from hadoctor.util.record import NamedTuple
 
 REFERENCES = ("resource_ref", "obj_ref", "role")
 """Elements whose `id` names another element."""

@@ -6,12 +6,12 @@ The shells generate different ids for everything inside an object, so only names
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping
+from typing import NamedTuple
 
 from hadoctor.model.crm.copying import bare, deep
 from hadoctor.model.crm.kinds import NVSETS, RESOURCES, SECTIONS
 from hadoctor.model.pcs.cib import REFERENCES
 from hadoctor.syntax.element import Element, Value
-from hadoctor.util.record import NamedTuple
 
 SETS = frozenset((*NVSETS, "cluster_property_set"))
 SETTINGS = ("crm_config", "rsc_defaults", "op_defaults")

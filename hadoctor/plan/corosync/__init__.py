@@ -7,6 +7,8 @@ the result.
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from hadoctor.facts.subject import Subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Edit, edits
@@ -16,12 +18,13 @@ from hadoctor.plan.corosync.notes import notes
 from hadoctor.plan.corosync.rollout import Rollout
 from hadoctor.plan.corosync.steps import needs_of, steps
 from hadoctor.plan.forecast import Current
-from hadoctor.repair.distribute import rejection
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.derived import origin
+from hadoctor.target import Target
 
 
-def predict(new: Subject, current: Current) -> Rollout:
+def predict(new: Subject, current: Current, rejection: Callable[[bytes, Target], str]) -> Rollout:
+    """`rejection` says why a release of corosync would not accept a file."""
     state = state_of(current)
     if state is None:
         return Rollout(unknown=(f"{current.name} has no readable corosync.conf to compare with",))

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from hadoctor.facts import Facts
 from hadoctor.facts.node.drift import in_use
+from hadoctor.facts.node.proxmox import Proxmox
 from hadoctor.facts.node.quorum import QuorumState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.sockets import Sockets
@@ -14,7 +15,6 @@ from hadoctor.facts.subject import COROSYNC
 from hadoctor.model.corosync import Corosync
 from hadoctor.plan.corosync.steps import Before
 from hadoctor.plan.forecast import Current
-from hadoctor.repair.planners.site import Site
 
 
 class State(NamedTuple):
@@ -37,7 +37,7 @@ def state_of(current: Current) -> State | None:
     files = [(file, one) for one in given if isinstance(file := one.get(Corosync), Corosync)]
     if not files:
         return None
-    proxmox = any(Site.derived(one).proxmox for one in nodes)
+    proxmox = any(one.get(Proxmox) == Proxmox(present=True) for one in nodes)
     daemons = [
         (
             in_use(file, running, one.get(Sockets), one.get(QuorumState)),

@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
+from typing import NamedTuple
 
 from hadoctor import thing
 from hadoctor.facts import Missing, Unknown
@@ -20,7 +21,6 @@ from hadoctor.probe.reply import reply
 from hadoctor.probe.stored_cibs import INPUT, INPUTS, VERSIONS_MAX, stored_cibs
 from hadoctor.probe.world import FileStat, World
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 INPUTS_MAX = 200
 SHOWN = 4

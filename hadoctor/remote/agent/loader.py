@@ -15,8 +15,6 @@ def main(modules: "list[tuple[str, str]]") -> None:
     gc.set_threshold(100_000)
     vars(typing).setdefault("Protocol", object)
     vars(functools).setdefault("cache", functools.lru_cache(None))
-    # Ours is only faster, and needs Python 3.7.
-    sys.modules["hadoctor.util.record"] = typing
     old = sys.hexversion < (0x030A0000 if _READS_TYPES in dict(modules) else 0x03070000)
     if old:
         vars(types).setdefault("UnionType", typing.Union)

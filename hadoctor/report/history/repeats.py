@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 import re
+import statistics
 from collections.abc import Hashable, Sequence
 from itertools import pairwise
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.report.history.words import dated
 from hadoctor.report.text import plural
-from hadoctor.util.postpone import postponed
-from hadoctor.util.record import NamedTuple
-
-with postponed("statistics"):
-    import statistics
 
 if TYPE_CHECKING:
     from hadoctor.history.incident import History

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from itertools import pairwise
+from typing import NamedTuple
 
 from hadoctor.report.html.markup import Html, tag
-from hadoctor.util.record import NamedTuple
 
 ROW, RADIUS, MARGIN = 30, 11, 34
 """In pixels. The height of a row is also in page.css."""

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import cache
+from typing import NamedTuple
 
 from hadoctor.model.cib.schema import constraints, nvsets, resources, rules, sections
 from hadoctor.model.cib.schema.shape import Attribute, Check, Child, Either, Group, Shape
 from hadoctor.model.cib.schema.values import ID, IDREF
 from hadoctor.target import Release
-from hadoctor.util.record import NamedTuple
 
 SHAPES: tuple[Shape, ...] = (
     sections.SHAPES + nvsets.SHAPES + rules.SHAPES + resources.SHAPES + constraints.SHAPES

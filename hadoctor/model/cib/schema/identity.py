@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import islice
+from typing import NamedTuple
 
 from hadoctor.finding import Note
 from hadoctor.model.cib.schema.names import BLANK, is_ncname
 from hadoctor.model.refusal import Refusal, Stage, Topic
 from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
-from hadoctor.util.record import NamedTuple
 
 SHORTEST_GUESS = 4
 """Shorter ids all resemble each other, so they get no suggestion."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from hadoctor.model.cib.schema.shape import (
     MANY,
@@ -17,7 +18,6 @@ from hadoctor.model.cib.schema.values import ID, IDREF, SCORE, TEXT, collapsed
 from hadoctor.model.refusal import Refusal, Stage
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release, release
-from hadoctor.util.record import NamedTuple
 
 
 class Forbidden(NamedTuple):

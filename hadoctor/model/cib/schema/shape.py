@@ -8,12 +8,12 @@ one without it.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from typing import NamedTuple
 
 from hadoctor.model.cib.schema.values import TEXT, Type
 from hadoctor.model.refusal import Refusal
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release, release
-from hadoctor.util.record import NamedTuple
 
 FIRST: Release = (0,)
 NEVER: Release = (99,)

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
+from typing import NamedTuple
 
 from hadoctor.model.cib.schema.names import BLANK, fault, is_ncname
 from hadoctor.phrase import either
-from hadoctor.util.record import NamedTuple
 
 INFINITY = ("INFINITY", "+INFINITY", "-INFINITY")
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import NoReturn
+from typing import NamedTuple, NoReturn
 
 from hadoctor.model.crm.reading.cursor import Cursor, canonical
 from hadoctor.phrase import either, must_be
 from hadoctor.syntax.element import Element, Value
-from hadoctor.util.record import NamedTuple
 
 _CLOSING = {"(": ")", "[": "]"}
 _FORCED = "_rsc_set_"
