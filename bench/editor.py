@@ -9,7 +9,7 @@ from statistics import median
 
 from bench import inputs, resources
 from bench.measure import Aim, beside, environment
-from tests.lsp import neovim
+from tests.cli.lsp import neovim
 
 TYPING = """
 local changed = {}

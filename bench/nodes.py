@@ -7,17 +7,14 @@ import json
 from pathlib import Path
 
 from bench.measure import beside, cpu, in_turn
-from hadoctor.facts.node.agents import InstalledAgents
-from hadoctor.facts.node.clock import Clock, Synchronization, TimeDaemon
+from hadoctor.collect.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, Text, dump
+from hadoctor.facts.node.applications import InstalledAgents
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
+from hadoctor.facts.node.host import Clock, Memory, Synchronization, Sysctls, TimeDaemon
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.routes import NetworkRoute, NetworkRoutes
+from hadoctor.facts.node.network import NetworkRoute, NetworkRoutes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.storage import Memory
-from hadoctor.facts.node.units import UnitFiles
-from hadoctor.inputs.saved import dump
-from hadoctor.inputs.snapshot import ADDRESSES, CIB, CONF, HOSTS, NodeSnapshot, Text
+from hadoctor.facts.node.services import UnitFiles
 
 NODES = 50
 RESOURCES = 1000

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
+    from hadoctor.collect.inputs.folders import Unread
     from hadoctor.engine import Report
     from hadoctor.facts.subject import Subject
-    from hadoctor.inputs.folders import Unread
 
 __version__ = "0.2.0"
 
@@ -31,13 +31,12 @@ def check(
     corosync; the releases installed on this machine are not looked up. Raises KeyError for an
     unknown release, ValueError for invalid settings.
     """
-    from hadoctor.config import config_of
+    from hadoctor.collect.inputs.files import given, subjects
+    from hadoctor.collect.inputs.folders import Search
+    from hadoctor.engine.config import config_of
     from hadoctor.engine.registry import chosen
-    from hadoctor.engine.run import run
-    from hadoctor.engine.uncounted import with_uncounted
+    from hadoctor.engine.run import run, with_uncounted
     from hadoctor.facts.subject import counted
-    from hadoctor.inputs.counting import Search
-    from hadoctor.inputs.files import given, subjects
 
     config = config_of("settings", settings or {})
     targets = config.targets
@@ -57,7 +56,7 @@ def check(
         found.append(given(name, data, targets))
     site = []
     if config.rules:
-        from hadoctor.site.load import in_folders
+        from hadoctor.engine.site_rules import in_folders
 
         site = in_folders(config.rules)
     how = chosen(config.select, config.ignore, site), targets, config.settings(fixes=True)
@@ -78,7 +77,7 @@ def check_text(text: str | bytes, path: str | None = None) -> Report:
 
     Only built-in rules run, and no baseline applies. Raises ValueError for invalid settings.
     """
-    from hadoctor import buffer
+    from hadoctor.engine import buffer
 
     data = text.encode("utf-8", "surrogateescape") if isinstance(text, str) else text
     return buffer.check(path or "<text>", data, buffer.setup_for(path))

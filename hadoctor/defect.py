@@ -90,7 +90,7 @@ class Obsolete(NamedTuple):
 
 
 class Dated(NamedTuple):
-    """Something that was right for corosync 2 or Pacemaker 1: see `report/older.py`."""
+    """Something that was right for corosync 2 or Pacemaker 1: see `report/fold.py`."""
 
     program: str
     """`corosync` or `pacemaker`."""

@@ -11,7 +11,7 @@ from collections.abc import MutableSequence
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
-from hadoctor.util.secret import secrets, starred
+from hadoctor.util.secrets import secrets, starred
 
 LARGE = 1_000_000
 """From this size on, saving memory is worth an import."""

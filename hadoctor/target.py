@@ -156,7 +156,7 @@ DISTRIBUTIONS = {
     "pve8": Shipped("Proxmox VE 8", "corosync=3.1.7 pacemaker=2.1.5", "pve7"),
     "pve9": Shipped("Proxmox VE 9", "corosync=3.1.9 pacemaker=3.0.0", "pve8"),
 }
-"""`model/pacemaker/dropped.py` lists what each of them no longer has."""
+"""`model/pacemaker/agent_history.py` lists what each of them no longer has."""
 
 
 def nearest(program: str, exact: Release, origin: Origin) -> Target:

@@ -12,8 +12,7 @@ from string import Template
 from commands import Command
 
 from hadoctor import __version__
-from hadoctor.cli.guide import EXITS
-from hadoctor.cli.help import UNGROUPED, Page
+from hadoctor.cli.help import EXITS, UNGROUPED, Page
 
 HERE = Path(__file__).resolve().parent
 

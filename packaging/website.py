@@ -13,11 +13,12 @@ from typing import NamedTuple
 
 from markdown_it import MarkdownIt
 
-from hadoctor import __version__, explain
+from hadoctor import __version__
 from hadoctor.engine import registry
-from hadoctor.engine.page import parse
+from hadoctor.engine.registry import parse
 from hadoctor.model.options import OPTIONS as COROSYNC
 from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER
+from hadoctor.report import explain
 
 ASSETS = Path(__file__).parent / "site"
 MARKDOWN = MarkdownIt("commonmark", {"html": False}).enable("table")
@@ -91,7 +92,7 @@ def _options(rules: list[Page]) -> Iterator[Page]:
         ("Options of Pacemaker", {one.path: one.meaning for one in PACEMAKER}),
     ):
         for path, meaning in sorted(meanings.items()):
-            text, key = explain.text(path), path.rpartition(".")[2]
+            text, key = explain.explain_text(path), path.rpartition(".")[2]
             related = (
                 one.title for one in rules if f"`{key}`" in one.text or f"`{path}`" in one.text
             )

@@ -7,10 +7,10 @@ import json
 import re
 from pathlib import Path
 
+from hadoctor.collect.probe.world import LIMIT, Ran
 from hadoctor.facts import Missing, Unknown
-from hadoctor.probe.world import LIMIT, Ran
 from hadoctor.util.compat import tomllib
-from tests.probe.frozen import Frozen
+from tests.collect.probe.frozen import Frozen
 
 FIXTURES = Path(__file__).parents[1] / "fixtures"
 

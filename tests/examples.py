@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
+from hadoctor.engine import Report
+from hadoctor.engine.examples import Example, run_example, saved
 from hadoctor.engine.registry import chosen, given
-from hadoctor.engine.run import Report
-from hadoctor.examples.blocks import Example
-from hadoctor.examples.run import run_example, saved
 from hadoctor.rule import Rule
 from hadoctor.target import DEFAULTS, Targets
 

@@ -8,43 +8,47 @@ HERE = Path(__file__).parent
 MARKS = "not real and not slow"
 """How `make quick` selects its tests."""
 
-REAL = ("daemon", "differential", "lab", "shell", "stacks", "verdict")
+REAL = ("daemon", "differential", "lab", "shell", "stacks", "scheduler/verdict")
 """Folders whose tests need the real programs, root or namespaces."""
 
 SLOW = {
     ".": """
-        architecture buffer corpus corpus_crm distributions fix hostile readme secrets
-        sound_sbd tutorial
+        architecture corpus corpus_crm distributions hostile readme sound_sbd tutorial
         """,
-    "bundle": "diagnose large",
     "cli": """
         automation baseline check check_options completion counting doubts explain fix help
         ineffective no_unearned_pass older overwrite pasted_logs repositories site_rules
         stored_files text_stays_text upgrade watch
         """,
+    "collect/bundle": "diagnose large",
+    "collect/inputs": """
+        folders forms language repository saved scripts template_truth templates
+        """,
+    "collect/pasted": "cib folders text tools",
+    "collect/probe": "cluster_worlds local no_answer",
+    "collect/remote": "secrets",
     "commands": "findings source",
     "diagnosis": "agreement past",
+    "diagnosis/history": "command corpus losses lost_nodes sources",
     "docs": "commands",
-    "facts": "folders forms language released repository saved scripts template_truth templates",
+    "engine": "buffer fix",
+    "facts": "released",
     "generate": "corosync_2 read released start_from workloads",
-    "history": "command corpus losses lost_nodes sources",
     "model": "options timers votes",
     "model/crm": "session",
     "model/pacemaker": "agents options",
-    "page": "browser corpus incidents page",
-    "pasted": "cib folders text tools",
     "pcs": "config fixes parity reports usage",
-    "plan": "changes",
-    "probe": "cluster_worlds local no_answer",
-    "remote": "secrets",
     "repair": """
         apply at_boot before_upgrade cib_commands cib_elements conf failures firewall guard host
         hosts leftovers membership network procedure_cases procedures proxmox released rollouts
         sbd sed stack units
         """,
     "report": "json machine screens width wording",
+    "report/html": "browser corpus incidents page",
     "rules": "english",
     "scheduler": "reasons",
+    "scheduler/plan": "changes",
+    "util": "secrets",
     "vendors": "platforms",
 }
 """By folder, the files that start many processes or judge whole collections of input."""

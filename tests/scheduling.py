@@ -23,11 +23,14 @@ LONGEST = """
     lab/test_faults_ lab/test_silent_failures lab/test_lab.py lab/test_plan.py lab/test_packages
     lab/test_distribute lab/test_repairs lab/test_differences lab/test_cluster_causes
     lab/test_saved_nodes lab/test_boot_firewall lab/test_playbook lab/test_all_clear lab/test_sbd
-    generate/test_workloads_real packages/ test_packaging daemon/test_oracle differential/ remote/
-    pcs/test_parity pcs/test_convert pcs/test_resources_ pcs/test_constraints_ why/ page/
+    generate/test_workloads_real packages/ test_packaging daemon/test_oracle differential/
+    collect/remote/
+    pcs/test_parity pcs/test_convert pcs/test_resources_ pcs/test_constraints_
+    scheduler/why/ report/html/
     test_hostile syntax/test_corosync generate/test_against generate/test_values cli/test_pre_commit
-    shell/test_oracle pcs/test_config test_readme docs/ plan/test_changes test_fix.py
-    probe/test_no_answer history/test_corpus generate/ cli/ model/firewall/
+    shell/test_oracle pcs/test_config test_readme docs/ scheduler/plan/test_changes
+    engine/test_fix.py
+    collect/probe/test_no_answer diagnosis/history/test_corpus generate/ cli/ model/firewall/
     """.split()
 """Prefixes of the files that take longest. They come first, so that none of them runs alone in the
 end."""

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 import hadoctor
+from tests.collect.inputs.test_language import FACTS
 from tests.daemon.fixtures import CORPUS
 from tests.examples import codes
-from tests.facts.test_language import FACTS
 
 BAD = CORPUS / "bad-quoted-number.conf"
 

@@ -15,12 +15,10 @@ ROOT = Path(__file__).parent.parent
 PACKAGE = ROOT / "hadoctor"
 # Who may import whom: a package may only import from those before it.
 ORDER = (
-    "util command phrase thing lead condition defect source finding target syntax edit logs model facts"
-    " inputs probe remote"
-    " history scheduler verdict rule rules engine config examples site diagnosis bundle pasted"
-    " repair generate convert plan explain buffer"
+    "util command phrase thing condition defect source finding target syntax edit model facts"
+    " collect scheduler rule rules engine diagnosis repair generate"
 ).split()
-UPPER = ["report", "lsp", "cli"]
+UPPER = ["report", "cli"]
 # Inside the model: modules outside packages, and options/, are about corosync and can be used by
 # all.
 MODEL = "firewall cib pacemaker crm pcs versions".split()
@@ -215,6 +213,11 @@ def code_lines(path: Path) -> int:
 
 def test_files_are_short() -> None:
     assert [str(path) for path in FILES + RULE_FILES if code_lines(path) > 600] == []
+
+
+def test_the_package_stays_small() -> None:
+    assert len(FILES) <= 450
+    assert len(list(PACKAGE.glob("*/__init__.py"))) <= 12
 
 
 def test_no_possessive_groups() -> None:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from hadoctor.model.cib.canonical import canonical
+from hadoctor.model.cib.text import canonical
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import Loaded, load
 from hadoctor.source import Source

@@ -7,16 +7,15 @@ import re
 
 import pytest
 
+from hadoctor.collect.inputs.corosync import SETTINGS
+from hadoctor.collect.probe.host import LOCKS, upgrades
+from hadoctor.collect.probe.identity import identity
+from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.files import LOCAL
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.proxmox import CONF as SHARED
-from hadoctor.facts.node.proxmox import LOCAL
-from hadoctor.inputs.sbd import SETTINGS
 from hadoctor.model import distributions
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.opening import obstacles
-from hadoctor.probe.identity import identity
-from hadoctor.probe.upgrades import upgrades
-from hadoctor.probe.zypp import LOCKS
+from hadoctor.model.firewall.managers import obstacles
 from hadoctor.repair.planners.site import for_host
 
 from .distributions import Constructed

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from hadoctor.cli.exit import Exit, Failed
 from hadoctor.cli.output import outlast_reader
-from hadoctor.util.memory import exhausted
+from hadoctor.util.compat import exhausted
 
 if TYPE_CHECKING:
     import typer
@@ -57,7 +57,7 @@ def main(argv: list[str] | None = None) -> None:
         outlast_reader()
     try:
         if _is_plugin(arguments):
-            from hadoctor.cli.plugin import as_plugin
+            from hadoctor.cli.exit import as_plugin
 
             as_plugin(lambda: _guarded(arguments))
         else:
@@ -93,7 +93,7 @@ def _guarded(arguments: list[str]) -> None:
             _last_words(f"the output cannot be written: {error.strerror}", Exit.USAGE)
         if exhausted(error):
             _last_words("not enough memory for this input", Exit.INPUT)
-        from hadoctor.engine.run import describe
+        from hadoctor.engine.judge import describe
 
         fault = "this is a fault of hadoctor; please report it"
         _last_words(f"internal error: {describe(error)}\n{fault}", Exit.INTERNAL)
@@ -142,19 +142,19 @@ def _run(arguments: list[str]) -> None:
 
 def _try_without_typer(name: str, arguments: list[str]) -> None:
     """Runs the command and exits, unless its arguments need typer."""
-    from hadoctor.cli.check_options import OF_DIAGNOSE, OF_HISTORY, options_of
+    from hadoctor.cli.options import OF_DIAGNOSE, OF_HISTORY, options_of
 
     if name == "check" and (options := options_of(arguments)):
-        from hadoctor.cli.run_check import run_check
+        from hadoctor.cli.check import run_check
 
         run_check(options)
     if name == "history" and (options := options_of(arguments, OF_HISTORY)) and options.paths:
-        from hadoctor.cli.run_history import run_history
+        from hadoctor.cli.history import run_history
 
         run_history(options)
     if name == "diagnose" and (options := options_of(arguments, OF_DIAGNOSE)):
         from hadoctor.cli.observe import run_diagnose
-        from hadoctor.cli.parsed import for_diagnosis
+        from hadoctor.cli.options import for_diagnosis
 
         run_diagnose(for_diagnosis(options, elsewhere=bool(options.paths)), None, options.paths)
 
@@ -164,7 +164,7 @@ def _complete_for_bash() -> NoReturn:
     from contextlib import redirect_stdout
     from io import StringIO
 
-    from hadoctor.cli.completion import whole_words
+    from hadoctor.cli.options import whole_words
 
     kept = whole_words(os.environ)
     with redirect_stdout(StringIO()) as said, suppress(SystemExit):
@@ -174,7 +174,7 @@ def _complete_for_bash() -> NoReturn:
 
 
 def _add(app: typer.Typer, name: str) -> None:
-    from hadoctor.cli.with_help import Command
+    from hadoctor.cli.help import Command
 
     function = getattr(import_module(f"hadoctor.cli.{name}"), name)
     app.command(name, cls=Command, help=COMMANDS[name], short_help=COMMANDS[name])(function)
@@ -198,7 +198,7 @@ def _whole() -> typer.Typer:
     import typer
 
     from hadoctor import __version__
-    from hadoctor.cli.with_help import Group
+    from hadoctor.cli.help import Group
 
     app = _app(
         help="Config linter and diagnostics toolkit for Corosync and Pacemaker clusters.",

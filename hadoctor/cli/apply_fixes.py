@@ -11,19 +11,18 @@ from types import FrameType
 from typing import NamedTuple, NoReturn
 
 from hadoctor.cli.exit import say
+from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.collect.inputs.folders import is_own_conf
+from hadoctor.collect.inputs.language import CONF, is_template
+from hadoctor.collect.probe.local_releases import with_installed
 from hadoctor.engine.fix import checker, fix, usable, without_unused_suppressions
 from hadoctor.engine.registry import RuleSet
-from hadoctor.engine.run import Settings
+from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Input, Subject, counted, never, not_counting, with_guesses
 from hadoctor.finding import Applicability, Reported
-from hadoctor.inputs.files import from_bytes
-from hadoctor.inputs.language import CONF, is_template
-from hadoctor.inputs.own_files import is_own_conf
-from hadoctor.probe.local_releases import with_installed
-from hadoctor.report.difference import difference
-from hadoctor.report.text import plural, printable
+from hadoctor.report.text import difference, plural, printable
 from hadoctor.target import DEFAULTS, Targets
-from hadoctor.util.write import STOPS, ChangedError, replace, undisturbed
+from hadoctor.util.files import STOPS, ChangedError, replace, undisturbed
 
 
 class Wanted(NamedTuple):

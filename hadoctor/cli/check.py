@@ -2,16 +2,49 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import gc
+import json
+import os
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from inspect import Parameter, Signature
-from typing import Annotated, Any
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
-from hadoctor.cli.check_options import OPTIONS
-from hadoctor.cli.options import for_typer
-from hadoctor.cli.parsed import DEFAULTS
-from hadoctor.cli.run_check import run_check
+from hadoctor.cli.exit import Exit, fail, name_ineffective, say
+from hadoctor.cli.options import DEFAULT_PATHS, OPTIONS, PARSED_DEFAULTS, Options, for_typer
+from hadoctor.cli.output import (
+    Destination,
+    destination,
+    outlast_reader,
+    say_the_rest,
+    streaming,
+    write,
+    write_outputs,
+)
+from hadoctor.collect.inputs.folders import Unread
+from hadoctor.engine import Report
+from hadoctor.engine.baseline import (
+    BaselineError,
+    DamagedError,
+    dump,
+    entries_of,
+    load,
+    without_known,
+)
+from hadoctor.engine.config import Config
+from hadoctor.engine.registry import RuleSet
+from hadoctor.facts.subject import SCOPES, Input, Subject
+from hadoctor.report.text import plural, printable
+from hadoctor.target import Targets
+from hadoctor.util.package_data import read_text
+
+if TYPE_CHECKING:
+    from hadoctor.cli.apply_fixes import Fixer
+    from hadoctor.facts.node.cluster import Failure
 
 PATHS = typer.Argument(
     metavar="[PATH]...",
@@ -26,14 +59,14 @@ def check(**given: Any) -> None:
         for name, value in given.items()
         if value is not None and value != []
     }
-    run_check(DEFAULTS._replace(**found))
+    run_check(PARSED_DEFAULTS._replace(**found))
 
 
 def _parameters() -> Iterator[Parameter]:
     several: Any = list[str] | None
     yield _parameter("paths", Annotated[several, PATHS], None)
     for option in OPTIONS:
-        default = getattr(DEFAULTS, option.field)
+        default = getattr(PARSED_DEFAULTS, option.field)
         if isinstance(default, tuple):
             kind, default = several, None
         else:
@@ -49,3 +82,437 @@ _FOUND = tuple(_parameters())
 # typer reads both.
 check.__signature__ = Signature(_FOUND)  # type: ignore[attr-defined]
 check.__annotations__ = {one.name: one.annotation for one in _FOUND}
+
+
+# Runs `hadoctor check` with parsed options. Does not import typer.
+
+FAIL_ON = ("error", "warning", "info")
+COLOR = ("auto", "always", "never")
+WITH_VERDICT = ("human", "html", "json", "json-lines")
+"""The formats that have a place for the answer to `--verdict`."""
+
+
+def run_check(options: Options) -> NoReturn:
+    """Checks, prints, and ends the program with the exit code."""
+    from hadoctor.cli.options import for_files
+    from hadoctor.engine.run import run
+    from hadoctor.facts.subject import counted, noted
+
+    if options.pre_commit and options.paths is DEFAULT_PATHS:
+        options = options._replace(paths=(".",))
+    try:
+        also = outputs(options)
+        _refuse_clashes(options, also)
+        config, rules = rule_set(options)
+        targets = for_files(options.target, config.targets)
+        baseline = _baseline(options, config)
+        _refuse_overwriting(options, also)
+    except SystemExit:
+        if options.fix and not options.diff and "-" in options.paths and not sys.stdin.isatty():
+            # The next program in the pipe, or the file that it writes, must not get an empty text.
+            from shutil import copyfileobj
+
+            copyfileobj(sys.stdin.buffer, sys.stdout.buffer)
+        raise
+    if not options.ask:
+        outlast_reader()
+    # All objects so far are needed to the end. How many more there will be depends on the input.
+    # Almost nothing that a run builds holds itself in a circle: rarely is often enough.
+    gc.freeze()
+    gc.set_threshold(1_000_000, 20, 20)
+    gc.enable()
+    unread: list[Unread] = []
+    if options.show_files:
+        show_files(config, _subjects(options, config, targets, unread, None), unread)
+    settings = config.settings(fixes=True)
+    fixer = None
+    if options.fix or options.diff:
+        from hadoctor.cli.apply_fixes import Fixer, Wanted
+
+        wanted = Wanted(options.unsafe_fixes, options.diff, options.ask)
+        fixer = Fixer(rules, targets, settings, wanted)
+    subjects = _subjects(options, config, targets, unread, fixer)
+    judged: list[Subject] = []
+    aside: list[Subject] = []
+    subjects = noted(counted(subjects, aside), judged)
+    # A baseline needs all findings to recognize renamed files, and a fixer may print the text.
+    streamed = None if baseline or fixer or targets.distribution else streaming(options)
+    with fixer.until_stopped() if fixer else nullcontext(), _working("checking", options):
+        report = run(subjects, rules, targets, settings, early=streamed.early if streamed else None)
+        if aside:
+            from hadoctor.engine.run import with_uncounted
+
+            report = with_uncounted(report, aside, rules, targets, settings)
+    searched = any(map(os.path.isdir, options.paths))
+    report = report._replace(unread=tuple(unread), subjects=tuple(judged), searched=searched)
+    if any(one.input.kind == "cib" for one in judged):
+        report = report._replace(failed_actions=tuple(failed_actions(judged)))
+    if options.verdict:
+        from hadoctor.scheduler.verdict.survive import verdicts
+
+        with _working("simulating the loss of each node", options):
+            report = report._replace(verdicts=verdicts(judged))
+    if baseline:
+        report = baseline.applied(report, options.names)
+    if any(one.saved for one in judged):
+        from hadoctor.diagnosis.run import with_causes
+
+        report = with_causes(report)
+    if targets.distribution:
+        from hadoctor.engine.upgrade import with_upgrade
+
+        report = with_upgrade(report, targets, rules, settings)
+    # Standard output is for the fixed text, if there is one.
+    stream = sys.stderr if fixer is not None and fixer.print_text() else sys.stdout
+    if fixer is not None:
+        fixer.say_what_was_fixed()
+    if streamed:
+        streamed.finish(report)
+    else:
+        write(report, options, stream)
+    say_the_rest(report, options)
+    write_outputs(report, options, also)
+    sys.exit(exit_code(report, options, fixer))
+
+
+def _working(what: str, options: Options) -> AbstractContextManager[None]:
+    """Not while the user may be typing: a command before the pipe can ask for a password. Nor
+    between streamed lines."""
+    busy = options.ask or "-" in options.paths or options.format == "json-lines"
+    if busy or not sys.stderr.isatty():
+        return nullcontext()
+    from hadoctor.cli.terminal import working
+
+    return working(what)
+
+
+def _baseline(options: Options, config: Config) -> BaselineFile | None:
+    wanted = "" if options.no_baseline else options.baseline or config.baseline
+    if not (path := options.write_baseline or wanted):
+        return None
+
+    return BaselineFile(path, rewrite=bool(options.write_baseline))
+
+
+def _refuse_overwriting(options: Options, also: list[Destination]) -> None:
+    """What is known before the run, so that --fix has not changed anything yet."""
+    for one in also:
+        if one.existing:
+            one.existing.refuse_if_read(options.paths)
+        new = options.write_baseline
+        if new and os.path.realpath(one.file) == os.path.realpath(new):
+            fail(f"--output would overwrite the input {one.file}", Exit.USAGE)
+
+
+def _refuse_clashes(options: Options, also: list[Destination]) -> None:
+    """Ends the program if options contradict each other, and names those without effect."""
+    if options.ask and not (options.fix or options.diff):
+        fail("--ask asks for each fix: it needs --fix or --diff", Exit.USAGE)
+    if options.ask and "-" in options.paths:
+        fail("--ask reads the answers from standard input, so '-' cannot be a file", Exit.USAGE)
+    named = options.stdin_name != PARSED_DEFAULTS.stdin_name
+    formats = {options.format, *(one.format for one in also)}
+    name_ineffective(
+        {
+            "--unsafe-fixes without --fix or --diff": options.unsafe_fixes
+            and not (options.fix or options.diff),
+            "--config with --no-config": bool(options.config) and options.no_config,
+            "--baseline with --write-baseline": bool(options.baseline and options.write_baseline),
+            "--baseline with --no-baseline": bool(options.baseline) and options.no_baseline,
+            "--fail-on with --pedantic": options.fail_on == "error" and options.pedantic,
+            "--fix with --show-files": options.fix and options.show_files,
+            "--stdin-name without - as a file": named and "-" not in options.paths,
+            "--fail-on with --exit-zero": options.fail_on == "error" and options.exit_zero,
+            f"--verdict with --format {options.format}": options.verdict
+            and formats.isdisjoint(WITH_VERDICT),
+        }
+    )
+
+
+def rule_set(options: Options) -> tuple[Config, RuleSet]:
+    """The settings and the rules of a run; ends the program where they make no sense."""
+    from hadoctor.engine.config import ConfigError
+    from hadoctor.engine.registry import UnknownCodeError, chosen
+
+    try:
+        config = _config(options)
+        site = []
+        if config.rules:
+            from hadoctor.engine.site_rules import of_config
+
+            site = of_config(config)
+        chosen(config.fixable, config.unfixable, site)  # a typo must not let a fix through
+        return config, chosen(options.select or config.select, options.ignore + config.ignore, site)
+    except (UnknownCodeError, ConfigError) as error:
+        fail(str(error), Exit.USAGE)
+
+
+def outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Destination]:
+    """The further outputs; ends the program on options that make no sense. `formats`: those of
+    a command that has its own."""
+    from hadoctor.report import FORMATS
+
+    formats = formats or tuple(FORMATS)
+    found = []
+    for text in options.output:
+        name, _, file = text.partition("=")
+        if not file:
+            fail(f"--output takes FORMAT=FILE, not {text!r}", Exit.USAGE)
+        found.append(destination(name, file))
+    for name in [options.format, *(one.format for one in found)]:
+        if name not in formats:
+            fail(f"unknown format {name!r}; choose {', '.join(formats)}", Exit.USAGE)
+    if options.fail_on not in FAIL_ON:
+        fail(f"--fail-on takes {', '.join(FAIL_ON)}, not {options.fail_on!r}", Exit.USAGE)
+    if options.color not in COLOR:
+        fail(f"--color takes {', '.join(COLOR)}, not {options.color!r}", Exit.USAGE)
+    return found
+
+
+def _config(options: Options) -> Config:
+    from hadoctor.engine.config import (
+        ABOVE_INPUT,
+        counted_of,
+        discover,
+        load,
+        platform_of,
+        profile_of,
+    )
+    from hadoctor.engine.registry import split_codes
+
+    config = Config()
+    if not options.no_config:
+        config = load(options.config) if options.config else discover(options.names)
+    for path, why in config.passed_over:
+        print(printable(f"hadoctor: {path} is not used: {why}"), file=sys.stderr)
+    for key in config.unknown:
+        note = f"{config.path}: unknown setting {key!r} is ignored; it may be for a newer hadoctor"
+        print(printable(f"hadoctor: {note}"), file=sys.stderr)
+    if config.path and config.origin == ABOVE_INPUT and options.paths != DEFAULT_PATHS:
+        # Settings that came with the input must not hide findings unnoticed.
+        print(printable(f"hadoctor: using the settings in {config.path}"), file=sys.stderr)
+    return config._replace(
+        platform=platform_of("--platform", options.platform or config.platform),
+        profile=profile_of("--profile", options.profile or config.profile),
+        counted=counted_of("--count", options.counted) or config.counted,
+        fixable=split_codes(options.fixable) or config.fixable,
+        unfixable=split_codes(options.unfixable) + config.unfixable,
+    )
+
+
+def _subjects(
+    options: Options, config: Config, targets: Targets, unread: list[Unread], fixer: Fixer | None
+) -> Iterator[Subject | Input]:
+    from hadoctor.collect.inputs.files import is_companion, subjects
+    from hadoctor.collect.inputs.folders import Search
+    from hadoctor.facts.subject import once_each
+
+    seen: set[str] = set()
+    hook = options.pre_commit
+    search = Search(hook, config.counted, uncounted=not hook, named=() if hook else options.paths)
+    for number, path in enumerate(options.paths):
+        if is_companion(path, options.paths):
+            continue
+        if path != "-":
+            found = once_each(subjects([path], targets, unread, search), seen)
+            found = (_unmixed(one, targets) for one in found)
+            yield from fixer.files(found) if fixer else found
+        elif path not in options.paths[:number]:
+            yield from _standard_input(options.stdin_name, targets, fixer)
+
+
+def _standard_input(name: str, targets: Targets, fixer: Fixer | None) -> Iterator[Subject | Input]:
+    from hadoctor.collect.inputs.files import given
+    from hadoctor.collect.inputs.language import SIZE_MAX, read_stdin, too_many_bytes
+
+    data = read_stdin()
+    too_large = len(data) > SIZE_MAX
+    found = (
+        iter((Input(name, "unknown", too_many_bytes(data)),))
+        if too_large
+        else given(name, data, targets)
+    )
+    if not too_large:
+        found = (_unmixed(one, targets, data) for one in found)
+    yield from fixer.text(found, data) if fixer else found
+
+
+def _unmixed(one: Subject | Input, targets: Targets, stdin: bytes | None = None) -> Subject | Input:
+    """Of a pasted text, only its configurations."""
+    from hadoctor.collect.inputs.files import maybe_pasted
+
+    if text := maybe_pasted(one, stdin):
+        from hadoctor.collect.pasted.excerpts import checked
+
+        one, note = checked(one, text.data, text.name if stdin is None else "-", targets)
+        if note:
+            say(note)
+    return one
+
+
+def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> int:
+    from hadoctor.finding import Severity
+
+    report = report.with_changes()
+    if options.format == "nagios" and fixer is None and not options.exit_zero:
+        from hadoctor.report.monitoring import state
+
+        return state(report)
+    if report.broken:
+        return Exit.INTERNAL
+    if fixer is not None and fixer.failed:
+        return Exit.UNDONE
+    if report.unreadable:
+        return Exit.INPUT
+    lowest = Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]
+    # A baseline or a suppression may hide the listed findings, but says nothing about the rest.
+    cut_off = not options.exit_zero and any((one.cut_off or 0) >= lowest for one in report.cut_off)
+    clean = Exit.INPUT if cut_off else Exit.CLEAN
+    if fixer is not None and options.diff:
+        # Without a difference a file is not clean yet: some errors have no fix.
+        errors = (r for r in report.findings if r.severity is Severity.ERROR or r.finding.blocks)
+        left = not options.exit_zero and any(errors)
+        return Exit.FINDINGS if fixer.changed or left else clean
+    if not options.exit_zero and any(r.severity >= lowest for r in report.findings):
+        return Exit.FINDINGS
+    # A node with an unknown state is not clean, unless only selected rules were asked for.
+    undecided = report.upgrade and report.upgrade.missing
+    if (report.unseen or undecided) and not (options.select or options.exit_zero):
+        return Exit.INPUT
+    return clean
+
+
+# `--baseline` and `--write-baseline` of `hadoctor check`.
+
+
+class BaselineFile:
+    """Read before the run, so that a wrong name ends it before --fix has changed anything."""
+
+    def __init__(self, path: str, *, rewrite: bool) -> None:
+        self.path = path
+        self.rewrite = rewrite
+        empty = not os.path.isfile(path) or os.path.getsize(path) == 0
+        try:
+            self.known = [] if rewrite and empty else load(path)
+        except BaselineError as error:
+            if not (rewrite and isinstance(error, DamagedError)):
+                fail(f"{error}; it was not overwritten" if rewrite else str(error), Exit.USAGE)
+            self.known = []
+
+    def applied(self, report: Report, given: Iterable[str]) -> Report:
+        if self.rewrite and (report.unreadable or report.broken):
+            self._say("not written, as not everything could be checked")
+        elif self.rewrite:
+            self._write(report)
+        return without_known(report, self.known, self.path, given)
+
+    def _write(self, report: Report) -> None:
+        from hadoctor.util.files import put
+
+        self.known = entries_of(report, self.path)
+        try:
+            put(self.path, dump(self.known))
+        except OSError as error:
+            fail(f"cannot write {self.path}: {error.strerror}", Exit.USAGE)
+        blocking = sum(one.finding.blocks is not None for one in report.findings)
+        note = f" ({blocking} blocking)" if blocking else ""
+        self._say(f"recorded {plural(len(self.known), 'finding')}{note}")
+
+    def _say(self, text: str) -> None:
+        print(f"hadoctor: {printable(self.path)}: {text}", file=sys.stderr)
+
+
+# The failed actions in the status of a CIB. `check` judges the configuration, and only mentions them.
+
+
+def failed_actions(subjects: Iterable[Subject]) -> Iterator[tuple[str, Failure]]:
+    """With the path of each CIB. For saved nodes, rules report them."""
+    for subject in subjects:
+        # Pacemaker records each failure in an operation with such an ID.
+        if not subject.saved and subject.source and b"_last_failure_" in subject.source.data:
+            yield from ((subject.input.path, one) for one in _of(subject, subject.source.data))
+
+
+def _of(subject: Subject, text: bytes) -> tuple[Failure, ...]:
+    from hadoctor.collect.bundle.status import Status
+    from hadoctor.collect.probe.query import reply
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+    from hadoctor.source import TooLargeError
+
+    model = subject.facts.get(Pacemaker)
+    try:
+        # The model of the configuration leaves out the results of operations.
+        cib = reply(subject.input.path, text.decode("utf-8", "replace"))
+    except TooLargeError:
+        return ()
+    if cib is None or not isinstance(model, Pacemaker):
+        return ()
+    state = Status(cib, model).cluster(0)
+    # A probe that finds no agent is harmless if the resource runs on another node.
+    running = {one.id for one in state.resources if one.active}
+    return (*state.failures, *(one for one in state.unfit if one.resource not in running))
+
+
+# `hadoctor show config` and `check --show-files`: what a run uses, and where it comes from.
+
+
+def schema_text() -> str:
+    return read_text(str(Path(__file__).parent.parent / "hadoctor.schema.json"))
+
+
+def config_lines(
+    config: Config, rules: RuleSet, targets: Targets, given: Mapping[str, Any]
+) -> Iterator[str]:
+    """All settings as TOML. `given`: the values from the command line."""
+    yield f"# {_source(config)}"
+    for key, described in json.loads(schema_text())["properties"].items():
+        value = config.written.get(key, described.get("default"))
+        origin = "settings file" if key in config.written else "default"
+        if given.get(key) and value and key == "ignore":
+            value, origin = [*value, *given[key]], "settings file and command line"
+        elif given.get(key):
+            value, origin = given[key], "command line"
+        if key == "target":
+            yield from _releases(targets, config.targets)
+        elif value is None:
+            yield f"# {key} is not set"
+        else:
+            yield f"{key} = {_toml(value)}  # {origin}"
+    yield f"# {plural(sum(len(rules.names(scope)) for scope in SCOPES), 'rule')} selected"
+    yield from (f"# {code}: {one.path}" for code, one in rules.site.items())
+    yield from (f"# {one.path}: {one.error}" for one in rules.unloaded)
+
+
+def _releases(targets: Targets, written: Targets) -> Iterator[str]:
+    for program, target in targets._asdict().items():
+        line = f"target.{program} = {_toml(target.words)}"
+        if target.origin == "chosen":
+            same = target == getattr(written, program)
+            yield f"{line}  # {'settings file' if same else 'command line'}"
+        else:
+            yield f"# {line}  # {target.origin}, unless the input names its release"
+
+
+def _toml(value: object) -> str:
+    if isinstance(value, dict) and value:
+        return "{ " + ", ".join(f"{_toml(k)} = {_toml(v)}" for k, v in value.items()) + " }"
+    return json.dumps(value, ensure_ascii=False)
+
+
+def _source(config: Config) -> str:
+    return f"settings: {config.path} ({config.origin})" if config.path else "no settings file"
+
+
+def show_files(
+    config: Config, subjects: Iterable[Subject | Input], unread: Sequence[Unread]
+) -> NoReturn:
+    """Only paths go to standard output, so that another program can read them."""
+    given = list(subjects)
+    paths = (one.saved or one.input.path for one in given if isinstance(one, Subject))
+    for path in dict.fromkeys(paths):
+        print(printable(path), flush=True)
+    failed = [(one.path, one.error) for one in given if isinstance(one, Input)]
+    for path, why in (*failed, *((one.path, one.why) for one in unread)):
+        say(f"{path}: not read: {why}")
+    say(_source(config))
+    sys.exit(Exit.INPUT if failed else Exit.CLEAN)

@@ -9,22 +9,22 @@ from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.progress import working
-from hadoctor.cli.target import for_files, parse
+from hadoctor.cli.options import for_files, parse
+from hadoctor.cli.terminal import working
+from hadoctor.collect.inputs import language, pacemaker
+from hadoctor.collect.inputs.language import NOTATIONS, PCS, PCS_CONFIG
 from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.shell import Shell, shell_of
-from hadoctor.facts.pacemaker import PacemakerFile
 from hadoctor.facts.subject import PACEMAKER, Input, Subject
-from hadoctor.inputs import cib, reading
-from hadoctor.inputs.language import NOTATIONS, PCS, PCS_CONFIG
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.scheduler.preview import Situation, has_status, situation
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.situation import Situation, has_status, situation
 
 if TYPE_CHECKING:
-    from hadoctor.inputs.snapshot import NodeSnapshot
-    from hadoctor.remote.route import Route
+    from hadoctor.collect.inputs.snapshot import NodeSnapshot
+    from hadoctor.collect.remote.route import Route
 
 
 class Cluster(NamedTuple):
@@ -89,17 +89,16 @@ def _cluster(facts: Facts, taken: float = 0.0) -> Cluster | Unknown:
 
 
 def _live(on: Sequence[str] | None, target: Sequence[str]) -> Iterator[Cluster | Unknown]:
-    from hadoctor.inputs.installed import installed
-    from hadoctor.inputs.snapshot import subjects
-    from hadoctor.probe.node import configurations
+    from hadoctor.collect.inputs.snapshot import installed, subjects
+    from hadoctor.collect.probe.node import configurations
 
     nodes: list[tuple[NodeSnapshot, Route | None]]
     if on is None:
-        from hadoctor.probe.machine import Machine
+        from hadoctor.collect.probe.machine import Machine
 
         nodes = [(configurations(Machine(one_look=True)), None)]
     else:
-        from hadoctor.cli.all_nodes import ask_all
+        from hadoctor.cli.terminal import ask_all
 
         nodes = [(one.node, one.route) for one in ask_all(on, look=configurations).visits]
     for node, route in nodes:
@@ -116,13 +115,12 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
         return
     import time
 
-    from hadoctor.bundle.cluster import UnrelatedError, snapshots
-    from hadoctor.pasted.nodes import members
-    from hadoctor.pasted.sources import read
+    from hadoctor.diagnosis.bundles import UnrelatedError, snapshots
+    from hadoctor.diagnosis.pasted_nodes import members, read
 
     if "-" in paths and sys.stdin.isatty():
         say("paste, then Ctrl-D")
-    typed = reading.read_stdin() if "-" in paths else b""
+    typed = language.read_stdin() if "-" in paths else b""
     targets = partial(parse, target)
     with working("reading the input"):
         given = read(list(dict.fromkeys(paths)), typed)
@@ -142,10 +140,14 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
 
 def _configuration(path: str, target: Sequence[str]) -> Subject | None:
     """A file that is nothing but a Pacemaker configuration needs none of the readers of pasted text."""
-    found = reading.read(path)
-    if isinstance(found, str) or found[1] not in NOTATIONS or not NOTATIONS[found[1]].reader:
+    found = language.read(path)
+    if (
+        isinstance(found, str)
+        or found[1] not in NOTATIONS
+        or "pacemaker" not in NOTATIONS[found[1]].programs
+    ):
         return None
-    one = cib.subject(found[0], found[1], for_files(target))
+    one = pacemaker.subject(found[0], found[1], for_files(target))
     if isinstance(one, Input) or one.language != PACEMAKER:
         return None
     file = one.facts.get(PacemakerFile)

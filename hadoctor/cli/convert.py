@@ -7,10 +7,8 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.completion import one_of
-from hadoctor.cli.options import Target
-from hadoctor.cli.parsed import DEFAULTS
-from hadoctor.cli.progress import working
+from hadoctor.cli.options import PARSED_DEFAULTS, Target, one_of
+from hadoctor.cli.terminal import working
 
 ALL_FORMS = ("cmap", "cib", "crm", "pcs", "json", "tree")
 
@@ -32,18 +30,17 @@ def convert(
     stdin_name: Annotated[
         str,
         typer.Option("--stdin-name", metavar="NAME", help="Name for standard input in messages."),
-    ] = DEFAULTS.stdin_name,
+    ] = PARSED_DEFAULTS.stdin_name,
 ) -> None:
-    from hadoctor.cli.exit import Exit, fail
-    from hadoctor.cli.ineffective import name_ineffective
-    from hadoctor.cli.target import for_files
-    from hadoctor.convert import configurations, convert
-    from hadoctor.inputs.reading import read
+    from hadoctor.cli.exit import Exit, fail, name_ineffective
+    from hadoctor.cli.options import for_files
+    from hadoctor.collect.inputs.language import read
+    from hadoctor.generate.convert import configurations, convert
     from hadoctor.report.text import printable
     from hadoctor.source import TooLargeError
     from hadoctor.syntax.derived import origin
 
-    named = stdin_name != DEFAULTS.stdin_name
+    named = stdin_name != PARSED_DEFAULTS.stdin_name
     name_ineffective({"--stdin-name without - as the file": named and file != "-"})
     if to not in ALL_FORMS:
         fail(f"--to takes {', '.join(ALL_FORMS)}, not {to!r}", Exit.USAGE)

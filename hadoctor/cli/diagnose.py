@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+import gc
+import sys
+import time
+from collections import deque
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from typing import Annotated, NoReturn
 
 import typer
 
-from hadoctor.cli.completion import one_of
-from hadoctor.cli.exit import Exit, fail
-from hadoctor.cli.ineffective import name_ineffective
+from hadoctor.cli.check import exit_code, outputs
+from hadoctor.cli.exit import Exit, fail, name_ineffective
+from hadoctor.cli.observe import Looker
 from hadoctor.cli.options import (
+    PARSED_DEFAULTS,
     AllNodes,
     Color,
     ConfigFile,
@@ -19,14 +26,21 @@ from hadoctor.cli.options import (
     NoConfig,
     On,
     Open,
+    Options,
     Output,
     Platform,
     Profile,
     Select,
     Target,
+    for_diagnosis,
+    one_of,
 )
-from hadoctor.cli.parsed import DEFAULTS, Options, for_diagnosis
+from hadoctor.cli.output import write, write_outputs
+from hadoctor.engine import Report
+from hadoctor.finding import Severity
 from hadoctor.repair.step import Disruption
+from hadoctor.report.gaps import by_node
+from hadoctor.report.text import printable
 
 ALLOWED = {one.word: one for one in Disruption if Disruption.NONE < one < Disruption.FENCE_RISK}
 
@@ -118,7 +132,7 @@ def diagnose(
             help="With --watch: the pause between two checks (default: 5).",
         ),
     ] = None,
-    format_: Format = DEFAULTS.format,
+    format_: Format = PARSED_DEFAULTS.format,
     output: Output = None,
     open_: Open = False,
     select: Select = None,
@@ -128,8 +142,8 @@ def diagnose(
     profile: Profile = None,
     config: ConfigFile = None,
     no_config: NoConfig = False,
-    fail_on: FailOn = DEFAULTS.fail_on,
-    color: Color = DEFAULTS.color,
+    fail_on: FailOn = PARSED_DEFAULTS.fail_on,
+    color: Color = PARSED_DEFAULTS.color,
     verbose: Annotated[
         bool,
         typer.Option("-v", "--verbose", help="Also show info findings and skipped checks."),
@@ -178,8 +192,8 @@ def diagnose(
     if bundles and (all_ or on):
         fail("--all and --on ask live nodes, and cannot be combined with bundles", Exit.USAGE)
     if fix:
-        from hadoctor.cli.consent import Consent
         from hadoctor.cli.repair import run_repairs
+        from hadoctor.cli.repair_job import Consent
         from hadoctor.cli.repair_planner import Scope
 
         scope = Scope.CLUSTER if fix_cluster else Scope.FILES if all_ or on else Scope.NODE
@@ -189,8 +203,6 @@ def diagnose(
         fail("--dry-run, --yes and --allow need --fix", Exit.USAGE)
     nodes = on or ([] if all_ else None)
     if watch:
-        from hadoctor.cli.watch import INTERVAL, run_watch
-
         run_watch(options, nodes, interval or INTERVAL)
     from hadoctor.cli.observe import run_diagnose
 
@@ -201,3 +213,72 @@ def _disruption(word: str) -> Disruption:
     if word.strip() not in ALLOWED:
         fail(f"--allow takes {', '.join(ALLOWED)}, not {word!r}", Exit.USAGE)
     return ALLOWED[word.strip()]
+
+
+# `hadoctor diagnose --watch`: diagnoses until it is interrupted, and shows what changes.
+
+INTERVAL = 5.0
+HISTORY = 8
+"""How many changes stay on the screen."""
+CLEAR = "\033[H\033[2J"
+
+State = Mapping[object, str]
+
+
+def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> NoReturn:
+    """Ends with the exit code of the last diagnosis."""
+    looker = Looker(options, on)
+    also = outputs(options)
+    human = options.format == "human"
+    screen = human and sys.stdout.isatty()
+    history: deque[str] = deque(maxlen=HISTORY)
+    before: State | None = None
+    code = Exit.INPUT
+    gc.enable()  # a short run does without, but this one can take hours
+    with suppress(KeyboardInterrupt):
+        while True:
+            try:
+                found = looker.look(progress=True)
+            except SystemExit as ended:
+                # No node answers, and the reasons were printed. It may just be rebooting.
+                if before is None or ended.code != Exit.INPUT:
+                    raise
+                code = Exit.INPUT
+                time.sleep(interval)
+                continue
+            report = found.report
+            code, clock = exit_code(report, options), time.strftime("%H:%M:%S")
+            now = _state(report, infos=options.verbose or not human)
+            changes = [] if before is None else [f"{clock} {c}" for c in _changes(before, now)]
+            history += changes
+            if screen:
+                print(CLEAR, end="")
+                write(found, options, sys.stdout)
+                print("", *history, f"{clock} next check in {interval:g} s; Ctrl-C ends", sep="\n")
+            elif before is None or changes:
+                if human and changes:
+                    print("", *changes, sep="\n")
+                write(found, options, sys.stdout)
+            sys.stdout.flush()
+            write_outputs(found, options, also)
+            before = now
+            time.sleep(interval)
+    sys.exit(code)
+
+
+def _state(report: Report, *, infos: bool) -> State:
+    """Findings by what they are about, as their messages contain counters and times."""
+    state: dict[object, str] = {
+        (one.code, one.severity, one.on, one.finding.about): str(one)
+        for one in report.findings
+        if infos or one.severity > Severity.INFO
+    }
+    if report.unseen:
+        parts = frozenset((one.node, one.part) for one in report.unseen)
+        state[parts] = "; ".join(by_node(report.unseen))
+    return state
+
+
+def _changes(before: State, now: State) -> Iterator[str]:
+    yield from (f"gone: {printable(text)}" for key, text in before.items() if key not in now)
+    yield from (f"new:  {printable(text)}" for key, text in now.items() if key not in before)

@@ -10,11 +10,9 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
-from hadoctor.cli.console import Console, print_json
-from hadoctor.cli.exit import Exit, fail
-from hadoctor.cli.ineffective import name_ineffective
-from hadoctor.cli.options import Color, Ignore, format_option
-from hadoctor.cli.parsed import DEFAULTS, Options
+from hadoctor.cli.exit import Exit, fail, name_ineffective
+from hadoctor.cli.options import PARSED_DEFAULTS, Color, Ignore, Options, format_option
+from hadoctor.cli.output import Console, print_json
 from hadoctor.report.text import printable
 
 if TYPE_CHECKING:
@@ -50,9 +48,9 @@ def drill(
             "--limit", metavar="SECONDS", help="Time for the cluster to settle, each way."
         ),
     ] = LIMIT,
-    format_: Annotated[str, format_option(FORMATS)] = DEFAULTS.format,
+    format_: Annotated[str, format_option(FORMATS)] = PARSED_DEFAULTS.format,
     ignore: Ignore = None,
-    color: Color = DEFAULTS.color,
+    color: Color = PARSED_DEFAULTS.color,
 ) -> None:
     if format_ not in FORMATS:
         fail(f"drill supports the formats human and json, not {format_!r}", Exit.USAGE)
@@ -67,7 +65,7 @@ def drill(
 
 class _Session(Console):
     def __init__(self, options: Options, limit: float, *, allow_down: bool) -> None:
-        from hadoctor.probe.machine import Machine
+        from hadoctor.collect.probe.machine import Machine
 
         super().__init__(options)
         self.options = options
@@ -77,7 +75,7 @@ class _Session(Console):
 
     def run(self, wanted: str | None, *, dry_run: bool, yes: bool) -> NoReturn:
         from hadoctor.cli.observe import Looker
-        from hadoctor.cli.prompts import yes_or_no
+        from hadoctor.cli.terminal import yes_or_no
         from hadoctor.facts import Unknown
         from hadoctor.repair.status import pacemaker_status
         from hadoctor.report.drill import preview_lines
@@ -105,9 +103,9 @@ class _Session(Console):
         sys.exit(_exit(outcome))
 
     def _plan(self, looked: Diagnosis, seen: PacemakerStatus, wanted: str | None) -> Plan:
+        from hadoctor.collect.probe.pacemaker import live_cib
         from hadoctor.facts import Unknown
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
-        from hadoctor.probe.pacemaker import live_cib
         from hadoctor.repair.drill import Plan, floating, holders, own_name, standby_preview
         from hadoctor.scheduler.simulate import SchedulerError
 
@@ -148,7 +146,7 @@ class _Session(Console):
     ) -> tuple[list[str], list[str]]:
         """Why the drill is refused, and which resources would be down without permission."""
         from hadoctor.facts.node.fencing import FenceHistory
-        from hadoctor.facts.node.quorum import QuorumState
+        from hadoctor.facts.node.running import QuorumState
         from hadoctor.repair import drill as guard
         from hadoctor.repair.drill import replica_risks
 
@@ -177,8 +175,8 @@ class _Session(Console):
         sys.exit(Exit.INPUT if refusals else Exit.FINDINGS if down else Exit.CLEAN)
 
     def _drilled(self, plan: Plan) -> Outcome:
-        from hadoctor.remote.connection import LostError
-        from hadoctor.remote.route import Route
+        from hadoctor.collect.remote.connection import LostError
+        from hadoctor.collect.remote.route import Route
         from hadoctor.repair.disk import RefusedError
         from hadoctor.repair.drill import drill as carry_out
         from hadoctor.repair.journal import State
@@ -229,7 +227,7 @@ def _holder(held: dict[str, str]) -> str:
 
 def _notes(plan: Plan, looked: Diagnosis) -> Iterator[str]:
     from hadoctor.facts.node.cluster import ClusterState
-    from hadoctor.facts.node.quorum import QuorumState
+    from hadoctor.facts.node.running import QuorumState
 
     quorum = looked.facts.get(QuorumState)
     if isinstance(quorum, QuorumState):

@@ -7,9 +7,9 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.completion import options
-from hadoctor.report.frame import HANG, Piece
-from hadoctor.report.terminal import write
+from hadoctor.cli.options import options
+from hadoctor.report.terminal import write_terminal
+from hadoctor.report.text import HANG, Piece
 
 
 def explain(
@@ -24,13 +24,13 @@ def explain(
     ],
 ) -> None:
     from hadoctor.cli.exit import Exit, fail
-    from hadoctor.explain import near, text
     from hadoctor.phrase import did_you_mean
+    from hadoctor.report.explain import explain_text, near
 
-    shown = text(word)
+    shown = explain_text(word)
     if not shown:
         fail(f"unknown option or agent {word!r}{did_you_mean(near(word))}", Exit.USAGE)
-    write(map(_hanging, shown.splitlines()), sys.stdout)
+    write_terminal(map(_hanging, shown.splitlines()), sys.stdout)
 
 
 def _hanging(line: str) -> list[Piece]:

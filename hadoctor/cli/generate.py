@@ -5,22 +5,25 @@ from __future__ import annotations
 import os
 import sys
 from functools import partial
-from typing import TYPE_CHECKING, Annotated, NamedTuple, NoReturn
+from typing import TYPE_CHECKING, Annotated, Any, NamedTuple, NoReturn
 
 import typer
 
-from hadoctor.cli.completion import codes, one_of
-from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.ineffective import name_ineffective
+from hadoctor.cli.exit import Exit, fail, name_ineffective, say
+from hadoctor.cli.options import codes, one_of
+from hadoctor.cli.terminal import working
 from hadoctor.generate.description import FIREWALLS, TRANSPORTS
+from hadoctor.util.compat import decoded
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping
+    from collections.abc import Callable, Iterable, Iterator, Mapping
 
-    from hadoctor.cli.generate_input import Told
-    from hadoctor.cli.generate_questions import Kept
+    from hadoctor.cli.generate_folder import Kept
+    from hadoctor.facts.subject import Input, Subject
     from hadoctor.generate.description import Description
     from hadoctor.generate.files import Generated
+    from hadoctor.generate.write_toml import Said
+    from hadoctor.target import Targets
 
 DESCRIPTION = "cluster.toml"
 Several = list[str] | None
@@ -132,7 +135,7 @@ def generate(
         ),
     ] = None,
 ) -> None:
-    from hadoctor.generate.from_options import Said
+    from hadoctor.generate.write_toml import Said
 
     said = Said(
         name,
@@ -159,8 +162,6 @@ def generate(
     if description is None and start is None and said == Said() and sys.stdin.isatty():
         _asked(wish)
     else:
-        from hadoctor.cli.generate_input import told
-
         _generate(told(description, start, said), wish)
 
 
@@ -175,8 +176,7 @@ class Wish(NamedTuple):
 
 
 def _asked(wish: Wish) -> None:
-    from hadoctor.cli.generate_input import Told
-    from hadoctor.cli.generate_questions import Kept, described, path
+    from hadoctor.cli.generate_folder import Kept, described, path
 
     kept = Kept(path())
     with kept.until_done():
@@ -192,7 +192,7 @@ def _generate(found: Told, wish: Wish, kept: Kept | None = None) -> None:
         _describe(found)
     for lost in found.lost:
         print(printable(f"not kept: {lost}"), file=sys.stderr)
-    cluster = _read(found)
+    cluster = _read_generate(found)
     made = _made(cluster, wish.allow, ask=kept is not None)
     if wish.authkey and not cluster.encrypted:
         fail("--authkey: this cluster has no encryption, so it needs no key", Exit.USAGE)
@@ -208,7 +208,7 @@ def _put(
     write: Callable[[str], None], into: str | None, kept: Kept | None, names: list[str]
 ) -> None:
     """Into the folder that was given, or that is asked for."""
-    from hadoctor.cli.folder import FolderError
+    from hadoctor.cli.generate_folder import FolderError
 
     if into is None and kept is None:
         print("\n".join(names))
@@ -223,7 +223,7 @@ def _put(
             fail(str(error), error.code)
         say(str(error))
     if kept is not None:
-        from hadoctor.cli.generate_questions import into_folder
+        from hadoctor.cli.generate_folder import into_folder
 
         into_folder(kept["name"], write)
 
@@ -241,7 +241,7 @@ def _describe(found: Told) -> NoReturn:
     sys.exit(Exit.CLEAN)
 
 
-def _read(found: Told) -> Description:
+def _read_generate(found: Told) -> Description:
     from hadoctor.generate.read import read
     from hadoctor.generate.values import DescriptionError
     from hadoctor.report.text import printable
@@ -260,7 +260,6 @@ def _read(found: Told) -> Description:
 
 
 def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated:
-    from hadoctor.cli.progress import working
     from hadoctor.generate.files import generate as make
     from hadoctor.report.text import printable
 
@@ -276,7 +275,7 @@ def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated
         print(printable(f"{one.code}: {one.finding.message}{why}"), file=sys.stderr)
     codes = sorted({one.code for one in made.refused})
     if codes and ask:
-        from hadoctor.cli.generate_questions import agreed
+        from hadoctor.cli.generate_folder import agreed
 
         if agreed("Write the files anyway?"):
             return _made(cluster, [*allowed, *codes], ask=False)
@@ -292,7 +291,7 @@ def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated
 def _write(
     files: Mapping[str, bytes], cluster: Description, found: Told, authkey: bool, into: str
 ) -> None:
-    from hadoctor.cli.folder import write_folder
+    from hadoctor.cli.generate_folder import write_folder
     from hadoctor.generate.configuration import primitives
     from hadoctor.generate.values import is_secret
 
@@ -312,8 +311,8 @@ def _write(
 
 def _differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
     """Against a folder as this command writes it, or the root of a node."""
-    from hadoctor.generate.placed import after, place
-    from hadoctor.report.difference import difference
+    from hadoctor.generate.files import after, place
+    from hadoctor.report.text import difference
 
     if not os.path.isdir(folder):
         fail(f"{folder}: no such folder", Exit.INPUT)
@@ -339,9 +338,122 @@ def _differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
 
 def _bytes(path: str) -> bytes:
     """The content of a file; nothing if it does not exist."""
-    from hadoctor.inputs.reading import read_bytes
+    from hadoctor.collect.inputs.language import read_bytes
 
     found = read_bytes(path) if os.path.lexists(path) else b""
     if not isinstance(found, bytes):
         fail(f"{path}: {found.error}", Exit.INPUT)
     return found
+
+
+# The input of `hadoctor generate`: a description file, an existing cluster, or options.
+
+LARGEST = 1 << 20
+NODE = "node"
+"""`--from node`: this one."""
+
+
+class Told(NamedTuple):
+    text: str
+    """TOML."""
+    path: str | None = None
+    """The file that it comes from: places in it mean something to the user."""
+    lost: tuple[str, ...] = ()
+    """Parts of the existing cluster that are not kept."""
+
+
+def told(path: str | None, start: str | None, said: Said) -> Told:
+    """Ends the program if there is nothing to generate."""
+    from hadoctor.generate.write_toml import Said, toml, with_options
+
+    if path is not None:
+        if start is not None or said != Said():
+            fail("pass either a description, or --from and options, not both", Exit.USAGE)
+        return Told(_read_generate_input(path), "<stdin>" if path == "-" else path)
+    data: dict[str, Any] = {}
+    lost: tuple[str, ...] = ()
+    if start is not None:
+        data, lost = _started(start)
+    elif said == Said():
+        fail(
+            "nothing to generate: pass a description file, --from, or --name and --node", Exit.USAGE
+        )
+    found = with_options(data, said)
+    if isinstance(found, str):
+        fail(found, Exit.USAGE)
+    return Told(toml(found), None, lost)
+
+
+def _read_generate_input(path: str) -> str:
+    try:
+        if path == "-":
+            data = sys.stdin.buffer.read(LARGEST + 1)
+        else:
+            with open(path, "rb") as stream:
+                data = stream.read(LARGEST + 1)
+    except OSError as error:
+        fail(f"{path}: {(error.strerror or str(error)).lower()}", Exit.INPUT)
+    if len(data) > LARGEST:
+        fail(f"{path}: larger than {LARGEST >> 20} MiB", Exit.INPUT)
+    try:
+        return decoded(data)
+    except UnicodeDecodeError as error:
+        fail(f"{path}: not UTF-8 (byte {error.start})", Exit.USAGE)
+
+
+def _started(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
+    from hadoctor.generate.start_from import start_from
+    from hadoctor.target import DEFAULTS
+
+    unreadable: list[str] = []
+    with working("reading the existing cluster"):
+        found_there, targets = _subjects(start)
+        found = start_from(_noting_unreadable(found_there, unreadable), targets.corosync)
+    if isinstance(found, str):
+        # A file that could not be read may be the one that is missing.
+        fail(list(dict.fromkeys(unreadable)) or f"{start}: {found}", Exit.INPUT)
+    versions = {
+        program: getattr(targets, program).name
+        for program in ("corosync", "pacemaker", "crmsh")
+        if getattr(targets, program).name != getattr(DEFAULTS, program).name
+    }
+    return {**found.data, **({"versions": versions} if versions else {})}, found.lost
+
+
+def _noting_unreadable(
+    subjects: Iterator[Subject | Input], unreadable: list[str]
+) -> Iterator[Subject | Input]:
+    from hadoctor.facts import Missing, Unknown
+    from hadoctor.facts.subject import Input
+    from hadoctor.model.corosync import Corosync
+
+    for subject in subjects:
+        if isinstance(subject, Input):
+            if subject.error:
+                unreadable.append(f"{subject.path}: {subject.error}")
+        else:
+            corosync = subject.facts.get(Corosync)
+            if isinstance(corosync, Unknown) and corosync.kind is Missing.NO_PERMISSION:
+                unreadable.append(corosync.why)
+        yield subject
+
+
+def _subjects(start: str) -> tuple[Iterator[Subject | Input], Targets]:
+    """The existing configuration, and the installed releases."""
+    if start == NODE:
+        from hadoctor.collect.inputs.snapshot import installed
+        from hadoctor.collect.inputs.snapshot import subjects as of_node
+        from hadoctor.collect.probe.machine import Machine
+        from hadoctor.collect.probe.node import ask
+
+        node = ask(Machine()).node
+        targets = installed(node)
+        return of_node(node, targets), targets
+    from hadoctor.collect.inputs.files import subjects
+    from hadoctor.target import DEFAULTS
+
+    try:
+        os.stat(start)
+    except OSError as error:
+        fail(f"{start}: {(error.strerror or str(error)).lower()}", Exit.INPUT)
+    return subjects([start], DEFAULTS), DEFAULTS

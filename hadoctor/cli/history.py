@@ -2,13 +2,31 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+import os
+import sys
+import time
+from collections.abc import Sequence
+from functools import partial
+from typing import Annotated, NoReturn
 
 import typer
 
-from hadoctor.cli.options import AllNodes, Color, On, Open, Output, format_option
-from hadoctor.cli.parsed import DEFAULTS, Options
-from hadoctor.report.history import FORMATS
+from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.options import (
+    PARSED_DEFAULTS,
+    AllNodes,
+    Color,
+    On,
+    Open,
+    Options,
+    Output,
+    format_option,
+)
+from hadoctor.cli.terminal import working
+from hadoctor.collect.logs import in_files
+from hadoctor.collect.logs.hosts import FORMS, LIVE, Logs, Period, moment
+from hadoctor.report.history import FORMATS, render_history
+from hadoctor.report.history.words import Account
 
 
 def history(
@@ -44,15 +62,14 @@ def history(
             help="Show this incident of the list in full (default: the latest).",
         ),
     ] = None,
-    format_: Annotated[str, format_option(FORMATS)] = DEFAULTS.format,
+    format_: Annotated[str, format_option(FORMATS)] = PARSED_DEFAULTS.format,
     output: Output = None,
     open_: Open = False,
-    color: Color = DEFAULTS.color,
+    color: Color = PARSED_DEFAULTS.color,
     verbose: Annotated[
         bool, typer.Option("-v", "--verbose", help="Show all incidents, with their log lines.")
     ] = False,
 ) -> None:
-    from hadoctor.cli.run_history import run_history
 
     options = Options(
         paths=tuple(inputs or ()),
@@ -63,3 +80,124 @@ def history(
         verbose=verbose,
     )
     run_history(options, on or ([] if all_ else None), since, until, incident or 0)
+
+
+# Reads the logs, finds their incidents, and shows them.
+
+_OF_A_NODE = ("/etc/corosync", "/usr/sbin/corosync", "/var/log/pacemaker")
+
+
+def run_history(
+    options: Options,
+    on: Sequence[str] | None = None,
+    since: str | None = None,
+    until: str | None = None,
+    incident: int = 0,
+) -> NoReturn:
+    """`on`: the values of --on, empty for --all."""
+    from hadoctor.cli.check import outputs
+    from hadoctor.cli.output import colored, save
+
+    inputs, verbose = options.paths, options.verbose
+    if inputs and on is not None:
+        fail("--all and --on ask live nodes, and cannot be combined with files", Exit.USAGE)
+    also = outputs(options, FORMATS)
+    period = period_of(since, until, live=not inputs)
+    if not (inputs or on is not None or any(map(os.path.exists, _OF_A_NODE))):
+        fail("this computer is not a cluster node: name log files, or use --on NODE", Exit.INPUT)
+    logs = read_logs(inputs, on, period)
+    account = _account(logs, period)._replace(chosen=incident)
+    count = len(account.history.incidents)
+    if account.chosen > count:
+        fail(f"there is no incident {incident}: found {count}", Exit.USAGE)
+    render_history(
+        options.format, account, sys.stdout, color=colored(options.color), verbose=verbose
+    )
+    sys.stdout.flush()
+    if options.open:
+        from hadoctor.cli.output import open_page
+
+        open_page(lambda page: render_history("html", account, page))
+    read = [*inputs, *logs.files]
+    save(also, lambda name, to: render_history(name, account, to, verbose=verbose), read, inputs)
+    sys.exit(Exit.FINDINGS if count else Exit.INPUT if logs.incomplete else Exit.CLEAN)
+
+
+def _account(logs: Logs, period: Period) -> Account:
+    """Ends the program if there is no log for the period."""
+    from hadoctor.diagnosis.history.run import OutsideError, selected
+    from hadoctor.report.history.words import moment
+
+    if not logs.nodes:
+        fail(list(logs.gaps) or "found no log line in this period", Exit.INPUT)
+    try:
+        with working("looking for incidents"):
+            found = selected(logs, period, time.time())
+    except OutsideError as error:
+        first, last = (moment(one, error.whole) for one in (error.whole.first, error.whole.last))
+        why = f"found no log line in this period, but some from {first} to {last}"
+        fail([why, *logs.gaps], Exit.INPUT)
+    gaps = list(logs.gaps)
+    if skipped := [one for some in logs.skipped.values() for one in some]:
+        first = moment(min(one.first for one in skipped), found)
+        last = moment(max(one.last for one in skipped), found)
+        gaps.append(
+            f"the logs have too many events, so incidents between {first} and {last} may be missing;"
+            " choose a shorter period, with full dates for --since and --until"
+        )
+    return Account(found, logs.nodes, gaps)
+
+
+# Reads the logs that a command line names, with progress on the terminal.
+
+
+def period_of(since: str | None, until: str | None, *, live: bool) -> Period:
+    """Ends the program if the options make no sense."""
+    now = time.time()
+    for option, text in (("--since", since), ("--until", until)):
+        try:
+            moment("now" if text is None else text, now, 0, now)
+        except ValueError:
+            fail(f"{option} takes a time such as {FORMS}, not {text!r}", Exit.USAGE)
+    period = Period(since or "", until or "", LIVE * live)
+    limits = [period.limits(now, zone * 3600, now) for zone in (-12, 0, 14)]
+    if all(0 < last < first for first, last in limits):
+        fail("--since is later than --until", Exit.USAGE)
+    return period
+
+
+def read_logs(inputs: Sequence[str], on: Sequence[str] | None, period: Period) -> Logs:
+    """`on`: the values of --on, empty for --all. Without it and without inputs, this node is read."""
+    return _of_files(inputs, period) if inputs else _of_nodes(on, period)
+
+
+def _of_files(inputs: Sequence[str], period: Period) -> Logs:
+    if "-" in inputs and sys.stdin.isatty():
+        say("paste, then Ctrl-D")
+        return in_files(inputs, period)
+    done = 0
+
+    def count(size: int) -> None:
+        nonlocal done
+        done += size
+
+    with working(lambda: f"reading the logs: {done // 10**6:,} MB"):
+        return in_files(inputs, period, count)
+
+
+def _of_nodes(on: Sequence[str] | None, period: Period) -> Logs:
+    from hadoctor.collect.logs import asked, of_nodes
+
+    if on is None:
+        from hadoctor.collect.probe.machine import Machine
+
+        with working("reading the logs"):
+            node = asked(period, Machine())
+            return of_nodes({node.name: node})
+    from hadoctor.cli.terminal import ask_all
+
+    found = ask_all(on, look=partial(asked, period))
+    with working("reading the logs"):
+        logs = of_nodes({one.name: one.node for one in found.visits})
+    missing = [f"{one.name}: not read: {one.why}" for one in found.unreachable]
+    return logs._replace(gaps=[*missing, *logs.gaps], incomplete=logs.incomplete or bool(missing))

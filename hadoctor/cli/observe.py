@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
+import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, NoReturn
 
+from hadoctor.cli.check import exit_code, outputs, rule_set
 from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.options import Options, for_node, parse
 from hadoctor.cli.output import say_unseen, write, write_outputs
-from hadoctor.cli.parsed import Options
-from hadoctor.cli.progress import Progress, working
-from hadoctor.cli.run_check import exit_code, outputs, rule_set
-from hadoctor.cli.target import for_node, parse
+from hadoctor.cli.terminal import Progress, working
+from hadoctor.collect.inputs import snapshot
+from hadoctor.collect.inputs.language import read_bytes, reason
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.diagnosis.good_day import MismatchError, compare
+from hadoctor.diagnosis.run import Diagnosis
+from hadoctor.facts.serialize import LoadError
+from hadoctor.facts.subject import Input
 from hadoctor.finding import Severity
 
 if TYPE_CHECKING:
-    from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.diagnosis.snapshots import Snapshots
-    from hadoctor.engine.outcome import Report
-    from hadoctor.remote.survey import Visit
+    from hadoctor.collect.remote.survey import Visit
+    from hadoctor.collect.snapshots import Snapshots
+    from hadoctor.engine import Report
     from hadoctor.repair.plan import Plan
 
 
@@ -72,12 +78,12 @@ class Looker:
     def _prepare(self) -> None:
         """Loads what comes after the probes, while they wait."""
         self.rules.load(peers=self.on is not None)
-        for module in ("diagnosis.run", "inputs.installed", "report.diagnosis"):
+        for module in ("diagnosis.run", "collect.inputs.snapshot", "report.diagnosis"):
             import_module(f"hadoctor.{module}")
 
     def _this_node(self, progress: bool, thorough: bool) -> Snapshots:
-        from hadoctor.probe.machine import Machine
-        from hadoctor.probe.node import ask
+        from hadoctor.collect.probe.machine import Machine
+        from hadoctor.collect.probe.node import ask
 
         world = Machine(one_look=True)
         ask_here = partial(ask, world, sending=self.options.probe, meanwhile=self._prepare)
@@ -88,11 +94,11 @@ class Looker:
             with working("checking the node"):
                 asked = ask_here()
         if thorough:
-            from hadoctor.probe.inventory import with_inventory
+            from hadoctor.collect.probe.inventory import with_inventory
 
             asked = asked._replace(node=with_inventory(world, asked.node))
-        from hadoctor.diagnosis.snapshots import this_node
-        from hadoctor.inputs.installed import installed
+        from hadoctor.collect.inputs.snapshot import installed
+        from hadoctor.collect.snapshots import this_node
 
         targets = for_node(self.options.target, installed(asked.node))
         return this_node(asked.node, targets, max(asked.seconds.values(), default=0.0))
@@ -100,12 +106,12 @@ class Looker:
     def _all_nodes(
         self, on: Sequence[str], thorough: bool, earlier: Sequence[Visit] = ()
     ) -> Snapshots:
-        from hadoctor.cli.all_nodes import ask_all
-        from hadoctor.remote.survey import all_probes
+        from hadoctor.cli.terminal import ask_all
+        from hadoctor.collect.remote.survey import all_probes
 
         found = ask_all(on, self._prepare, partial(all_probes, thorough=thorough), earlier)
-        from hadoctor.diagnosis.snapshots import Snapshots, member
-        from hadoctor.inputs.installed import installed
+        from hadoctor.collect.inputs.snapshot import installed
+        from hadoctor.collect.snapshots import Snapshots, member
 
         members = tuple(
             member(one.name, one.node, for_node(self.options.target, installed(one.node)))
@@ -115,10 +121,10 @@ class Looker:
         return Snapshots(members, tuple(found.unreachable), origin, found.seconds, found.visits)
 
     def _from_files(self) -> Diagnosis:
-        from hadoctor.bundle.cluster import UnrelatedError, snapshots
-        from hadoctor.diagnosis.past import in_bundles
-        from hadoctor.inputs.reading import read_stdin
-        from hadoctor.pasted.sources import read
+        from hadoctor.collect.inputs.language import read_stdin
+        from hadoctor.diagnosis.bundles import UnrelatedError, snapshots
+        from hadoctor.diagnosis.changes import in_bundles
+        from hadoctor.diagnosis.pasted_nodes import read
 
         if "-" in self.bundles and sys.stdin.isatty():
             say("paste, then Ctrl-D")
@@ -129,7 +135,7 @@ class Looker:
         if not given.captures and not given.parts:
             fail([f"{one.path}: {one.error}" for one in given.unreadable], Exit.INPUT)
         if not given.captures:
-            from hadoctor.pasted.run import diagnose
+            from hadoctor.diagnosis.pasted import diagnose
 
             with working("applying the rules"):
                 return diagnose(given.parts, given.unreadable, targets, self.rules, self.settings)
@@ -153,8 +159,6 @@ def run_diagnose(
     if compare is None:
         found = looker.look(progress=True)
     else:
-        from hadoctor.cli.compare import read_saved, with_comparisons
-
         good = read_saved(compare)
         found = with_comparisons(looker.look(progress=True, thorough=True), compare, good)
     if not bundles:
@@ -163,7 +167,7 @@ def run_diagnose(
     plan = possible_repairs(found) if for_people and not bundles and found.snapshots.alone else None
     write(found, options, sys.stdout, plan)
     if bundles and options.format != "human":
-        from hadoctor.report.bundles import caveats
+        from hadoctor.report.cluster_board import caveats
 
         for line in caveats(found):
             say(line)
@@ -175,8 +179,8 @@ def run_diagnose(
 def _recent(found: Diagnosis, on: Sequence[str] | None) -> str:
     """Empty if something is wrong now, as that comes first."""
     from hadoctor.command import sh
-    from hadoctor.diagnosis.past import recent
-    from hadoctor.diagnosis.ranking import current
+    from hadoctor.diagnosis.changes import recent
+    from hadoctor.diagnosis.graph import current
 
     if any(current(one.findings) for one in found.report.causes):
         return ""
@@ -187,8 +191,8 @@ def _recent(found: Diagnosis, on: Sequence[str] | None) -> str:
 
 def _as_collected(report: Report) -> Report:
     """Some tools never collect these parts, so their absence does not change the exit code."""
-    from hadoctor.bundle.collected import NOT_COLLECTED
-    from hadoctor.facts.node.unseen import Part
+    from hadoctor.collect.bundle.tree import NOT_COLLECTED
+    from hadoctor.facts.node.gaps import Part
 
     optional = Part.MEMBERSHIP, Part.QUORUM, Part.FENCING
     unseen = (u for u in report.unseen if u.part not in optional or NOT_COLLECTED not in u)
@@ -197,13 +201,13 @@ def _as_collected(report: Report) -> Report:
 
 def possible_repairs(found: Diagnosis) -> Plan | None:
     """What --fix could do on this node. Not for warnings about choices alone, as planning takes time."""
-    from hadoctor.diagnosis.ranking import deliberate
+    from hadoctor.diagnosis.graph import deliberate
 
     report = found.report
     problems = [one for one in report.findings if one.severity > Severity.INFO]
     if all(map(deliberate, problems)) and report.count(Severity.ERROR) == 0:
         return None
-    from hadoctor.probe.machine import Machine
+    from hadoctor.collect.probe.machine import Machine
     from hadoctor.repair.journal import Journal
     from hadoctor.repair.plan import by_urgency, plan_node, without_failed
 
@@ -211,3 +215,43 @@ def possible_repairs(found: Diagnosis) -> Plan | None:
     with working("looking for repairs"):
         planned = without_failed(plan_node(report, node.facts, Machine(), node.targets), Journal())
     return by_urgency(planned, report)
+
+
+# `diagnose --compare`: reads the facts of a good day, and adds the differences to a diagnosis.
+
+HOW = "--compare takes a file from 'hadoctor show facts', or a folder of such files"
+
+
+def read_saved(path: str) -> dict[str, NodeSnapshot]:
+    """By path. Ends the program if a file cannot be read."""
+    try:
+        names = sorted(os.listdir(path)) if os.path.isdir(path) else None
+    except OSError as error:
+        fail(f"{path}: {reason(error)}", Exit.INPUT)
+    paths = (
+        [path] if names is None else [os.path.join(path, n) for n in names if n.endswith(".json")]
+    )
+    if not paths:
+        fail(f"{path}: no .json files; {HOW}", Exit.INPUT)
+    return {one: _load(one) for one in paths}
+
+
+def _load(path: str) -> NodeSnapshot:
+    data = read_bytes(path)
+    if isinstance(data, Input):
+        fail(f"{path}: {data.error}", Exit.INPUT)
+    try:
+        return snapshot.load(data)
+    except LoadError as error:
+        fail([f"{path}: {error}", HOW], Exit.INPUT)
+
+
+def with_comparisons(found: Diagnosis, path: str, good: Mapping[str, NodeSnapshot]) -> Diagnosis:
+    snapshots = found.snapshots
+    nodes = (one.facts.get(NodeSnapshot) for one in snapshots.members)
+    if not snapshots.live and not all(isinstance(n, NodeSnapshot) and n.written for n in nodes):
+        fail("--compare needs live nodes or saved facts, not bundles or pasted text", Exit.USAGE)
+    try:
+        return found._replace(report=found.report._replace(comparisons=compare(found, good)))
+    except MismatchError as error:
+        fail(f"{path}: {error}", Exit.USAGE)

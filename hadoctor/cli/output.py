@@ -3,21 +3,32 @@
 from __future__ import annotations
 
 import io
+import json
 import os
 import stat
 import sys
-from collections.abc import Callable, Sequence
+import tempfile
+import webbrowser
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
 from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.collect.inputs.foreign import COMPANIONS
+from hadoctor.collect.inputs.language import SAVED
+from hadoctor.engine import Report
+from hadoctor.report.html import render
+from hadoctor.report.html.clusters import clusters_of
+from hadoctor.report.text import printable
+from hadoctor.scheduler.verdict.survive import verdicts
 
 if TYPE_CHECKING:
-    from hadoctor.cli.overwrite import Watched
-    from hadoctor.cli.parsed import Options
+    from hadoctor.cli.options import Options
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.engine.run import Report
     from hadoctor.repair.plan import Plan
-    from hadoctor.report.json_lines import Writer
+    from hadoctor.report.json import Writer
+    from hadoctor.report.text import Piece
 
 
 class Destination(NamedTuple):
@@ -32,7 +43,6 @@ def destination(name: str, file: str) -> Destination:
     """Call it before the run reads anything."""
     if not os.path.isfile(file):
         return Destination(name, file, None)
-    from hadoctor.cli.overwrite import Watched
 
     return Destination(name, file, Watched(file))
 
@@ -67,14 +77,18 @@ def write(
     if options.format not in ("human", "html"):
         report = report.with_changes()
     if options.format == "human" and diagnosis:
-        from hadoctor.report.diagnosis import render as board
+        from hadoctor.report.diagnosis import render_diagnosis
 
         selected, color = bool(options.select), colored(options.color)
-        board(diagnosis, stream, color=color, verbose=options.verbose, selected=selected, plan=plan)
+        render_diagnosis(
+            diagnosis, stream, color=color, verbose=options.verbose, selected=selected, plan=plan
+        )
         if report.comparisons:
-            from hadoctor.report import comparison
+            from hadoctor.report import diagnosis as comparison
 
-            comparison.render(report.comparisons, stream, color=color, verbose=options.verbose)
+            comparison.render_comparison(
+                report.comparisons, stream, color=color, verbose=options.verbose
+            )
     elif options.format == "human":
         from hadoctor.report.human import render
 
@@ -87,26 +101,28 @@ def write(
             full=options.full,
         )
     elif options.format == "html":
-        from hadoctor.cli.page import write_page
-
         write_page(report, diagnosis, stream, selected=bool(options.select))
     elif options.format in ("json", "json-lines") and diagnosis and not diagnosis.snapshots.live:
-        from hadoctor.report import json, json_lines
+        from hadoctor.report import json
+        from hadoctor.report import json as json_lines
 
-        (json.render if options.format == "json" else json_lines.render)(report, stream, diagnosis)
+        (json.render_json if options.format == "json" else json_lines.render_json_lines)(
+            report, stream, diagnosis
+        )
     else:
         renderer(options.format)(report, stream)
     if report.upgrade and options.format == "human":
-        from hadoctor.report import terminal, upgrade
+        from hadoctor.report import human, terminal
 
         brief = len(report.with_changes().findings) == len(report.findings) and not diagnosis
-        lines = upgrade.lines(report.upgrade, brief=brief, selected=bool(options.select))
-        terminal.write(lines, stream, color=colored(options.color), piped=terminal.page_width())
+        lines = human.upgrade_lines(report.upgrade, brief=brief, selected=bool(options.select))
+        terminal.write_terminal(
+            lines, stream, color=colored(options.color), piped=terminal.page_width()
+        )
     stream.flush()
 
 
 def _parts(result: Report | Diagnosis) -> tuple[Report, Diagnosis | None]:
-    from hadoctor.engine.outcome import Report
 
     return (result, None) if isinstance(result, Report) else (result.report, result)
 
@@ -117,8 +133,6 @@ def write_outputs(
     """The further outputs, to their files; an older one stays if the new one cannot be written."""
     report, diagnosis = _parts(result)
     if options.open:
-        from hadoctor.cli.page import open_page, write_page
-
         open_page(lambda page: write_page(report, diagnosis, page, selected=bool(options.select)))
     if not also:
         return
@@ -142,7 +156,7 @@ def save(
         if one.existing:
             one.existing.refuse_if_read(read, searched)
     for name, file, _ in also:
-        from hadoctor.util.write import put
+        from hadoctor.util.files import put
 
         text = io.StringIO()
         render(name, text)
@@ -166,11 +180,11 @@ def say_unseen(report: Report, options: Options) -> None:
     """Formats that have only findings cannot say why a node without any is not healthy, nor
     whether it can be upgraded."""
     if report.upgrade and options.format not in ("human", "json"):
-        from hadoctor.report.upgrade import verdict
+        from hadoctor.report.human import verdict
 
         say(verdict(report.upgrade))
     if report.unseen and options.format not in ("human", "json"):
-        from hadoctor.report.unseen import by_node
+        from hadoctor.report.gaps import by_node
 
         for line in by_node(report.unseen):
             say(line)
@@ -179,7 +193,7 @@ def say_unseen(report: Report, options: Options) -> None:
 def streaming(options: Options) -> Writer | None:
     if options.format != "json-lines":
         return None
-    from hadoctor.report.json_lines import Writer
+    from hadoctor.report.json import Writer
 
     return Writer(sys.stdout)
 
@@ -187,11 +201,11 @@ def streaming(options: Options) -> Writer | None:
 def say_the_rest(report: Report, options: Options) -> None:
     """On standard error: what the format has no place for."""
     if report.unread and options.format not in ("human", "json"):
-        from hadoctor.report.unread import unread as lines
+        from hadoctor.report.gaps import unread as lines
 
         print(*lines(report.unread, verbose=options.verbose), sep="\n", file=sys.stderr)
     if report.baseline and report.baseline.gone and options.format not in ("human", "json"):
-        from hadoctor.report.baseline import baseline_lines
+        from hadoctor.report.gaps import baseline_lines
 
         print(*baseline_lines(report.baseline, verbose=options.verbose), sep="\n", file=sys.stderr)
     say_unseen(report, options)
@@ -203,3 +217,98 @@ def say_the_rest(report: Report, options: Options) -> None:
         from hadoctor.report.summary import statistics
 
         sys.stderr.writelines(statistics(report))
+
+
+# Keeps `--output` from replacing a file that the run has read.
+#
+# Inputs are opened in many places: configurations and the files next to them, bundles, settings,
+# baselines, site rules, whatever a probe asks for. An audit hook sees all of them.
+
+_READ_WHOLE = ("service.d", "default", "sysconfig")
+"""Folders with further files of a corosync.conf."""
+
+
+class Watched:
+    """An existing file that a report is about to replace."""
+
+    def __init__(self, path: str) -> None:
+        self._path = path
+        self._state = os.stat(path)
+        self._opened = False
+        sys.addaudithook(self._notice)
+
+    def _notice(self, event: str, arguments: tuple[Any, ...]) -> None:
+        if event == "open" and arguments[2] & os.O_ACCMODE == os.O_RDONLY:
+            with suppress(OSError, ValueError):
+                self._opened |= os.path.samestat(os.stat(arguments[0]), self._state)
+
+    def refuse_if_read(self, named: Iterable[str], searched: Iterable[str] | None = None) -> None:
+        """`named`: the inputs that are known by name. `searched`: the folders that have been searched
+        for inputs; None before the search."""
+        same = (os.path.isfile(one) and os.path.samefile(one, self._path) for one in named)
+        if any(same) or (self._opened and (searched is None or not self._passed_over(searched))):
+            fail(f"--output would overwrite the input {self._path}", Exit.USAGE)
+
+    def _passed_over(self, searched: Iterable[str]) -> bool:
+        """A search opens files to see what they are, also the report of the last run."""
+        path = os.path.realpath(self._path)
+        folder, name = os.path.split(path)
+        if name in COMPANIONS or os.path.basename(folder) in _READ_WHOLE:
+            return False
+        if name.endswith(".json"):  # these are also searched for in the folder of a bundle
+            with open(path, "rb") as stream:
+                return f'"{SAVED}-'.encode() not in stream.read(100)
+        inside = tuple(os.path.join(os.path.realpath(one), "") for one in searched)
+        return path.startswith(inside) and not name.endswith((".toml", ".py"))
+
+
+# `--format html` and `--open`: asks the scheduler for what the page needs, and opens the browser.
+
+
+def write_page(
+    report: Report, diagnosis: Diagnosis | None, stream: TextIO, *, selected: bool
+) -> None:
+    found = report.verdicts or ()
+    known = {one.path for one in found}
+    for cluster in clusters_of(report.subjects):
+        if cluster.path not in known:
+            found += verdicts(cluster.files)
+    render(report._replace(verdicts=found), stream, diagnosis, selected=selected)
+
+
+def open_page(write: Callable[[TextIO], None]) -> None:
+    """Only this user can read the file. It stays, as the browser may read it after we have ended."""
+    try:
+        descriptor, path = tempfile.mkstemp(prefix="hadoctor-", suffix=".html")
+        with open(descriptor, "w", encoding="ascii") as stream:
+            write(stream)
+    except OSError as error:
+        fail(f"cannot write the page: {error.strerror}; set TMPDIR to another folder", Exit.USAGE)
+    say(f"wrote {path}")
+    if not webbrowser.open(Path(path).as_uri()):
+        say("cannot open a browser; copy the file to your computer")
+
+
+# The output of the commands that change a cluster: a dialogue for people, or one JSON document.
+
+
+class Console:
+    def __init__(self, options: Options) -> None:
+        self.human = options.format == "human"
+        self._color = colored(options.color)
+
+    def say(self, text: str) -> None:
+        """On standard output, or on standard error if that has JSON."""
+        print(printable(text), file=sys.stdout if self.human else sys.stderr, flush=True)
+
+    def show(self, lines: Iterator[list[Piece]]) -> None:
+        """Only for people."""
+        from hadoctor.report.terminal import write_terminal
+
+        if self.human:
+            write_terminal(lines, sys.stdout, color=self._color)
+            sys.stdout.flush()
+
+
+def print_json(document: dict[str, Any]) -> None:
+    print(json.dumps(document, indent=2))

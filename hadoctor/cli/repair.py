@@ -7,15 +7,13 @@ import sys
 from collections.abc import Sequence
 from typing import Any, NoReturn
 
-from hadoctor.cli.consent import Consent, StopConsent
-from hadoctor.cli.console import Console, print_json
+from hadoctor.cli.check import exit_code, outputs
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.observe import possible_repairs
-from hadoctor.cli.output import write, write_outputs
-from hadoctor.cli.parsed import Options
-from hadoctor.cli.repair_job import JobResult, JobRun
+from hadoctor.cli.options import Options
+from hadoctor.cli.output import Console, print_json, write, write_outputs
+from hadoctor.cli.repair_job import Consent, JobResult, JobRun, StopConsent
 from hadoctor.cli.repair_planner import Planner, Scope
-from hadoctor.cli.run_check import exit_code, outputs
 from hadoctor.command import sh
 from hadoctor.finding import Severity
 from hadoctor.repair.disk import RefusedError
@@ -30,8 +28,8 @@ from hadoctor.repair.sessions import Sessions, stored
 from hadoctor.repair.status import NodeAccess
 from hadoctor.repair.step import Repair, Status
 from hadoctor.repair.wanted import remaining
-from hadoctor.report import distribution, jobs
-from hadoctor.report import plan as plan_report
+from hadoctor.report import jobs
+from hadoctor.report import repairs as plan_report
 from hadoctor.report.cluster_board import summary
 from hadoctor.report.json import document
 
@@ -143,13 +141,13 @@ class RepairLoop(Console):
             (here,) = planned.by_node.values()
             repairs = tuple(job.work for job in new if isinstance(job.work, Repair))
             news = Plan(repairs, ()) if self._first else here._replace(repairs=repairs)
-            self.show(plan_report.document(news))
+            self.show(plan_report.plan_document(news))
         elif self.scope is Scope.FILES:
             for proposal in planned.proposals if new or not self._first else ():
-                self.show(distribution.document(proposal))
+                self.show(jobs.distribution_document(proposal))
         else:
             self.show(jobs.choices(planned if not self._first else RepairPlan()))
-            self.show(jobs.document(new, len(self.shown) + 1))
+            self.show(jobs.jobs_document(new, len(self.shown) + 1))
         self._first = self._first or planned
         self.shown += new
         return planned
@@ -222,7 +220,7 @@ class RepairLoop(Console):
             job = job._replace(prediction=Gate(access, run.rollout.nodes).rest(run))
         self._introduce(brief=True)
         self.shown.append(job)
-        self.show(jobs.document([job], len(self.shown)))
+        self.show(jobs.jobs_document([job], len(self.shown)))
         self.say("these are all steps of that run; hadoctor continues where it stopped")
         return job
 
@@ -270,7 +268,7 @@ class RepairLoop(Console):
                 self._tell(sh("or without hadoctor: {} {}", copy, work.order.path))
         elif isinstance(work, Transfer) and result.state is Status.NO_ROUTE:
             self.say("")
-            self.show(distribution.by_hand(Manual(work, "hadoctor does not carry the key")))
+            self.show(jobs.by_hand(Manual(work, "hadoctor does not carry the key")))
 
     def _conclude(self, access: NodeAccess) -> None:
         diagnosis = self.planner.diagnosis
@@ -318,9 +316,9 @@ class RepairLoop(Console):
         if steps:
             done = {*self.planner.installed}.issuperset(copies)
             title = "what is left to do" if done else "only after all files are installed"
-            self.show(distribution.still_to_do(title, steps))
+            self.show(jobs.still_to_do(title, steps))
         others = self.planned.by_node
-        self.show(distribution.elsewhere(others))
+        self.show(jobs.elsewhere(others))
         doubtful = {name for file in self.planned.proposals for name in file.doubtful}
         if names := ", ".join(sorted(self.planner.causes().keys() & doubtful)):
             self.say(f"for other repairs on {names}, run this again when the files are in use")
@@ -328,7 +326,7 @@ class RepairLoop(Console):
             self.say("there is no file to distribute")
         return {
             "distribution": {
-                "files": [distribution.machine(file) for file in files],
+                "files": [jobs.distribution_machine(file) for file in files],
                 "results": [self._machine(result) for result in self.results],
                 "afterwards": [step._asdict() for step in steps],
                 "other_repairs": {name: plan_report.machine(plan) for name, plan in others.items()},
@@ -337,7 +335,7 @@ class RepairLoop(Console):
 
     def _conclude_cluster(self, *, problems: bool) -> dict[str, Any]:
         left = {} if self.failed else self.planned.by_hand
-        self.show(distribution.elsewhere(left))
+        self.show(jobs.elsewhere(left))
         advice = (
             self.shown or self.planned.proposals or any(plan.procedures for plan in left.values())
         )
@@ -347,8 +345,8 @@ class RepairLoop(Console):
             self.say(f"not planned, because it can wait: add --select {codes}")
         return {
             "cluster_repair": {
-                "files": [distribution.machine(file) for file in self.planned.proposals],
-                "steps": [jobs.machine(job) for job in self.shown],
+                "files": [jobs.distribution_machine(file) for file in self.planned.proposals],
+                "steps": [jobs.jobs_machine(job) for job in self.shown],
                 "results": [self._machine(result) for result in self.results],
                 "by_hand": {
                     name: plan_report.machine(plan)["protocols"] for name, plan in left.items()

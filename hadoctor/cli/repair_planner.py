@@ -9,17 +9,16 @@ from enum import Enum, auto
 from functools import cache, partial
 
 from hadoctor.cli.observe import Looker
-from hadoctor.cli.parsed import Options
-from hadoctor.cli.progress import working
-from hadoctor.cli.target import parse
+from hadoctor.cli.options import Options, parse
+from hadoctor.cli.terminal import working
+from hadoctor.collect.remote.survey import running_nodes
+from hadoctor.collect.snapshots import this_node
 from hadoctor.diagnosis.run import Diagnosis, diagnose
-from hadoctor.diagnosis.snapshots import this_node
-from hadoctor.engine.run import Report
+from hadoctor.engine import Report
 from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.subject import SCOPES
 from hadoctor.finding import Reported, Severity
-from hadoctor.remote.running_nodes import running_nodes
 from hadoctor.repair import wanted
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import Host, Proposal, Transfer, proposals

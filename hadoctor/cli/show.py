@@ -9,11 +9,21 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.completion import one_of
+from hadoctor.cli.check import rule_set
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.options import AllNodes, ConfigFile, Ignore, NoConfig, On, Profile, Select, Target
-from hadoctor.cli.parsed import DEFAULTS, Options
-from hadoctor.cli.run_check import rule_set
+from hadoctor.cli.options import (
+    PARSED_DEFAULTS,
+    AllNodes,
+    ConfigFile,
+    Ignore,
+    NoConfig,
+    On,
+    Options,
+    Profile,
+    Select,
+    Target,
+    one_of,
+)
 
 WHAT = ("facts", "config", "schema")
 
@@ -63,7 +73,7 @@ def show(
     if what not in WHAT:
         fail(f"show takes {', '.join(WHAT)}, not {what!r}", Exit.USAGE)
     options = Options(
-        tuple(paths or DEFAULTS.paths),
+        tuple(paths or PARSED_DEFAULTS.paths),
         config=config,
         no_config=no_config,
         profile=profile,
@@ -71,7 +81,7 @@ def show(
         ignore=tuple(ignore or ()),
         target=tuple(target or ()),
     )
-    if what != "config" and options != DEFAULTS:
+    if what != "config" and options != PARSED_DEFAULTS:
         fail(f"show {what} takes no paths or settings", Exit.USAGE)
     if what != "facts" and (all_ or on or folder):
         fail("--all, --on and -o are for show facts", Exit.USAGE)
@@ -80,7 +90,7 @@ def show(
     if what == "config":
         _print_config(options)
     elif what == "schema":
-        from hadoctor.cli.show_settings import schema_text
+        from hadoctor.cli.check import schema_text
 
         sys.stdout.write(schema_text())
     elif all_ or on:
@@ -94,8 +104,8 @@ def show(
 
 
 def _print_config(options: Options) -> None:
-    from hadoctor.cli.show_settings import config_lines
-    from hadoctor.cli.target import for_files
+    from hadoctor.cli.check import config_lines
+    from hadoctor.cli.options import for_files
     from hadoctor.report.text import printable
 
     config, rules = rule_set(options)
@@ -105,11 +115,11 @@ def _print_config(options: Options) -> None:
 
 
 def _print_own(*, probe: bool) -> None:
-    from hadoctor.cli.progress import Progress
-    from hadoctor.inputs.saved import dump
-    from hadoctor.probe.inventory import with_inventory
-    from hadoctor.probe.machine import Machine
-    from hadoctor.probe.node import ask
+    from hadoctor.cli.terminal import Progress
+    from hadoctor.collect.inputs.snapshot import dump
+    from hadoctor.collect.probe.inventory import with_inventory
+    from hadoctor.collect.probe.machine import Machine
+    from hadoctor.collect.probe.node import ask
 
     world = Machine(one_look=True)
     with Progress() as progress:
@@ -118,9 +128,9 @@ def _print_own(*, probe: bool) -> None:
 
 
 def _save_all(on: list[str], folder: str) -> None:
-    from hadoctor.cli.all_nodes import ask_all, say_unreachable
-    from hadoctor.inputs.saved import dump
-    from hadoctor.remote.survey import all_probes
+    from hadoctor.cli.terminal import ask_all, say_unreachable
+    from hadoctor.collect.inputs.snapshot import dump
+    from hadoctor.collect.remote.survey import all_probes
 
     if os.path.exists(folder) and not os.path.isdir(folder):
         fail(f"-o takes a folder, and {folder} is a file", Exit.USAGE)
@@ -142,7 +152,7 @@ def _save_all(on: list[str], folder: str) -> None:
 
 def _write_whole(path: str, text: str) -> None:
     """The file gets its name when it is complete."""
-    from hadoctor.util.write import put, undisturbed
+    from hadoctor.util.files import put, undisturbed
 
     part = f"{path}.{os.urandom(4).hex()}.part"
     with undisturbed():

@@ -3,15 +3,44 @@
 from __future__ import annotations
 
 import os
-from typing import Annotated
+import sys
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from typing import Annotated, NamedTuple
 
 import typer
 
-from hadoctor.cli.exit import Exit, fail
-from hadoctor.cli.ineffective import name_ineffective
+from hadoctor.cli.exit import Exit, fail, name_ineffective, say
 from hadoctor.cli.options import AllNodes, On
 from hadoctor.cli.output import outlast_reader
+from hadoctor.cli.repair_job import StopConsent
+from hadoctor.cli.terminal import ask_all, paused, say_unreachable, working, yes_or_no
+from hadoctor.collect.inputs.snapshot import subjects
+from hadoctor.collect.probe.local_releases import with_installed
+from hadoctor.collect.probe.node import configurations
+from hadoctor.collect.remote.connection import LostError
+from hadoctor.collect.remote.survey import Visit
+from hadoctor.command import sh
+from hadoctor.facts import Facts
+from hadoctor.facts.subject import Subject
+from hadoctor.phrase import PREDICTS, listed
+from hadoctor.repair import executor as journal_undo
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.executor import Listed
+from hadoctor.repair.gate import Gate
+from hadoctor.repair.health import Accepted, Baseline, described
+from hadoctor.repair.jobs import stops_cluster
+from hadoctor.repair.journal import Journal, State, Unreadable
+from hadoctor.repair.prediction import Prediction
+from hadoctor.repair.rollout.actions import Run, agreed
+from hadoctor.repair.rollout.actions import State as ActionsState
+from hadoctor.repair.rollout.run import predict_undo, runs, take_back
+from hadoctor.repair.rollout.store import Store
+from hadoctor.repair.sessions import Sessions, listing, stored, this_machine
+from hadoctor.repair.status import refuse
+from hadoctor.repair.step import Status, Symptom
 from hadoctor.report.text import printable
+from hadoctor.target import DEFAULTS
 
 
 def undo(
@@ -47,8 +76,6 @@ def undo(
     )
     if list_:
         outlast_reader()
-    from hadoctor.cli.undoing import list_repairs, undo_repair
-    from hadoctor.repair.disk import RefusedError
 
     nodes = on or ([] if all_ else None)
     try:
@@ -58,3 +85,264 @@ def undo(
             undo_repair(nodes, identity, stop_cluster, yes=yes)
     except RefusedError as error:
         fail(f"nothing was undone: {printable(str(error))}", Exit.UNDONE)
+
+
+# What `hadoctor undo` lists and chooses from: the repairs of nodes, and the changes of a whole cluster.
+
+
+class Item(NamedTuple):
+    identity: str
+    title: str
+    state: str
+    node: str = ""
+    """Empty for this node, and for the whole cluster."""
+    notes: str = ""
+    in_effect: bool = True
+    lasting: str = ""
+    """What stays, if nothing of it can be undone."""
+    unreadable: bool = False
+    cures: tuple[Symptom, ...] = ()
+
+    @property
+    def name(self) -> str:
+        """IDs are unique only on their node."""
+        return f"{self.node}:{self.identity}" if self.node else self.identity
+
+    @property
+    def what(self) -> str:
+        place = f" on {self.node}" * bool(self.node)
+        return self.title.removesuffix(place) + place
+
+    def __str__(self) -> str:
+        return f"{self.name}  {self.state:<8}  {self.title}" + f" ({self.notes})" * bool(self.notes)
+
+
+def of_journal(one: Listed | Unreadable, node: str = "") -> Item:
+    if isinstance(one, Unreadable):
+        return Item(one.identity, f"cannot be read: {one.why}", "unknown", node, unreadable=True)
+    entry, way = one.entry, one.way
+    closed = not entry.state.open and not way.open
+    # An older release marked repairs as undone that cannot be undone.
+    state = State.KEPT if closed and entry.state is State.UNDONE else entry.state
+    return Item(
+        entry.identity,
+        entry.title,
+        state.value,
+        node,
+        "; ".join(filter(None, ("cannot be undone" if closed else "", entry.why))),
+        entry.state in (State.KEPT, State.STUCK),
+        "" if way.open else "; ".join(way.lasting),
+        cures=entry.cures,
+    )
+
+
+def chosen(items: Sequence[Item], identity: str | None, how_to_list: str) -> tuple[Item, bool]:
+    """What to undo, and whether newer ones were skipped because they cannot be undone. `items`: oldest
+    first."""
+    if identity is None:
+        wanted = [one for one in items if one.in_effect]
+        if not wanted:
+            fail("there is no repair to undo", Exit.USAGE)
+    else:
+        wanted = [one for one in items if identity in (one.name, one.identity)]
+        if not wanted:
+            fail(f"unknown repair {identity!r}; to list all repairs: {how_to_list}", Exit.USAGE)
+        if wanted[1:]:
+            names = " or ".join(one.name for one in wanted)
+            fail(f"several nodes have a repair with this ID: use {printable(names)}", Exit.USAGE)
+    for number, one in enumerate(reversed(wanted)):
+        if one.unreadable:
+            # The user means this repair: undoing an older one instead would be a surprise.
+            fail(f"nothing was undone: {printable(f'{one.name} {one.title}')}", Exit.UNDONE)
+        if not one.lasting:
+            return one, number > 0
+        text = f"cannot be undone: {one.what} ({one.lasting})"
+        print(printable(text), file=sys.stderr, flush=True)
+    sys.exit(Exit.UNDONE)
+
+
+def conclude(item: Item, why: str, worse: Sequence[str], *, undone: bool, passed: bool) -> None:
+    """`why`: what was not undone. `worse`: losses that were not predicted. `passed`: as from `chosen`."""
+    if worse:
+        say(printable(f"the cluster is not as before: {'; '.join(worse)}; run 'hadoctor diagnose'"))
+    if not undone:
+        fail(f"could not be undone: {printable(why)}", Exit.UNDONE)
+    if why:
+        fail(f"partly undone: {printable(item.what)}; not undone: {printable(why)}", Exit.UNDONE)
+    tell(f"undone: {item.what}")
+    if passed or worse:
+        sys.exit(Exit.UNDONE)
+
+
+def tell(text: str) -> None:
+    print(printable(text), flush=True)
+
+
+# Lists and undoes the repairs of this node or of all nodes, and the changes of the whole cluster.
+
+_STAMP = len("20250101T000000Z")
+"""All IDs begin with their time."""
+
+
+def list_repairs(on: Sequence[str] | None) -> None:
+    """`on`: the values of --on; empty for --all, and None for this node alone."""
+    if on is None:
+        _mention_runs()
+        for item in _items({"": journal_undo.listed(Journal())}, ()):
+            tell(str(item))
+        return
+    survey = ask_all(on, look=configurations)
+    with working("reading the journals"):
+        journals, changes, failures = stored(survey.visits)
+    for item in _items(journals, changes):
+        tell(str(item))
+    say_unreachable(survey.unreachable)
+    for name, why in failures.items():
+        say(printable(f"{name}: {why}"))
+    if survey.unreachable or failures:
+        sys.exit(Exit.INPUT)
+
+
+def undo_repair(
+    on: Sequence[str] | None, identity: str | None, stop: str | None, *, yes: bool
+) -> None:
+    """`stop`: the name of the cluster, if it may be stopped on all nodes at once. Raises RefusedError."""
+    if on is None:
+        _mention_runs()
+        here = this_machine(os.uname().nodename, with_installed(DEFAULTS))
+        with Sessions(here=here) as sessions:
+            refuse(sessions.unreachable.values())
+            _Undo(sessions, [], ask=not yes and sys.stdin.isatty()).latest(identity, ())
+        return
+    if not yes and not sys.stdin.isatty():
+        fail("nothing was undone: there is no terminal to ask; use --yes", Exit.USAGE)
+    survey = ask_all(on, look=configurations)
+    say_unreachable(survey.unreachable)
+    consent = StopConsent({visit.name: _facts(visit) for visit in survey.visits}, stop)
+    with working("locking the nodes"):
+        sessions = Sessions(survey.visits)
+    with sessions:
+        undo = _Undo(
+            sessions, ["--on", ",".join(on)] if on else ["--all"], ask=not yes, consent=consent
+        )
+        undo.latest(identity, [node.name for node in survey.unreachable])
+
+
+class _Undo:
+    """`options`: those that name the nodes; none for this node alone, which cannot undo a rollout."""
+
+    def __init__(
+        self,
+        sessions: Sessions,
+        options: list[str],
+        *,
+        ask: bool,
+        consent: StopConsent | None = None,
+    ) -> None:
+        self._sessions, self._options, self._ask, self._consent = sessions, options, ask, consent
+
+    def latest(self, identity: str | None, unreachable: Sequence[str]) -> None:
+        """Undoes the change with this ID; without one, an unfinished run or else the latest change."""
+        sessions, how_to_list = self._sessions, sh("hadoctor undo {} --list", self._options)
+        journals = {}
+        for name, session in sessions.items():
+            where = f" on {name}" * bool(self._options)
+            for entry in session.recovered:
+                tell(f"interrupted{where}, now {entry.state.value}: {entry.title}")
+            # It then counts as unreachable.
+            with suppress(LostError):
+                journals[name * bool(self._options)] = listing(session.connection)
+        known = {run.identity: run for run in runs(sessions)} if self._options else {}
+        for name, why in sessions.unreachable.items():
+            say(printable(f"{name}: {why}"))
+        # Whatever came later, an unfinished run is what keeps the cluster from being changed.
+        identity = identity or next((run.identity for run in known.values() if run.open), None)
+        if identity is None and (missing := [*unreachable, *sessions.unreachable]):
+            why = f"the latest repair may be on {listed(missing)}, so name one: {how_to_list}"
+            raise RefusedError(why)
+        item, passed = chosen(_items(journals, known.values()), identity, how_to_list)
+        if item.state == ActionsState.UNDONE.value:
+            tell(f"already undone: {item.what}")
+        elif item.identity in known:
+            self._run(item, known[item.identity], passed=passed)
+        else:
+            self._repair(item, passed=passed)
+
+    def _repair(self, item: Item, *, passed: bool) -> None:
+        access, node = self._sessions.access, item.node or next(iter(self._sessions))
+        try:
+            commands = self._sessions[node].undo_commands(item.identity)
+        except LostError as error:
+            raise RefusedError(f"{node}: {error}") from error
+        prediction = Gate(access, access.routes).undo(node, item.cures, commands)
+        self._confirm(item.what, prediction)
+        if self._ask:  # The answer may have taken any time.
+            refuse(Gate(access, access.routes).undo(node, item.cures, commands).objections)
+        baseline = Baseline(access, _step)
+        with working("undoing"):
+            result = self._sessions[node].undo(item.identity)
+        if result.status is Status.UNCHANGED:
+            raise RefusedError(result.why)
+        if result.status is Status.LOST:
+            why = printable(f"{node}: {result.why}")
+            fail(f"{why}; the node finishes an undo that it has begun", Exit.UNDONE)
+        worse = described(baseline.losses(Accepted(prediction.disruption, prediction.losses)))
+        conclude(item, result.why, worse, undone=result.status is Status.UNDONE, passed=passed)
+
+    def _run(self, item: Item, run: Run, *, passed: bool) -> None:
+        prediction, disruption = predict_undo(run, self._sessions), run.rollout.disruption
+        if prediction.disruption > disruption and not (self._ask or run.open):
+            why = f"it disrupts more than the repair did, so it needs a confirmation: {prediction.lines[-1]}"
+            refuse((*prediction.objections, why))
+        disruption = max(disruption, prediction.disruption)
+        self._confirm(f"{item.what} (disruption: {disruption.word})", prediction)
+        if self._consent and stops_cluster(run.rollout):
+            refuse(filter(None, [self._consent.refusal(yes=not self._ask)]))
+        baseline = Baseline(self._sessions.access, _step)
+        outcome = take_back(run, self._sessions, Accepted(disruption, prediction.losses), _step)
+        if outcome.state is ActionsState.REFUSED:
+            raise RefusedError(outcome.why)
+        worse = described(baseline.losses(Accepted(disruption, frozenset(prediction.lasting))))
+        conclude(
+            item, outcome.why, worse, undone=outcome.state is ActionsState.UNDONE, passed=passed
+        )
+
+    def _confirm(self, what: str, prediction: Prediction) -> None:
+        refuse(prediction.objections)
+        for line in (
+            (PREDICTS, *(f"  {line}" for line in prediction.lines)) if prediction.lines else ()
+        ):
+            tell(line)
+        if self._ask and not yes_or_no(f"undo: {printable(what)}?"):
+            sys.exit(Exit.FINDINGS)
+
+
+@paused()
+def _step(text: str) -> None:
+    tell(f"  {text}")
+
+
+def _mention_runs() -> None:
+    with suppress(RefusedError):
+        for run in agreed({"": Store().records()}):
+            if run.open:
+                hint = sh("to undo it: hadoctor undo --all {}", run.identity)
+                say(f"a change of the whole cluster may be unfinished: {run.title}; {hint}")
+
+
+def _items(
+    journals: Mapping[str, Sequence[Listed | Unreadable]], changes: Iterable[Run]
+) -> list[Item]:
+    """Returns them oldest first, as far as the clocks agree."""
+    items = [of_journal(entry, name) for name in sorted(journals) for entry in journals[name]]
+    for run in changes:
+        state = "unfinished" if run.open else run.state.value
+        notes, in_effect = run.doubt or run.why, run.state is not ActionsState.UNDONE
+        items.append(Item(run.identity, run.title, state, notes=notes, in_effect=in_effect))
+    return sorted(items, key=lambda item: item.identity[:_STAMP])
+
+
+def _facts(visit: Visit) -> Facts:
+    *_, whole = subjects(visit.node, DEFAULTS)
+    assert isinstance(whole, Subject)
+    return whole.facts

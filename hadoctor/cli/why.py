@@ -2,14 +2,34 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+import sys
+import time
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Annotated, NamedTuple, NoReturn
 
 import typer
 
-from hadoctor.cli import completion
-from hadoctor.cli.exit import Exit, fail
-from hadoctor.cli.options import AllNodes, Color, On, Target, format_option
-from hadoctor.cli.parsed import DEFAULTS
+from hadoctor.cli import options
+from hadoctor.cli.cluster_input import Cluster, read_cluster
+from hadoctor.cli.exit import Exit, fail, say
+from hadoctor.cli.options import PARSED_DEFAULTS, AllNodes, Color, On, Target, format_option
+from hadoctor.cli.output import colored
+from hadoctor.cli.terminal import working
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.model.pacemaker.node_names import NodeNames
+from hadoctor.phrase import did_you_mean, listed
+from hadoctor.report import why as report
+from hadoctor.report.terminal import write_terminal
+from hadoctor.scheduler.preview import has_status
+from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.scheduler.why import question_about_node, question_about_resource
+from hadoctor.scheduler.why.answer import Answer
+from hadoctor.scheduler.why.search import Search
+from hadoctor.source import suggest
+
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.history.incident import History
 
 FORMATS = ("human", "json")
 
@@ -19,7 +39,7 @@ def why(
         str,
         typer.Argument(
             metavar="NAME",
-            autocompletion=completion.resources_and_nodes,
+            autocompletion=options.resources_and_nodes,
             help="A resource, group, clone, bundle or node.",
         ),
     ],
@@ -37,18 +57,17 @@ def why(
         typer.Option(
             "--not-on",
             metavar="NODE",
-            autocompletion=completion.nodes,
+            autocompletion=options.nodes,
             help="Why the resource does not run, or is not promoted, on this node.",
         ),
     ] = "",
     all_: AllNodes = False,
     on: On = None,
-    format_: Annotated[str, format_option(FORMATS)] = DEFAULTS.format,
+    format_: Annotated[str, format_option(FORMATS)] = PARSED_DEFAULTS.format,
     target: Target = None,
-    color: Color = DEFAULTS.color,
+    color: Color = PARSED_DEFAULTS.color,
 ) -> None:
-    from hadoctor.cli.run_check import COLOR
-    from hadoctor.cli.run_why import Asked, run_why
+    from hadoctor.cli.check import COLOR
 
     if format_ not in FORMATS:
         fail(f"--format takes {', '.join(FORMATS)}, not {format_!r}", Exit.USAGE)
@@ -56,3 +75,172 @@ def why(
         fail(f"--color takes {', '.join(COLOR)}, not {color!r}", Exit.USAGE)
     nodes = on or ([] if all_ else None)
     run_why(Asked(name, not_on, inputs or (), nodes, target or ()), format_, color)
+
+
+# Finds the resource or node that the user means, asks the scheduler and the logs, and prints it.
+
+SECONDS = 60.0
+_NO_STATUS = "the input does not have the status of the CIB"
+_DOWN = "Pacemaker does not answer, so the state of the cluster is unknown; run: hadoctor diagnose"
+
+
+class Asked(NamedTuple):
+    name: str
+    not_on: str
+    inputs: Sequence[str]
+    on: Sequence[str] | None
+    target: Sequence[str]
+
+
+def run_why(asked: Asked, format_: str, color: str) -> NoReturn:
+    """The answer is printed before the logs are read, which can take a while."""
+    if "-" in asked.inputs:
+        _keep_stdin()
+    cluster = read_cluster(asked.inputs, asked.on, asked.target)
+    answer = cluster if isinstance(cluster, Unknown) else _answer(cluster, asked)
+    known = answer if isinstance(answer, Answer) else None
+    if known and isinstance(cluster, Cluster) and not (cluster.live or cluster.only_file):
+        known = known._replace(notes=(*known.notes, _origin(cluster)))
+    if known and format_ == "human":
+        write_terminal(report.lines(known), sys.stdout, color=colored(color))
+        sys.stdout.flush()
+    history = None if isinstance(cluster, Cluster) and cluster.only_file else _history(asked)
+    past = history and _past(history, known.name if known else asked.name, cluster)
+    if isinstance(answer, Unknown) and not (past and (past.incident or past.named)):
+        _give_up(answer, cluster, history, asked)
+    if isinstance(answer, Unknown) and not asked.inputs:
+        say(answer.why)
+    if format_ == "json":
+        report.as_json(asked.name, known, past, sys.stdout)
+    elif past:
+        write_terminal(report.past_lines(past, alone=not known), sys.stdout, color=colored(color))
+    if known is None and not asked.inputs:
+        sys.exit(Exit.INPUT)
+    well = known.well if known else not (past and past.incident)
+    sys.exit(Exit.CLEAN if well else Exit.FINDINGS)
+
+
+def _origin(cluster: Cluster) -> str:
+    """The input may have several CIBs, none of them current."""
+    if cluster.taken:
+        return f"this was the state at {time.strftime('%Y-%m-%d %H:%M:%S UTC', time.gmtime(cluster.taken))}"
+    return f"this is the state in {cluster.file.source.name}"
+
+
+def _keep_stdin() -> None:
+    """It is read twice: for the configuration, and for the logs."""
+    from shutil import copyfileobj
+    from tempfile import TemporaryFile
+
+    if sys.stdin.isatty():
+        say("paste, then Ctrl-D")
+    kept = TemporaryFile("w+")  # noqa: SIM115 - open to the end
+    copyfileobj(sys.stdin.buffer, kept.buffer)
+    kept.seek(0)
+    sys.stdin = kept
+
+
+# The present
+
+
+def _names(cluster: Cluster) -> tuple[list[str], list[str]]:
+    """The nodes and the resources."""
+    nodes = NodeNames(cluster.pacemaker)
+    return [*nodes.members.values(), *nodes.remote.values()], [*cluster.pacemaker.resources]
+
+
+def _meant(name: str, known: Sequence[str]) -> str:
+    """Also with the number of an instance, in another case, or with or without a domain."""
+    forms: tuple[Callable[[str], str], ...] = str, plain, lambda one: one.lower().partition(".")[0]
+    matches = ({one for one in known if form(one) == form(name)} for form in forms)
+    return next((same.pop() for same in matches if len(same) == 1), "")
+
+
+def _unknown(name: str, known: Sequence[str], what: str) -> NoReturn:
+    near = suggest(name, list(known)) or next((one for one in known if name in one), None)
+    others = f"; the input has {listed(dict.fromkeys(known), 12)}" if known else ""
+    fail(f"unknown {what} {name!r}{did_you_mean(near) or others}", Exit.USAGE)
+
+
+def _answer(cluster: Cluster, asked: Asked) -> Answer | Unknown:
+    nodes, resources = _names(cluster)
+    name = _meant(asked.name, resources if asked.not_on else [*nodes, *resources])
+    if not name:
+        return Unknown("")
+    not_on = asked.not_on and (_meant(asked.not_on, nodes) or _unknown(asked.not_on, nodes, "node"))
+    is_node = name in nodes and not not_on
+    try:
+        if not has_status(cluster.file) and cluster.live:
+            return Unknown(_DOWN)
+        if not has_status(cluster.file) and _state(cluster):
+            raise SchedulerError(_NO_STATUS)
+        with working("asking the scheduler"), cluster.scheduler(SECONDS) as scheduler:
+            search = Search(scheduler, cluster.situation(scheduler), cluster.shell)
+            return (
+                question_about_node(search, name)
+                if is_node
+                else question_about_resource(search, name, not_on)
+            )
+    except SchedulerError as error:
+        from hadoctor.scheduler import why as fallback
+
+        if (state := _state(cluster)) is None:
+            return Unknown(str(error))
+        if is_node:
+            return fallback.fallback_about_node(state, name, str(error))
+        return fallback.fallback_about_resource(cluster.pacemaker, state, name, not_on, str(error))
+
+
+def _state(cluster: Cluster) -> ClusterState | None:
+    """What crm_mon printed, or else hadoctor's own reading of the status."""
+    if isinstance(state := cluster.facts.get(ClusterState), ClusterState):
+        return state if state.nodes and state.resources else None
+    if not has_status(cluster.file):
+        return None
+    from hadoctor.collect.bundle.status import Status
+    from hadoctor.collect.probe.query import reply
+
+    cib = reply("", cluster.file.source.data.decode("utf-8", "replace"))
+    return Status(cib, cluster.pacemaker).cluster(cluster.taken) if cib else None
+
+
+def _give_up(
+    answer: Unknown, cluster: Cluster | Unknown, history: History | None, asked: Asked
+) -> NoReturn:
+    if isinstance(cluster, Cluster) and not answer.why:
+        nodes, resources = _names(cluster)
+        if asked.not_on:
+            _unknown(asked.name, resources, "resource")
+        _unknown(asked.name, [*nodes, *resources], "resource or node")
+    if history and asked.inputs and isinstance(cluster, Unknown):
+        named = (name for one in history.incidents for name in one.resources)
+        _unknown(asked.name, [*history.nodes, *named], "resource or node")
+    fail(f"cannot explain {asked.name!r}: {answer.why}", Exit.INPUT)
+
+
+# The past
+
+
+def _history(asked: Asked) -> History | None:
+    from hadoctor.cli.history import period_of, read_logs
+    from hadoctor.diagnosis.history.run import OutsideError, selected
+
+    if "-" in asked.inputs:
+        sys.stdin.seek(0)
+    period = period_of(None, None, live=not asked.inputs)
+    logs = read_logs(asked.inputs, asked.on, period)
+    try:
+        with working("looking for incidents"):
+            return selected(logs, period, time.time()) if logs.nodes else None
+    except OutsideError:
+        return None
+
+
+def _past(history: History, name: str, cluster: Cluster | Unknown) -> report.Past:
+    resource = cluster.pacemaker.resources.get(name) if isinstance(cluster, Cluster) else None
+    names = {one.id for one in resource.walk()} if resource else {plain(name)}
+    for one in reversed(history.incidents):
+        resources = {*one.resources, *(outage.resource for outage in one.outages)}
+        if names & resources or _meant(name, [one.node or "", *one.fenced]):
+            return report.Past(history, one, named=True)
+    return report.Past(history, None, bool(_meant(name, history.nodes)))

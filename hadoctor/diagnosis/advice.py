@@ -1,20 +1,25 @@
-"""The next step for a symptom, depending on what has been looked at."""
+"""What to do next about a symptom, and what probably explains it."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
+from hadoctor.collect.snapshots import Snapshots
 from hadoctor.command import sh
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.located import OBSERVED, role
-from hadoctor.diagnosis.snapshots import Snapshots
-from hadoctor.engine.outcome import Cause
+from hadoctor.diagnosis.graph import OBSERVED, is_measured, layer_of, role
+from hadoctor.engine import Cause
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.absent import Alive
+from hadoctor.facts.kinds import Failure, Unreachable
+from hadoctor.facts.node.membership import Alive
+from hadoctor.facts.node.packet_paths import Trail
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.trails import Trail
-from hadoctor.facts.node.wording import listed
-from hadoctor.facts.unreachable import Failure
-from hadoctor.finding import Note, Reported, guided
+from hadoctor.facts.node.wording import evidence
+from hadoctor.finding import Note, Reported, Severity, guided
+from hadoctor.phrase import listed
+from hadoctor.thing import Kind, node
+
+# The next step for a symptom, depending on what has been looked at.
 
 ADVICE = {
     Condition.PACKETS_REJECTED: "give all nodes the same authkey and crypto settings",
@@ -137,3 +142,56 @@ def _answers(name: str, snapshots: Snapshots) -> bool:
     measured = (one.facts.get(Pings) for one in snapshots.members)
     paths = (ping for one in measured if isinstance(one, Pings) for ping in one.pings)
     return any(one.node == name and (one.answered or one.macs) for one in paths)
+
+
+# The first line of a symptom that nothing explains says what probably does.
+
+
+def with_guess(cause: Cause, snapshots: Snapshots) -> Cause:
+    """Only for one node: with several, the others may know better, and "this node" is unclear."""
+    first = cause.finding
+    if len(snapshots.members) > 1 or not first.finding.guess:
+        return cause
+    message = f"{first.finding.message}; most likely {first.finding.guess}"
+    return cause._replace(finding=first._replace(finding=first.finding._replace(message=message)))
+
+
+# If a cause also keeps ssh from reaching a node, nobody should look for a defect on that node.
+
+_BAD_PATH = (Failure.OFF, Failure.HANGS, Failure.LOST, Failure.OTHER)
+_SECOND_HOST = (Failure.REFUSED, Failure.WRONG_HOST, Failure.CHANGED_HOST_KEY, Failure.LOGIN)
+"""How ssh fails if it reaches another host."""
+
+
+def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
+    def explained(one: Unreachable) -> Unreachable:
+        for cause in causes:
+            if any(_in_the_way(found, one, snapshots.asked_from) for found in cause.findings):
+                why = "ssh does not get through" if one.kind in _BAD_PATH[:2] else one.why
+                hint = f"fix {cause.finding.code} first: it probably breaks ssh too"
+                return one._replace(why=why, hint=hint)
+        return one
+
+    return snapshots._replace(unreachable=tuple(map(explained, snapshots.unreachable)))
+
+
+def _in_the_way(found: Reported, target: Unreachable, origin: str) -> bool:
+    about = found.finding.about
+    kinds = {thing.kind for thing in about}
+    if isinstance(found.finding.data, Alive):
+        # Its host is up, so nobody should check its power.
+        return target.kind is Failure.OFF and target.name in found.finding.data.names
+    if isinstance(found.finding.data, Trail):
+        return target.kind is Failure.OFF and node(target.name) in about
+    if is_measured(found):
+        failures = _BAD_PATH + (_SECOND_HOST if Kind.ADDRESS in kinds else ())
+        return target.kind in failures and (target.name in found.on or node(target.name) in about)
+    # A defect of a whole link on the node that runs ssh.
+    return (
+        target.kind in _BAD_PATH
+        and found.on == (origin,)
+        and kinds == {Kind.LINK}
+        and found.severity is Severity.ERROR
+        and layer_of(found) == "network"
+        and bool(role(found).causes & Condition.CUT_OFF)
+    )

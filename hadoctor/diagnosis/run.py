@@ -2,30 +2,31 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from hadoctor.diagnosis.advice import advised
+from hadoctor.collect.snapshots import Member, Roster, Snapshots, saved_in
+from hadoctor.diagnosis.advice import advised, with_guess, with_ssh_explained
 from hadoctor.diagnosis.causes import by_cause
-from hadoctor.diagnosis.changes import with_changes
-from hadoctor.diagnosis.differences import with_differences
-from hadoctor.diagnosis.guesses import with_guess
-from hadoctor.diagnosis.located import compares, key
-from hadoctor.diagnosis.ranking import layer
-from hadoctor.diagnosis.snapshots import Member, Roster, Snapshots
-from hadoctor.diagnosis.unreachable import with_ssh_explained
-from hadoctor.engine.outcome import Report, Skipped
+from hadoctor.diagnosis.changes import with_changes, with_differences
+from hadoctor.diagnosis.graph import compares, key, layer
+from hadoctor.engine import Report, Skipped
 from hadoctor.engine.registry import RuleSet, rule_of
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Facts
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.facts.peers import cib_version
-from hadoctor.facts.subject import Input, Subject
+from hadoctor.facts.peers import cib_version, gather
+from hadoctor.facts.subject import NODE, Input, Subject
+from hadoctor.finding import Reported, Severity
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker.node_names import lists
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 if TYPE_CHECKING:
-    from hadoctor.history.incident import History
+    from hadoctor.diagnosis.history.incident import History
 
 OUTDATED = "this copy of the CIB is outdated, and will be replaced when the node joins"
 
@@ -116,3 +117,110 @@ def _undecided(report: Report, members: Sequence[Member]) -> Iterator[Skipped]:
             why = one.undecided.get(layer(code)) or one.undecided.get(code)
             if why and (rule := rule_of(code)):
                 yield Skipped(code, rule.name, why, one.subject.input.path)
+
+
+# The causes in a report of `check`, which may be about several clusters and other files.
+
+
+def with_causes(report: Report) -> Report:
+    """The findings on saved nodes are diagnosed cluster by cluster; the others follow unchanged."""
+    clusters = [_named(one) for one in by_cluster(list(_members(report))) if one]
+    numbers = {one.subject.saved: n for n, cluster in enumerate(clusters) for one in cluster}
+    found: dict[int | None, list[Reported]] = {}
+    for one in report.findings:
+        found.setdefault(numbers.get(saved_in(one.finding.at, numbers)), []).append(one)
+    parts, skipped = [], report.skipped
+    for number, members in enumerate(clusters):
+        whole = report._replace(findings=tuple(found.get(number, ())), skipped=())
+        part = without_outdated(whole, members)
+        # The exit code of `check` counts every file that it was given.
+        part = part if _worst(part) == _worst(whole) else whole
+        parts.append(explained(part, Snapshots(members)))
+        skipped += part.skipped
+    causes = tuple(cause for part in parts for cause in part.causes)
+    infos = (one for part in parts for one in part.findings if one.severity is Severity.INFO)
+    findings = (*(one for cause in causes for one in cause.findings), *infos, *found.get(None, ()))
+    return report._replace(findings=findings, causes=causes, skipped=skipped)
+
+
+def _members(report: Report) -> Iterator[Member]:
+    files: dict[str, list[Subject]] = {}
+    for one in report.subjects:
+        files.setdefault(one.saved, []).append(one)
+    for *inputs, node in files.values():
+        if node.saved and node.language == NODE:
+            name = node.input.path.removeprefix(node.prefix).partition(".")[0]
+            yield Member(name, (*inputs, node), node.targets or report.targets)
+
+
+def _named(members: Sequence[Member]) -> tuple[Member, ...]:
+    """Nodes with the same host name go by their files."""
+    counts = Counter(one.name for one in members)
+    return tuple(m if counts[m.name] == 1 else m._replace(name=m.subject.saved) for m in members)
+
+
+def _worst(report: Report) -> Severity | None:
+    return max((one.severity for one in report.findings), default=None)
+
+
+# Which nodes belong to one cluster, and which of its nodes are missing.
+
+
+def strangers(members: Sequence[Member]) -> tuple[str, str] | None:
+    """Two nodes that know their clusters, if these have no node in common."""
+    first, *others = [(one.name, names) for one in members if (names := _names(one))] or [
+        ("", set())
+    ]
+    return next(((first[0], name) for name, names in others if names.isdisjoint(first[1])), None)
+
+
+def by_cluster(members: Sequence[Member]) -> list[list[Member]]:
+    """A node whose file has drifted too far for a comparison still belongs to its cluster."""
+    by_file = {one.subject.saved: one for one in members}
+    found = [
+        [
+            by_file.pop(peer.file)
+            for peer in (*one.members, *one.unconfigured)
+            if peer.file in by_file
+        ]
+        for one in gather(one.subject for one in members).clusters
+    ]
+    for one in by_file.values():
+        fits = (
+            c for c in found if one.name not in (m.name for m in c) and not strangers([*c, one])
+        )
+        if cluster := next(fits, None):
+            cluster.append(one)
+        else:
+            found.append([one])
+    return found
+
+
+def absent(members: Sequence[Member]) -> tuple[str, ...]:
+    """The nodes that the members list besides themselves."""
+    listed = {name for one in members for name in _listed(one)}
+    if len(listed) <= len(members):
+        return ()
+    known = set(map(_short, Roster(members).aliases))
+    return tuple(sorted(name for name in listed if _short(name) not in known))
+
+
+def _names(node: Member) -> set[str]:
+    listed = _listed(node)
+    return set(map(_short, {node.name, *listed})) if len(listed) > 1 else set()
+
+
+def _listed(node: Member) -> set[str]:
+    """The nodes of its cluster, as Pacemaker or else corosync names them."""
+    cib, conf = node.facts.get(Pacemaker), node.facts.get(Corosync)
+    if isinstance(cib, Pacemaker) and cib.members:
+        both = lists(conf, cib) if isinstance(conf, Corosync) else None
+        gone = both.forgotten if both else []  # a rule reports them
+        return {one.name for one in cib.members if one.name and one not in gone}
+    return (
+        {one.name.text for one in conf.nodes if one.name} if isinstance(conf, Corosync) else set()
+    )
+
+
+def _short(name: str) -> str:
+    return name.partition(".")[0].lower()

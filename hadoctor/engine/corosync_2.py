@@ -9,16 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from hadoctor.engine.apply import applies, apply
-from hadoctor.engine.dedupe import identity
-from hadoctor.engine.judge import Judge, Results
+from hadoctor.collect.inputs.language import CONF
+from hadoctor.engine.judge import Judge, Results, applies, apply, identity
 from hadoctor.engine.registry import chosen
 from hadoctor.facts import Facts
 from hadoctor.facts.groups import Group
 from hadoctor.facts.kinds import AsCorosync3
 from hadoctor.facts.subject import COROSYNC, Subject
 from hadoctor.finding import Finding, Reported, guided
-from hadoctor.inputs.language import CONF
 from hadoctor.target import COROSYNC_2, DEFAULTS, Targets
 
 if TYPE_CHECKING:
@@ -35,7 +33,7 @@ def for_its_release(subject: Subject, targets: Targets = DEFAULTS) -> Subject:
 def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     """The file as corosync 2 reads it, if only that release can run it, and a single mistake in a
     file for corosync 3 does not explain that."""
-    from hadoctor.inputs import corosync
+    from hadoctor.collect.inputs import corosync
     from hadoctor.model.corosync import Corosync
 
     conf = subject.facts.get(Corosync)
@@ -44,7 +42,7 @@ def as_corosync_2(subject: Subject, targets: Targets) -> Subject | None:
     keys = _keys(conf.source.text)
     if sum(_signs(conf, keys)) < 2 or _is_newer(conf, keys):
         return None
-    from hadoctor.inputs.own_files import is_own_conf
+    from hadoctor.collect.inputs.folders import is_own_conf
 
     installed = conf.target.origin == "installed" and is_own_conf(subject.input.path)
     if installed or not _rejected(subject.facts):

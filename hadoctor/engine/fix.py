@@ -12,13 +12,16 @@ from collections import Counter
 from collections.abc import Callable
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.edit import apply
-from hadoctor.engine.discretion import Nearby
+from hadoctor.engine import Report
+from hadoctor.engine.judge import MOST
 from hadoctor.engine.registry import RuleSet, rule_of
-from hadoctor.engine.run import MOST, Report, Settings, run
+from hadoctor.engine.run import run
+from hadoctor.engine.settings import Settings
 from hadoctor.facts.subject import Guess, Subject, counted, not_counting, with_guesses
 from hadoctor.finding import Applicability, Edit, Fix, Reported, Severity
-from hadoctor.inputs.files import from_bytes
+from hadoctor.model.redaction import Nearby
 from hadoctor.source import Source, shown
 from hadoctor.target import Targets
 

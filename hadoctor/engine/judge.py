@@ -2,26 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import Any, NamedTuple
 
-from hadoctor.engine.apply import CUT_OFF, Answer, applies, apply
-from hadoctor.engine.dedupe import place
-from hadoctor.engine.discretion import Nearby, discreet
-from hadoctor.engine.outcome import Broken, Skipped
+from hadoctor.engine import Broken, Skipped
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.settings import Settings
-from hadoctor.facts import Facts, Unknown
+from hadoctor.facts import OF_NODES, Facts, Unknown
 from hadoctor.facts.groups import Group
 from hadoctor.facts.node.gaps import Gaps
 from hadoctor.facts.subject import Input, Subject
-from hadoctor.finding import Finding, Reported, Severity, Unchecked, guided
+from hadoctor.finding import Finding, Note, Reported, Severity, Unchecked, guided
+from hadoctor.model.corosync import CorosyncFile
+from hadoctor.model.redaction import Nearby, discreet
 from hadoctor.rule import Rule
-from hadoctor.source import Span
-
-if TYPE_CHECKING:
-    from hadoctor.engine.cache import SharedAnswers
+from hadoctor.source import Source, Span
+from hadoctor.util.compat import exhausted
 
 
 class Results:
@@ -59,7 +56,6 @@ class Judge:
     @cached_property
     def nodes(self) -> SharedAnswers:
         """The shared results for saved nodes."""
-        from hadoctor.engine.cache import SharedAnswers
 
         return SharedAnswers()
 
@@ -154,3 +150,246 @@ def _in_file(unchecked: Unchecked) -> Span:
     from hadoctor.syntax.derived import origin
 
     return origin(unchecked.at)
+
+
+# Runs one rule on a set of facts.
+
+MOST = 1000
+"""The maximum number of findings of one rule on one group: a hostile file could produce a million."""
+CUT_OFF = Unknown(f"cut off at {MOST:,} findings; the rest was not checked")
+MOST_NOTES = 200
+LONGEST = 1000
+
+
+class Failure(NamedTuple):
+    """The error that a rule raised."""
+
+    error: str
+
+
+Answer = Finding | Unchecked | Unknown | Failure
+
+
+def applies(rule: Rule, facts: Facts) -> bool:
+    """Whether inputs can have the facts that the rule needs. If not, it does not apply, and is not
+    counted as skipped."""
+    foreign = {name for name, kind in rule.needs.items() if not facts.applies_to(kind)}
+    if not foreign:
+        return True
+    # Facts that only a node can supply do not count.
+    own = {n for n, kind in rule.needs.items() if not kind.__module__.startswith(OF_NODES)}
+    return foreign <= rule.optional and (not own or not own <= foreign)
+
+
+def apply(rule: Rule, facts: Facts) -> Iterator[Answer]:
+    """The results of one rule. Unknown: it could not check, or not everything."""
+    arguments: dict[str, Any] = {}
+    missing = []
+    for parameter, kind in rule.needs.items():
+        fact = arguments[parameter] = facts.get(kind)
+        if isinstance(fact, Unknown):
+            if parameter not in rule.optional:
+                yield fact
+                return
+            missing.append(fact)
+    if missing and len(missing) == len(arguments):
+        yield missing[0]
+        return
+    try:
+        if rule.samples and _passes_sample(rule, arguments):
+            return
+        for number, answer in enumerate(rule.check(**arguments)):
+            if number == MOST:
+                yield CUT_OFF
+                return
+            if isinstance(answer, Finding):
+                yield _advised(_named(_bounded(answer), arguments), rule)
+            else:
+                yield answer
+    except Exception as error:  # a broken rule must not stop the others
+        if exhausted(error):
+            raise MemoryError from error
+        yield Failure(describe(error))
+
+
+def _bounded(finding: Finding) -> Finding:
+    """A value can have megabytes, and a defect thousands of places."""
+    if len(finding.notes) > MOST_NOTES:
+        finding = finding._replace(notes=finding.notes[:MOST_NOTES])
+    return finding._replace(message=_shortened(finding.message), why=_shortened(finding.why))
+
+
+def _shortened(text: str) -> str:
+    return text if len(text) <= LONGEST else f"{text[:200]}…{text[-200:]}"
+
+
+def _advised(finding: Finding, rule: Rule) -> Finding:
+    if finding.fix or not rule.advice:
+        return finding
+    return finding._replace(fix=guided(rule.advice))
+
+
+def _named(finding: Finding, arguments: dict[str, Any]) -> Finding:
+    """A finding that does not say what it is about is about the things at its place, if a fact
+    knows them (`things_at`)."""
+    if finding.about:
+        return finding
+    known = (
+        fact.things_at(finding.at) for fact in arguments.values() if hasattr(fact, "things_at")
+    )
+    about = next(filter(None, known), ())
+    return finding._replace(about=about) if about else finding
+
+
+def _passes_sample(rule: Rule, arguments: dict[str, Any]) -> bool:
+    """Whether the rule has nothing to say about the samples. False if the samples are all there is."""
+    samples = {parameter: sample(arguments[parameter]) for parameter, sample in rule.samples}
+    if all(arguments[parameter] is sample for parameter, sample in samples.items()):
+        return False
+    return not any(True for _ in rule.check(**{**arguments, **samples}))
+
+
+def describe(error: Exception) -> str:
+    """One line: the exception, and where in our code it was raised."""
+    place = ""
+    trace = error.__traceback__
+    while trace is not None:
+        code = trace.tb_frame.f_code
+        place = f" ({code.co_filename.rpartition('/')[2]}:{trace.tb_lineno})"
+        trace = trace.tb_next
+    return f"{type(error).__name__}: {error}{place}"
+
+
+# Runs rules only once on texts and facts that the saved nodes of a cluster have in common. The
+# findings are reported for each node, with that node's file in their places.
+
+
+class SharedAnswers:
+    """The results of rules, by the facts that they used."""
+
+    def __init__(self) -> None:
+        self._known: dict[tuple[object, ...], tuple[Facts, str, tuple[Answer, ...]]] = {}
+        self._sources: dict[tuple[str, Source], Source] = {}
+
+    def ask(self, rule: Rule, facts: Facts, prefix: str) -> Iterator[Answer]:
+        """The results of a rule for a node. `prefix`: the beginning of the names of its places."""
+        key = (rule.code, *(_same(facts.get(kind)) for kind in rule.needs.values()))
+        if key not in self._known:
+            # Keeping the facts ensures that no other fact gets the same id.
+            self._known[key] = facts, prefix, tuple(apply(rule, facts))
+        _, first, answers = self._known[key]
+        for answer in answers:
+            if isinstance(answer, Finding):
+                yield self._finding(answer, first, prefix)
+            elif isinstance(answer, Unchecked):
+                yield answer._replace(at=self.named(answer.at, prefix, first))
+            else:
+                yield answer
+
+    def named(self, at: Span, prefix: str, first: str = "") -> Span:
+        """The place with this node's prefix in its name, instead of the first node's or none."""
+        source = at.source
+        if source.name.startswith(prefix):
+            return at
+        known = self._sources.get((prefix, source))
+        if known is None:
+            known = source.renamed(prefix + source.name.removeprefix(first))
+            self._sources[prefix, source] = known
+        return Span(known, at.start, at.end)
+
+    def _finding(self, found: Finding, first: str, prefix: str) -> Finding:
+        notes = tuple(n._replace(at=self.named(n.at, prefix, first)) for n in found.notes)
+        fix = found.fix
+        if fix is not None and fix.edits:
+            edits = (e._replace(span=self.named(e.span, prefix, first)) for e in fix.edits)
+            fix = fix._replace(edits=tuple(edits))
+        return found._replace(at=self.named(found.at, prefix, first), notes=notes, fix=fix)
+
+
+def _same(fact: object) -> object:
+    """Equal for facts that give the same results."""
+    if isinstance(fact, CorosyncFile):
+        return type(fact), fact.source.data, fact.target
+    return fact if isinstance(fact, Unknown) else id(fact)
+
+
+# The findings of a run, in order and without duplicates. Those that several nodes of a cluster
+# share are merged.
+
+Key = tuple[str, str, str, str]
+
+
+def place(reported: Reported) -> tuple[str, int, str]:
+    """The sort key of a finding: file, position and code."""
+    at = reported.finding.at
+    return at.source.name, at.start, reported.code
+
+
+def identity(reported: Reported) -> tuple[str, Span, str]:
+    """Equal for duplicates."""
+    return reported.code, reported.finding.at, reported.finding.message
+
+
+def merged(found: Iterable[Reported], clusters: Iterable[Iterable[str]]) -> list[Reported]:
+    """All findings of a run, file by file, without duplicates. `clusters`: for each cluster, the
+    prefixes of its nodes."""
+    once: dict[tuple[str, Span, str], Reported] = {}
+    for reported in found:
+        once.setdefault(identity(reported), reported)
+    kept = list(once.values())
+    for nodes in clusters:
+        kept = alike(kept, nodes)
+    files: dict[str, int] = {}
+    for reported in kept:
+        files.setdefault(reported.finding.at.source.name, len(files))
+    return sorted(kept, key=lambda one: (files[place(one)[0]], *place(one)[1:]))
+
+
+def alike(found: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
+    """The findings, with those that several nodes of a cluster share merged into one. `nodes`: the prefix of
+    each node's places. A finding that differs from node to node has a different message."""
+    prefixes = tuple(nodes)
+    by_name: dict[str, str | None] = {}
+    first: dict[Key, int] = {}
+    more: dict[int, list[Reported]] = {}
+    kept: list[Reported] = []
+    for reported in found:
+        at = reported.finding.at
+        name = at.source.name
+        if name not in by_name:
+            by_name[name] = next((p for p in prefixes if name.startswith(p)), None)
+        prefix = by_name[name]
+        if prefix is None:
+            kept.append(reported)
+            continue
+        message = reported.finding.common or reported.finding.message
+        key = (reported.code, message, name.removeprefix(prefix), at.text)
+        number = first.setdefault(key, len(kept))
+        if number == len(kept):
+            kept.append(reported)
+        elif by_name[kept[number].finding.at.source.name] != prefix:
+            more.setdefault(number, []).append(reported)
+        else:
+            kept.append(reported)  # twice on one node
+    for number, others in more.items():
+        best = best_informed(kept[number], *others)
+        places = (one.finding.at for one in (kept[number], *others))
+        copies = tuple(at for at in places if at is not best.finding.at)
+        notes = (*best.finding.notes, *(Note(at, "the same here") for at in copies))
+        kept[number] = best._replace(finding=best.finding._replace(notes=notes), copies=copies)
+    return kept
+
+
+def best_informed(first: Reported, *others: Reported) -> Reported:
+    """Of the same finding on several nodes, the one with the most sources: each knows that an action
+    failed, but only one has its log. It also gets the notes that only the first node was asked for."""
+    best = max((first, *others), key=lambda one: _sources(one.finding))
+    if best is first:
+        return first
+    said = {note.text for note in best.finding.notes}
+    more = (note for note in first.finding.notes if note.text not in said)
+    return best._replace(finding=best.finding._replace(notes=(*best.finding.notes, *more)))
+
+
+def _sources(finding: Finding) -> int:
+    return len({at.source.name for at in (finding.at, *(note.at for note in finding.notes))})

@@ -8,6 +8,7 @@ Rules are loaded by scope: checking a corosync.conf does not load the rules abou
 from __future__ import annotations
 
 import os
+import re
 import sys
 import threading
 from collections.abc import Iterable, Iterator, Sequence
@@ -261,3 +262,25 @@ def _unknown(prefix: str) -> str:
 
     near = suggest(prefix, [f.code for f in files()], distance=1)
     return f"no rule code starts with {prefix!r}{did_you_mean(near)}"
+
+
+# The page of a rule: its title, introduction and sections by heading.
+
+SECTIONS = ("Why", "When to ignore it", "Bad", "Good", "Sources")
+
+
+class Page(NamedTuple):
+    title: str
+    lead: str
+    sections: dict[str, str]
+
+
+def parse(text: str) -> Page:
+    """A page from a module's docstring."""
+    head, *parts = re.split(r"^## ", text.strip() + "\n", flags=re.MULTILINE)
+    title, _, lead = head.removeprefix("# ").partition("\n")
+    sections = {}
+    for part in parts:
+        name, _, body = part.partition("\n")
+        sections[name.strip()] = body.strip("\n")
+    return Page(title.strip(), lead.strip(), sections)

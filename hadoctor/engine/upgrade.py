@@ -8,20 +8,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.collect.inputs.pacemaker import as_partial, with_names
 from hadoctor.defect import Dated
 from hadoctor.edit import apply
+from hadoctor.engine import Change, Report, Upgrade, located
 from hadoctor.engine.corosync_2 import for_its_release
-from hadoctor.engine.outcome import Change, Report, Upgrade, located
 from hadoctor.engine.registry import RuleSet
 from hadoctor.engine.run import run
 from hadoctor.engine.settings import Settings
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.subject import COROSYNC, NODE, PACEMAKER, Subject
 from hadoctor.finding import Reported, Severity
-from hadoctor.inputs.cib import as_partial
-from hadoctor.inputs.cib_names import with_names
-from hadoctor.inputs.files import from_bytes
-from hadoctor.model.pacemaker.dropped import dropped
+from hadoctor.model.pacemaker.agent_history import dropped
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULTS, DISTRIBUTIONS, Targets
 

@@ -9,22 +9,21 @@ from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.host import ClockOffset
+from hadoctor.facts.node.identity import Here, Identity
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.offset import ClockOffset
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import number
+from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Unchecked
 from hadoctor.model.clusters import clusters
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.source import Source, Span
 
 if TYPE_CHECKING:
-    from hadoctor.facts.pacemaker import PacemakerFile
+    from hadoctor.facts.kinds import PacemakerFile
     from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 T = TypeVar("T")
@@ -125,7 +124,7 @@ class Peers:
     @cached_property
     def configuration(self) -> tuple[Peer, Pacemaker] | None:
         """The newest CIB, and a node that has it. Nodes that were stopped have older ones."""
-        from hadoctor.facts.pacemaker import PacemakerFile
+        from hadoctor.facts.kinds import PacemakerFile
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
         files = dict(self.each(PacemakerFile))

@@ -15,7 +15,7 @@ from functools import cache
 from typing import Any
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.unknown import dump_unknown, load_unknown
+from hadoctor.facts.wire import dump_unknown, load_unknown
 
 LARGEST = 1 << 63
 """Larger than any count, size or time. NaN (not a number) fails this comparison, too."""

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.facts import Facts
-from hadoctor.finding import Edit, Finding, Reach, Reported
-from hadoctor.source import Source
-from hadoctor.syntax.remarks import Remark
+from hadoctor.finding import Edit, Finding, Reach, Reported, Unchecked
+from hadoctor.source import Source, Span
+from hadoctor.syntax.derived import Remark
 from hadoctor.target import Targets
+
+if TYPE_CHECKING:
+    from hadoctor.syntax.derived import Derived
 
 # Scopes: what a rule checks. Each folder of rules has one of them.
 COROSYNC = "corosync"
@@ -164,3 +167,41 @@ def noted(subjects: Iterator[Subject | Input], seen: list[Subject]) -> Iterator[
         if isinstance(subject, Subject):
             seen += subject, *subject.parts
         yield subject
+
+
+# A text with placeholders as a fact. Its configuration is unknown; the rules check its readings.
+
+Ranges = list[tuple[int, int]]
+"""Offsets in the text with the placeholders."""
+
+
+class Reading(NamedTuple):
+    """The text with stand-ins, and with one branch of each condition."""
+
+    subject: Subject
+    text: Derived
+    included: Ranges
+    names: dict[str, str]
+    """The placeholder behind each made-up name."""
+
+    def place(self, at: Span) -> Span | None:
+        """The same place in the text with the placeholders; None if it is in another file."""
+        return self.text.place_in_base(at)
+
+
+class Template(NamedTuple):
+    answer: Finding | Unchecked | None
+    """What to say about the placeholders; None if the fact about altered texts says it."""
+    readings: tuple[Reading, ...]
+    literal: Subject | None
+    """For a finished configuration: the text as its program would read it."""
+    branches: list[tuple[int, dict[str, bool]]]
+    """Where each piece of text begins, and the conditions that it is under."""
+    unknown: Ranges
+    """The words and values with placeholders, and the names that those may define."""
+    near: Ranges
+    """The options and statements whose meaning depends on them."""
+    incomplete: bool
+    """Whether it may have more statements or references than the readings show."""
+    rendered: bool
+    """Whether only the text that is rendered from it is ever loaded."""

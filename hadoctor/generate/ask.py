@@ -9,18 +9,26 @@ import shlex
 from collections.abc import Callable, MutableMapping
 from typing import Any, NamedTuple
 
+from hadoctor.collect.probe.firewall import firewall_units
+from hadoctor.collect.probe.world import World
+from hadoctor.facts import Unknown, interfaces
 from hadoctor.facts.interfaces import Local
 from hadoctor.generate.description import FIREWALLS, NONE, Node, transports
 from hadoctor.generate.read import CLUSTER, OPEN
-from hadoctor.generate.read_addresses import AGENT, ID
-from hadoctor.generate.read_fencing import AGENT as FENCE
-from hadoctor.generate.read_fencing import read_fencing
-from hadoctor.generate.read_nodes import HOST, NAME
-from hadoctor.generate.toml_places import Places
-from hadoctor.generate.values import Form, Values, is_address
+from hadoctor.generate.read_nodes import (
+    HOST,
+    ID,
+    NAME,
+    READ_ADDRESSES_AGENT,
+    READ_FENCING_AGENT,
+    read_fencing,
+)
+from hadoctor.generate.values import Form, Places, Values, is_address
 from hadoctor.model.address import parse
+from hadoctor.model.distributions import BOOT_FILES
 from hadoctor.phrase import either
-from hadoctor.target import DEFAULT, Target
+from hadoctor.source import Source
+from hadoctor.target import COROSYNC_2, DEFAULT, Target
 
 Ask = Callable[[str, str], str]
 """Asks a question with its default and returns the answer."""
@@ -87,7 +95,7 @@ def ask_all(ask: Ask, known: Known, answers: Answers | None = None) -> Data:
         device = until("quorum device", question, "", _form(HOST), none="none")
         if device:
             found["quorum"] = {"device": device}
-    addresses = _addresses(questions, known)
+    addresses = _ask_addresses(questions, known)
     if addresses:
         found["addresses"] = addresses
     found["fencing"] = _fencing(questions, [str(node["name"]) for node in nodes])
@@ -162,7 +170,7 @@ def _listed(text: str) -> list[str]:
     return [word for word in re.split(r"[,\s]+", text) if word]
 
 
-def _addresses(questions: Questions, known: Known) -> list[Data]:
+def _ask_addresses(questions: Questions, known: Known) -> list[Data]:
     found: list[Data] = []
     while True:
         number = len(found) + 1
@@ -186,7 +194,9 @@ def _services(questions: Questions, number: int, address: str) -> list[Data]:
     while True:
         key = f"{number}.{len(found) + 1}"
         question = f"Service that moves with {address}, e.g. systemd:haproxy"
-        agent = questions.until(f"service {key}", question, "", _form(AGENT), none="no more")
+        agent = questions.until(
+            f"service {key}", question, "", _form(READ_ADDRESSES_AGENT), none="no more"
+        )
         if not agent:
             return found
         default = re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
@@ -214,7 +224,7 @@ def _fencing(questions: Questions, names: list[str]) -> Data:
         "Fence agent, e.g. fence_ipmilan, or 'none' (a hung node can then corrupt shared data)"
     )
     sure = "Run without fencing? yes or no"
-    fence = _form(FENCE)
+    fence = _form(READ_FENCING_AGENT)
     while True:
         agent = questions.until("fencing", question, "", lambda t: "" if t == NONE else fence(t))
         if agent != NONE:
@@ -254,3 +264,55 @@ def _device(agent: str, name: str) -> Check:
 def _pairs(text: str) -> dict[str, str]:
     words = (word.partition("=") for word in shlex.split(text))
     return {key: value for key, _, value in words}
+
+
+# Facts about this host, as defaults for the questions.
+
+_MANAGERS = {
+    "ufw": "ufw",
+    "firewalld": "firewalld",
+    "nftables": "nftables",
+    **{one.unit: "iptables" for one in BOOT_FILES if one.tool == "iptables"},
+}
+
+
+def known(world: World) -> Known:
+    name = world.read("/proc/sys/kernel/hostname", 256)
+    return Known(
+        "" if isinstance(name, Unknown) else name.decode("ascii", "replace").strip(),
+        _known_addresses(world),
+        _firewall(world),
+        _corosync(world),
+    )
+
+
+def _corosync(world: World) -> Target:
+    """The files for all releases of corosync 3 are the same."""
+    ran = world.run("corosync", "-v")
+    return COROSYNC_2 if not isinstance(ran, Unknown) and "version '2." in ran.out else DEFAULT
+
+
+def _known_addresses(world: World) -> tuple[Local, ...]:
+    """One address per interface that other hosts can reach, in the order of the interfaces."""
+    ran = world.run("ip", "-j", "addr")
+    if isinstance(ran, Unknown) or not ran.ok:
+        return ()
+    found = interfaces.read(Source("ip -j addr", ran.out.encode()))
+    if isinstance(found, Unknown):
+        return ()
+    first: dict[str, Local] = {}
+    for one in found.interfaces:
+        for local in one.addresses:
+            link_local = local.literal.family == 6 and local.literal.value >> 118 == 0xFE80 >> 6
+            if one.up and not local.literal.loopback and not link_local:
+                first.setdefault(one.name, local)
+    return tuple(first.values())
+
+
+def _firewall(world: World) -> str:
+    """The manager whose rules are active now or loaded at boot."""
+    found = firewall_units(world)
+    if isinstance(found, Unknown):
+        return "none"
+    units = [unit for unit in found.units if unit.active or unit.boots]
+    return next((_MANAGERS[unit.name] for unit in units if unit.name in _MANAGERS), "none")

@@ -3,13 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
-from hadoctor.generate.cib import Ban, Element, Group, Operation, Primitive, Settings, monitor
-from hadoctor.generate.description import Description
-from hadoctor.generate.floating import address_resources
+from hadoctor.generate.description import (
+    NONE,
+    Ban,
+    Description,
+    Element,
+    Floating,
+    Group,
+    Operation,
+    Primitive,
+    Settings,
+    monitor,
+    timeouts,
+)
+from hadoctor.generate.read_nodes import platform_of
+from hadoctor.model.distributions import GUEST_AGENT_FILE, GUEST_AGENT_SETTINGS, PLATFORMS
 from hadoctor.model.pacemaker.options import spellings
 from hadoctor.model.pacemaker.timing import advised, seconds
-from hadoctor.model.platforms import PLATFORMS
 
 MONITOR = {
     "systemd": ("60s", 100),
@@ -138,3 +150,148 @@ def _timeout(agent: str, action: str, least: int) -> str:
     kind, _, name = agent.partition(":")
     provider, _, type_ = name.rpartition(":")
     return seconds(max(advised(kind, provider, type_, action) or 0, least * 1000))
+
+
+# The resources of a floating IP. Cloud networks ignore ARP, so a load balancer or a route has to
+# follow the address there.
+
+_QUICK = (monitor(10, 20), *timeouts(start=20, stop=20))
+_NOT_STICKY = {"resource-stickiness": "0"}
+"""Stickiness adds up in a group, and would outweigh the promotion scores of a database."""
+_ON_EVERY_NODE = {
+    "aws": "On every instance, turn off the source/destination check, set up the AWS CLI for root,"
+    " and allow it to describe and replace these routes.",
+    "azure": "On every node, set `net.ipv4.tcp_timestamps = 0` in a file in /etc/sysctl.d, and in"
+    " saptune if you use it: timestamps can make the health probes fail. Check after a reboot:"
+    " `sysctl net.ipv4.tcp_timestamps` prints 0.",
+    "gcp": f"On every node, set {GUEST_AGENT_SETTINGS} of {GUEST_AGENT_FILE}, and reboot. Otherwise"
+    " the guest agent makes each floating address local on all nodes, and a node cannot reach a"
+    " service on another one. Check: `ip route show table local proto 66` lists no floating address.",
+}
+
+
+def address_resources(cluster: Description, one: Floating) -> tuple[Primitive, ...]:
+    """In the order in which they start."""
+    parameters = {"ip": str(one.address)}
+    if one.routing_table:
+        parameters |= {"routing_table": one.routing_table, "interface": one.nic}
+        operations = (monitor(60, 60), *timeouts(start=180, stop=180))
+        return (Primitive(one.name, "ocf:heartbeat:aws-vpc-move-ip", parameters, operations),)
+    if one.prefix is not None:
+        parameters["cidr_netmask"] = str(one.prefix)
+    if one.nic:
+        parameters["nic"] = one.nic
+    address = Primitive(one.name, "ocf:heartbeat:IPaddr2", parameters, _QUICK)
+    return (address, _probe(cluster, one)) if one.probe_port else (address,)
+
+
+def _probe(cluster: Description, one: Floating) -> Primitive:
+    """Answers the health probe of the load balancer."""
+    name = f"{one.name}-probe"
+    if cluster.platform == "azure":
+        port = {"port": str(one.probe_port)}
+        return Primitive(name, "ocf:heartbeat:azure-lb", port, _QUICK, _NOT_STICKY)
+    if cluster.distribution == "rhel":
+        operations = (monitor(10, 100), *timeouts(start=100, stop=100))
+        return Primitive(name, f"systemd:haproxy@{one.name}", {}, operations, _NOT_STICKY)
+    socat = {
+        "binfile": "/usr/bin/socat",
+        "cmdline_options": f"-U TCP-LISTEN:{one.probe_port},backlog=10,fork,reuseaddr /dev/null",
+    }
+    return Primitive(name, "ocf:heartbeat:anything", socat, _QUICK, _NOT_STICKY)
+
+
+def cloud_preparations(cluster: Description) -> Iterator[str]:
+    """What the addresses need from the platform, for the README."""
+    for one in cluster.all_addresses:
+        if one.routing_table:
+            yield (
+                f"Add a route for {one.address}/32 to one of the nodes in {one.routing_table}. The"
+                " address must be outside the ranges of the VPC."
+            )
+        elif one.probe_port:
+            yield (
+                f"Create an internal load balancer with the frontend {one.address}, all nodes as"
+                f" backends, and a TCP health probe on port {one.probe_port}. {_listener(cluster, one)}"
+            )
+    if cluster.all_addresses and cluster.platform in _ON_EVERY_NODE:
+        yield _ON_EVERY_NODE[cluster.platform]
+
+
+def _listener(cluster: Description, one: Floating) -> str:
+    if cluster.platform == "azure":
+        return "Enable Floating IP in its rule. azure-lb needs nc or socat on every node."
+    if cluster.distribution == "rhel":
+        return (
+            f"On every node, create the unit haproxy@{one.name}, an HAProxy that listens on this"
+            " port, and leave it disabled."
+        )
+    return "Install socat on every node."
+
+
+# Deliberate choices that rules warn about. The description has to state them explicitly, and the
+# generated files mention them. Any other finding is an error, and nothing is written.
+
+
+class Choice(NamedTuple):
+    words: str
+    """The setting in the description."""
+    codes: frozenset[str]
+    """The rules that it silences."""
+    meaning: str
+    """Its consequences."""
+
+
+def choices(cluster: Description) -> Iterator[Choice]:
+    if not cluster.fenced:
+        yield _choice(
+            'fencing.agent = "none"',
+            "FEN001 QUO005",
+            "a lost node may still be running: services can run twice, and data that both write is"
+            " corrupted",
+        )
+    if cluster.transport == "udpu" and not cluster.corosync_2:
+        yield _choice(
+            'cluster.transport = "udpu"',
+            "TOT001 SEC001 TOT015",
+            "anyone who can reach the nodes can join the cluster; there is only one link",
+        )
+    elif not cluster.encrypted:
+        yield _choice(
+            "cluster.encryption = false",
+            "SEC001 SEC013",
+            "anyone who can reach the nodes can join the cluster",
+        )
+    if cluster.links == 1:
+        yield _choice(
+            "one address per node",
+            "TOT015",
+            "if that one network fails, the nodes lose each other",
+        )
+    fatal = properties(cluster)["start-failure-is-fatal"] == "true"
+    if fatal and "migration-threshold" in defaults(cluster):
+        yield _choice(
+            "the vendor's migration-threshold",
+            "OPS003",
+            "it doesn't apply to starts: after one failed start, a resource leaves its node",
+        )
+    implied = platform_of(cluster.fencing)
+    if cluster.platform == NONE and implied != NONE:
+        yield _choice(
+            f'cluster.platform is not "{implied}"',
+            "CLD001 CLD002 CLD003 CLD004",
+            "timeouts and addresses are not adapted to the provider: a pause of a machine can get it"
+            " fenced, and a takeover can fail",
+        )
+    served = {one.group for one in cluster.addresses if one.services}
+    alone = [one.name for one in cluster.addresses if one.group not in served]
+    if alone:
+        yield _choice(
+            f"no services for {', '.join(alone)}",
+            "RES007",
+            "the address moves when its node is lost, but not when the service behind it fails",
+        )
+
+
+def _choice(words: str, codes: str, meaning: str) -> Choice:
+    return Choice(words, frozenset(codes.split()), meaning)

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
 
 from hadoctor.generate.configuration import elements
 from hadoctor.generate.description import (
+    DISTRIBUTIONS,
     FIREWALLS,
     NONE,
     TIME,
@@ -18,19 +19,26 @@ from hadoctor.generate.description import (
     Fencing,
     Node,
     Transport,
+    Workload,
     transports,
 )
-from hadoctor.generate.read_addresses import ID, AddressReader, read_addresses
-from hadoctor.generate.read_fencing import platform_of, read_fencing
-from hadoctor.generate.read_nodes import HOST, read_nodes
-from hadoctor.generate.read_system import read_system
-from hadoctor.generate.read_workload import WORKLOADS, read_workload
-from hadoctor.generate.toml_places import Places
-from hadoctor.generate.values import DescriptionError, Form, Problem, Values
-from hadoctor.model.platforms import PLATFORMS
-from hadoctor.target import Target
+from hadoctor.generate.read_nodes import (
+    HOST,
+    ID,
+    AddressReader,
+    platform_of,
+    read_addresses,
+    read_fencing,
+    read_nodes,
+)
+from hadoctor.generate.values import DescriptionError, Form, Places, Problem, Values
+from hadoctor.generate.workloads import Section
+from hadoctor.generate.workloads.databases import drbd_postgresql, sqlserver
+from hadoctor.generate.workloads.sap import hana, s4hana
+from hadoctor.model.distributions import PLATFORMS
+from hadoctor.target import DEFAULTS, PROGRAMS, Target, Targets
+from hadoctor.util.compat import TomlError, parsed
 from hadoctor.util.formats import DESCRIPTION
-from hadoctor.util.toml_text import TomlError, parsed
 
 OPEN = Form(
     re.compile(
@@ -196,3 +204,87 @@ def _device(values: Values, given: object, nodes: Sequence[Node]) -> Device | No
             f"'{host}' is a node: a quorum device must be outside of the cluster",
         )
     return Device(host, algorithm)
+
+
+# Reads what the files are written for: the distribution, and the versions of its programs.
+
+
+class Release(NamedTuple):
+    """A release of a distribution."""
+
+    title: str
+    distribution: str
+    series: Mapping[str, tuple[str, ...]]
+    """Those of each program in its service packs; the first is the default."""
+
+
+RELEASES = {
+    "sles15": Release(
+        "SLES 15",
+        "suse",
+        {"corosync": ("2.4",), "pacemaker": ("2.1", "2.0"), "crmsh": ("4.4", "4.5", "4.6")},
+    ),
+    "sles16": Release(
+        "SLES 16", "suse", {"corosync": ("3.1",), "pacemaker": ("3.0",), "crmsh": ("5",)}
+    ),
+}
+
+
+def read_system(values: Values, host: dict[str, Any], versions: object) -> tuple[str, Targets]:
+    """The family of the distribution, which may be empty, and the targets."""
+    name = ""
+    if "distribution" in host:
+        name = values.word(host, ("host", "distribution"), (*DISTRIBUTIONS, *RELEASES), "suse")
+    release = RELEASES.get(name, Release(name, name, {}))
+    if name in RELEASES and (firewall := host.get("firewall")) in ("ufw", "iptables"):
+        values.bad(
+            ("host", "firewall"),
+            f"{release.title} has no service that loads {firewall} rules at boot; use firewalld",
+        )
+    return release.distribution, _targets(values, versions, release)
+
+
+def _targets(values: Values, given: object, release: Release) -> Targets:
+    targets = DEFAULTS
+    table = values.table(given, ("versions",))
+    values.keys(table, ("versions",), tuple(PROGRAMS))
+    for program, known in PROGRAMS.items():
+        path, shipped = ("versions", program), release.series.get(program, ())
+        if program not in table and not shipped:
+            continue
+        default = shipped[0] if shipped else getattr(DEFAULTS, program).name
+        word = values.word(table, path, tuple(known), default)
+        if shipped and word not in shipped:
+            values.bad(path, f"{release.title} has {program} {' or '.join(shipped)}, not {word}")
+            word = default
+        targets = targets.with_(program, word)
+    # The nodes may run any release of the series, and older ones ignore unknown names.
+    return targets._replace(pacemaker=targets.pacemaker.first)
+
+
+# Finds the workload of a description, and has its module read it.
+
+WORKLOADS = {
+    "hana": hana,
+    "s4hana": s4hana,
+    "sqlserver": sqlserver,
+    "drbd_postgresql": drbd_postgresql,
+}
+"""By the name of their table."""
+
+
+def read_workload(
+    values: Values, data: dict[str, Any], cluster: Description, addresses: AddressReader
+) -> Workload | None:
+    names = [name for name in data if name in WORKLOADS]
+    if not names:
+        return None
+    name, *others = names
+    for other in others:
+        values.bad_key(
+            (other,), f"[{name}] and [{other}] need different defaults: describe a cluster for each"
+        )
+    table = values.table(data[name], (name,))
+    if table is not data[name]:
+        return None
+    return WORKLOADS[name](Section(values, table, (name,), addresses), cluster)

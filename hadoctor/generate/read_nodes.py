@@ -1,14 +1,19 @@
-"""Reads the nodes of a description, and checks each one and their consistency."""
+"""Reads the nodes, floating IPs and fencing of a description."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from typing import Any
 
-from hadoctor.generate.description import Node, Transport
-from hadoctor.generate.toml_places import Path
-from hadoctor.generate.values import Form, Values, is_address
+from hadoctor.generate.description import NONE, Fencing, Floating, Node, Service, Transport
+from hadoctor.generate.values import Form, Path, Values, is_address
 from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.addresses import BITS
+from hadoctor.model.distributions import PLATFORMS
+from hadoctor.model.pacemaker.agents import agent as known_agent
+
+# Reads the nodes of a description, and checks each one and their consistency.
 
 NAME = Form(
     re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?").fullmatch,
@@ -100,3 +105,233 @@ def _alike(values: Values, nodes: Sequence[Node]) -> None:
                     (*at, link),
                     f"link {link} has an IPv{mine.family} and an IPv{theirs.family} address",
                 )
+
+
+# Reads the floating IPs of a description, with the services that move with them.
+
+ID = Form(
+    re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,63}").fullmatch,
+    "a letter, then letters, digits, '_', '-' and '.'",
+)
+READ_ADDRESSES_AGENT = Form(
+    re.compile(
+        r"(?:systemd|lsb|service):[A-Za-z0-9_.@-]+|ocf:[A-Za-z0-9_.-]+:[A-Za-z0-9_.-]+"
+    ).fullmatch,
+    "an agent with its class, such as systemd:haproxy or ocf:heartbeat:nginx",
+)
+_NIC = Form(
+    re.compile(r"[A-Za-z0-9_.-]{1,15}").fullmatch, "an interface such as eth0, not an alias"
+)
+_TABLES = Form(
+    re.compile(r"rtb-[0-9a-f]{8,17}(?:,rtb-[0-9a-f]{8,17}){0,49}").fullmatch,
+    "ids such as rtb-0a1b2c3d, separated by commas",
+)
+ADDRESS_KEYS = ("ip", "prefix", "nic", "probe_port", "routing_table")
+_PLATFORM_KEYS = {
+    "azure": ("probe_port",),
+    "aws": ("routing_table", "nic"),
+    "gcp": ("probe_port", "nic"),
+}
+"""What an address needs on each platform."""
+
+
+class AddressReader:
+    """Reads the ADDRESS_KEYS of tables. No address or probe port may occur twice."""
+
+    def __init__(self, values: Values, nodes: Sequence[Node], platform: str) -> None:
+        self._values = values
+        self._platform = platform
+        self._used = {a: f"the address of '{n.name}'" for n in nodes for a in n.addresses}
+        self._ports: dict[int, str] = {}
+
+    def read(self, table: dict[str, Any], path: Path, name: str) -> Floating | None:
+        values, platform = self._values, self._platform
+        _platform_keys(values, table, path, platform)
+        if "ip" not in table:
+            values.bad_key(path, f"'{name}' needs its ip")
+            return None
+        literal = values.address(table["ip"], (*path, "ip"))
+        if literal is None:
+            return None
+        if literal in self._used:
+            values.bad((*path, "ip"), f"{literal} is {self._used[literal]}")
+        self._used[literal] = f"'{name}' already"
+        prefix = values.number(table, (*path, "prefix"), 1, BITS[literal.family], None)
+        port = values.number(table, (*path, "probe_port"), 1, 65535, None)
+        if port and self._ports.setdefault(port, name) != name:
+            values.bad((*path, "probe_port"), f"{port} is the probe port of '{self._ports[port]}'")
+        if platform != NONE and literal.family != 4:
+            values.bad((*path, "ip"), f"only IPv4 addresses are supported on {platform}")
+        if platform in ("aws", "gcp"):
+            if prefix not in (None, 32):
+                values.bad((*path, "prefix"), f"the prefix must be 32 on {platform}")
+            prefix = 32
+        nic = values.text(table, (*path, "nic"), _NIC, "")
+        tables = values.text(table, (*path, "routing_table"), _TABLES, "")
+        return Floating(name, literal, prefix, nic, probe_port=port, routing_table=tables)
+
+
+def _platform_keys(values: Values, table: dict[str, Any], path: Path, platform: str) -> None:
+    needed = _PLATFORM_KEYS.get(platform, ())
+    for key in needed:
+        if table.get(key, "") == "":
+            values.bad_key(path, f"an address on {platform} needs '{key}'")
+    for key in ("probe_port", "routing_table"):
+        if key in table and key not in needed:
+            names = " or ".join(f"'{name}'" for name, keys in _PLATFORM_KEYS.items() if key in keys)
+            values.bad_key((*path, key), f"{key} is only for cluster.platform {names}")
+
+
+def read_addresses(
+    values: Values, given: object, nodes: Sequence[Node], reader: AddressReader
+) -> tuple[Floating, ...]:
+    found: list[Floating] = []
+    tables = values.tables(given, ("addresses",))
+    # If a group has several addresses, it is enough to give the services for one of them.
+    served = [table["group"] for table in tables if "group" in table and "services" in table]
+    names = _Names(values, nodes)
+    for number, table in enumerate(tables):
+        path: Path = ("addresses", number)
+        values.keys(table, path, ("name", *ADDRESS_KEYS, "group", "services"))
+        name = values.text(table, (*path, "name"), ID, f"vip{number + 1}")
+        if "services" not in table and table.get("group") not in served:
+            values.bad_key(
+                path,
+                f"no service given for address '{name}': set services = [{{ agent = \"systemd:haproxy\" }}],"
+                " or services = [] (the address then stays when the service behind it fails)",
+            )
+        services = _services(values, table.get("services", []), (*path, "services"))
+        group = values.text(table, (*path, "group"), ID, f"{name}-group")
+        names.take(path, name, group, services)
+        if address := reader.read(table, path, name):
+            found.append(address._replace(services=services, group=group))
+    return tuple(found)
+
+
+_WORDS = frozenset(("params", "meta"))
+"""In a group's member list, the crm shell silently stops at these words."""
+
+
+class _Names:
+    """Names that must be unique: nodes, resources and groups, and the units that resources start."""
+
+    def __init__(self, values: Values, nodes: Sequence[Node]) -> None:
+        self._values = values
+        # The ids of fence devices, their constraints, and the settings.
+        self._used = {"cib-bootstrap-options", "rsc-options"}
+        for node in nodes:
+            self._used |= {node.name, f"fence-{node.name}", f"fence-{node.name}-elsewhere"}
+        self._groups: set[str] = set()
+        self._units: set[str] = set()
+
+    def take(self, path: Path, name: str, group: str, services: Sequence[Service]) -> None:
+        own = (name, *(service.name for service in services))
+        for identity in own if group in self._groups else (*own, group):
+            if identity in self._used:
+                self._values.bad_key(path, f"the name '{identity}' is used twice")
+            if identity in _WORDS:
+                self._values.bad_key(
+                    path, f"'{identity}' cannot be a name: it is a crm shell keyword"
+                )
+            self._used.add(identity)
+        self._groups.add(group)
+        for unit in filter(None, (service.unit for service in services)):
+            if unit in self._units:
+                self._values.bad_key(
+                    path,
+                    f"'{unit}' is started twice: addresses that share a service need the same group",
+                )
+            self._units.add(unit)
+
+
+def _services(values: Values, given: object, path: Path) -> tuple[Service, ...]:
+    found = []
+    for number, table in enumerate(values.tables(given, path)):
+        here: Path = (*path, number)
+        values.keys(table, here, ("name", "agent", "parameters"))
+        if "agent" not in table:
+            values.bad_key(here, "the service needs an agent, such as systemd:haproxy")
+        agent = values.text(table, (*here, "agent"), READ_ADDRESSES_AGENT, "systemd:none")
+        default = re.sub(r"[^\w.-]", "-", agent.rpartition(":")[2])
+        name = values.text(table, (*here, "name"), ID, default)
+        parameters = values.parameters(table.get("parameters", {}), (*here, "parameters"))
+        found.append(Service(name, agent, parameters))
+    return tuple(found)
+
+
+# Reads the fencing of a description: an agent, and the parameters of each node's device.
+
+READ_FENCING_AGENT = Form(
+    re.compile(r"fence_[A-Za-z0-9_]{1,40}").fullmatch,
+    "a fence agent such as fence_ipmilan, or none",
+)
+_PATH = ("fencing",)
+_BY_ITSELF = frozenset(("plug", "port", "action"))
+"""If these are not given, Pacemaker passes the node's name and the action to the agent."""
+
+
+def read_fencing(values: Values, given: object, nodes: Sequence[Node]) -> Fencing:
+    if given is None:
+        values.bad_key(
+            _PATH,
+            'no fence agent given: set [fencing] agent = "fence_…", or "none" (a hung node can then corrupt'
+            " shared data)",
+        )
+        return Fencing(NONE)
+    before = len(values.problems)
+    table = values.table(given, _PATH)
+    values.keys(table, _PATH, ("agent", "parameters", "nodes"))
+    if "agent" not in table:
+        values.bad_key(_PATH, 'the fencing needs an agent such as "fence_ipmilan", or "none"')
+    agent = values.text(table, (*_PATH, "agent"), READ_FENCING_AGENT, NONE)
+    common = values.parameters(table.get("parameters", {}), (*_PATH, "parameters"))
+    own = values.table(table.get("nodes", {}), (*_PATH, "nodes"))
+    values.keys(own, (*_PATH, "nodes"), tuple(node.name for node in nodes))
+    each = tuple(
+        (name, values.parameters(one, (*_PATH, "nodes", name))) for name, one in own.items()
+    )
+    found = Fencing(agent, common, each)
+    if table.get("agent") == NONE and (common or each):
+        values.bad((*_PATH, "agent"), "parameters without a fence agent")
+    # Invalid parameters are not missing.
+    for node in nodes if len(values.problems) == before else ():
+        _device(values, found, node.name)
+    return found
+
+
+def platform_of(fencing: Fencing) -> str:
+    """The platform whose API the agent calls, or none."""
+    return next(
+        (name for name, one in PLATFORMS.items() if fencing.agent in one.fence_agents), NONE
+    )
+
+
+def _device(values: Values, fencing: Fencing, name: str) -> None:
+    given = {key for key, _ in fencing.of(name)}
+    at = (*_PATH, "nodes", name)
+    if any(key.startswith("pcmk_host") for key in given):
+        values.bad_key(at, "remove pcmk_host_…: generate sets which node a device fences")
+    missing = [need for need in _needed(fencing.agent) if not given.intersection(need)]
+    if missing:
+        names = " and ".join(f"'{need[0]}'" for need in missing)
+        values.bad_key(at, f"{fencing.agent} needs {names} for '{name}'")
+
+
+def _needed(agent: str) -> Iterator[tuple[str, ...]]:
+    """The required parameters according to the agent's metadata, each with its old name. Many
+    agents do not mark an address as required there, but fail without one."""
+    known = known_agent("stonith", "", agent)
+    for one in known.parameters.values() if known else ():
+        needed = one.required or (one.name == "ip" and one.default is None)
+        if (
+            needed
+            and not one.deprecated
+            and one.name not in _BY_ITSELF
+            and not _old(agent, one.name)
+        ):
+            yield (one.name, one.obsoletes) if one.obsoletes else (one.name,)
+
+
+def _old(agent: str, name: str) -> bool:
+    known = known_agent("stonith", "", agent)
+    return known is not None and any(p.obsoletes == name for p in known.parameters.values())

@@ -9,12 +9,10 @@ from collections.abc import Iterator, Sequence
 from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
 from hadoctor.finding import Reported
-from hadoctor.generate.choices import Choice
-from hadoctor.generate.configuration import primitives
+from hadoctor.generate.configuration import Choice, cloud_preparations, primitives
 from hadoctor.generate.description import NONE, Description
-from hadoctor.generate.firewall import replication
-from hadoctor.generate.floating import cloud_preparations
-from hadoctor.generate.read_fencing import platform_of
+from hadoctor.generate.node_files import replication
+from hadoctor.generate.read_nodes import platform_of
 
 Lines = Iterator[str]
 EVERYWHERE = Shell.NONE

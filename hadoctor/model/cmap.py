@@ -12,8 +12,7 @@ from __future__ import annotations
 from enum import Enum
 from typing import NamedTuple
 
-from hadoctor.model.numbers import dscp, strtol
-from hadoctor.model.option import Kind, Option
+from hadoctor.model.option import Kind, Option, dscp, strtol
 from hadoctor.model.schema import Schema, schema
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Pair, Section

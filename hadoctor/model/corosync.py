@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+import struct
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
+from typing import NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.cmap import Cmap, Entry, load
-from hadoctor.model.crypto import Crypto, crypto
-from hadoctor.model.links import Link, Member, interface_keys, links
-from hadoctor.model.nodes import Node, nodes
+from hadoctor.model.links import Link, Member, Node, interface_keys, links, nodes
+from hadoctor.model.options.totem import CIPHERS, KNET_CIPHERS
 from hadoctor.model.outline import outline
 from hadoctor.model.schema import Schema, schema
-from hadoctor.model.timers import Timers, timers
 from hadoctor.model.votes import Votes, votes
 from hadoctor.source import Source, Span
 from hadoctor.syntax.tree import Document, Junk, Section
@@ -206,3 +207,192 @@ class Corosync(CorosyncFile):
     @cached_property
     def votes(self) -> Votes:
         return votes(self.cmap, self.nodes, self.target)
+
+
+# The cipher and hash for the traffic between the nodes, by release.
+
+
+class Crypto(NamedTuple):
+    cipher: str
+    hash: str
+    known: bool
+    """Whether corosync knows the words in crypto_cipher and crypto_hash; it rejects others."""
+
+    @property
+    def on(self) -> bool:
+        """Whether the traffic is encrypted or authenticated; corosync then needs its key."""
+        return self.cipher != "none" or self.hash != "none"
+
+    @property
+    def encrypted(self) -> bool:
+        return self.cipher != "none"
+
+
+_HASHES = ("none", "md5", "sha1", "sha256", "sha384", "sha512")
+
+
+def crypto(cmap: Cmap, target: Target) -> Crypto:
+    return effective(
+        cmap.text("totem.secauth"),
+        cmap.text("totem.crypto_cipher"),
+        cmap.text("totem.crypto_hash"),
+        target,
+    )
+
+
+def effective(
+    secauth: str | None, chosen_cipher: str | None, chosen_hash: str | None, target: Target
+) -> Crypto:
+    """Applies secauth first, then crypto_cipher and crypto_hash, each with its default. Unknown
+    words have no effect.
+
+    2.x encrypts unless secauth is exactly `off`. 3.0 to 3.1.10 encrypt only if it is exactly `on`.
+    Newer releases encrypt unless secauth is set to anything but exactly `on`.
+    """
+    if target.before("3.0"):
+        cipher, hash_ = ("none", "none") if secauth == "off" else ("aes256", "sha1")
+    elif target.before("3.1.11"):
+        cipher, hash_ = ("aes256", "sha256") if secauth == "on" else ("none", "none")
+    else:
+        cipher, hash_ = ("aes256", "sha256") if secauth in (None, "on") else ("none", "none")
+    more = ("3des",) if target.before("3.0") else KNET_CIPHERS if target.since("3.1.11") else ()
+    ciphers = (None, "none", *CIPHERS, *more)
+    known = chosen_cipher in ciphers and chosen_hash in (None, *_HASHES)
+    if chosen_cipher is not None and chosen_cipher in ciphers:
+        cipher = chosen_cipher
+    if chosen_hash in _HASHES:
+        hash_ = str(chosen_hash)
+    return Crypto(cipher, hash_, known)
+
+
+# The effective timers of totem, with defaults and calculated values.
+#
+# All times are in milliseconds. The calculation is that of corosync, including its 32-bit overflows.
+
+TOKEN_COEFFICIENT = 650
+_32_BITS = 0xFFFFFFFF
+
+
+class Timers(NamedTuple):
+    token: int
+    token_warning: int
+    token_retransmit: int
+    retransmits: int
+    hold: int
+    join: int
+    consensus: int
+    merge: int
+    downcheck: int
+    max_network_delay: int
+
+
+def timers(cmap: Cmap, target: Target, members: int) -> Timers:
+    """`members`: the number of addresses on link 0. More than two extend the token timeout."""
+
+    def value(key: str, default: int) -> int:
+        return cmap.number(f"totem.{key}") or default
+
+    token = value("token", 3000 if target.since("3.1") else 1000)
+    if members > 2:
+        coefficient = cmap.number("totem.token_coefficient")
+        extra = TOKEN_COEFFICIENT if coefficient is None else coefficient
+        token = (token + (members - 2) * extra) & _32_BITS
+    retransmits = value("token_retransmits_before_loss_const", 4)
+    retransmit = value("token_retransmit", _int(token / (retransmits + 0.2)))
+    warning = cmap.number("totem.token_warning")
+    return Timers(
+        token=token,
+        token_warning=75 if warning is None else warning,
+        token_retransmit=retransmit,
+        retransmits=retransmits,
+        hold=value("hold", _int(retransmit * 0.8 - 10)),
+        join=value("join", 50),
+        consensus=value("consensus", _int(_float(1.2 * token))),
+        merge=value("merge", 200),
+        downcheck=value("downcheck", 1000),
+        max_network_delay=value("max_network_delay", 50),
+    )
+
+
+class Pings(NamedTuple):
+    """The times with which knet monitors a link, in milliseconds."""
+
+    interval: int
+    timeout: int
+
+
+PONG_COUNT = 2
+
+
+def pings(keys: Mapping[str, Entry], token: int) -> Pings:
+    """The effective times of a link, from its interface section. What is 0 or not set is derived from the
+    token timeout."""
+
+    def value(key: str) -> int:
+        entry = keys.get(key)
+        return (entry.number if entry else None) or 0
+
+    count = value("knet_pong_count") or PONG_COUNT
+    return Pings(
+        value("knet_ping_interval") or token // (count * 2),
+        value("knet_ping_timeout") or token // count,
+    )
+
+
+def _float(number: float) -> float:
+    """Rounds to single precision, as corosync does for the default consensus."""
+    return float(struct.unpack("f", struct.pack("f", number))[0])
+
+
+def _int(number: float) -> int:
+    """A float cast to int and stored as unsigned. If it is out of range, the processor returns 0x80000000."""
+    whole = int(number)
+    if not -(2**31) <= whole < 2**31:
+        return 0x80000000
+    return whole & _32_BITS
+
+
+# The effective settings of the logging section.
+
+_SUBSYS = re.compile(r"logging\.logger_subsys\.([^.]+)\.subsys")
+SUBSYS_MAX = 63
+"""Corosync rejects longer names of subsystems."""
+DEFAULTS = {"to_stderr": "yes", "to_syslog": "yes", "to_logfile": "no"}
+
+
+def subsystems(corosync: CorosyncFile) -> Iterator[Entry]:
+    """The `subsys` keys that corosync reads. It ignores names with a dot."""
+    for path, entry in corosync.cmap.entries.items():
+        if path.startswith("logging.logger_subsys.") and _SUBSYS.fullmatch(path):
+            yield entry
+
+
+def logfiles(corosync: CorosyncFile) -> Iterator[Entry]:
+    """The log files that corosync opens when it starts: the common one, then those of subsystems."""
+    sections = ["logging", *(e.path.removesuffix(".subsys") for e in subsystems(corosync))]
+    for section in sections:
+        entry = corosync.entry(f"{section}.logfile")
+        if entry is not None:
+            yield entry
+
+
+def on(corosync: CorosyncFile, key: str) -> bool:
+    """Whether a destination is on: stderr, syslog or the log file. An unknown word does not mean off:
+    corosync rejects it.
+
+    `to_file` does not count: corosync reads `to_logfile` after it, and uses its default if it is not set.
+    """
+    text = corosync.text(f"logging.{key}")
+    return (DEFAULTS[key] if text is None else text) not in ("no", "off")
+
+
+# How corosync-qdevice reads quorum.device.
+
+ALGORITHM = "ffsplit"
+"""The default of net.algorithm."""
+_OFF = ("off", "no", "0")
+
+
+def off(text: str) -> bool:
+    """Whether a switch of corosync-qdevice is off."""
+    return text.lower() in _OFF

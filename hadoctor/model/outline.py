@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.finding import Note
+from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
 from hadoctor.model.schema import Schema
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Document, Junk, Kind, Node, Pair, Section
+from hadoctor.thing import Thing
 
 RESOURCE = "resources.process."
 """In this section every name is the name of a process."""
@@ -93,3 +94,53 @@ def also(spans: Sequence[Span], text: str) -> tuple[Note, ...]:
     if rest > 0:
         notes[-1] = Note(notes[-1].at, f"{text}, and {rest} more")
     return tuple(notes)
+
+
+# Merges the same fault on many lines into one finding, with a note for each further line.
+
+
+class LineFault(NamedTuple):
+    """A fault of one line. `edit` fixes it; `title` describes the edit. Faults of the same `kind` make one
+    finding, with the message of the first one."""
+
+    kind: str
+    message: str
+    at: Span
+    edit: Edit | tuple[Edit, ...] | None = None
+    title: str = ""
+    applicability: Applicability = Applicability.SAFE
+    blocks: Blocks | None = None
+    severity: Severity | None = None
+    why: str = ""
+    about: tuple[Thing, ...] = ()
+
+    @property
+    def edits(self) -> tuple[Edit, ...]:
+        if isinstance(self.edit, Edit):
+            return (self.edit,)
+        return self.edit or ()
+
+
+def findings(faults: Iterable[LineFault]) -> Iterator[Finding]:
+    kinds: dict[str, list[LineFault]] = {}
+    for fault in faults:
+        kinds.setdefault(fault.kind, []).append(fault)
+    for same in kinds.values():
+        first = same[0]
+        edits = tuple(edit for fault in same for edit in fault.edits)
+        title = next((c.title for c in same if c.edits), "")
+        unsafe = [
+            c.applicability for c in same if c.edits and c.applicability is not first.applicability
+        ]
+        yield Finding(
+            first.message,
+            at=first.at,
+            notes=also([c.at for c in same], "here too"),
+            why=first.why,
+            blocks=next((c.blocks for c in same if c.blocks), None),
+            severity=first.severity,
+            about=first.about,
+            fix=Fix(title, edits, Applicability.UNSAFE if unsafe else first.applicability)
+            if edits
+            else None,
+        )

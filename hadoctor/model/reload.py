@@ -13,10 +13,10 @@ from functools import cached_property
 from typing import NamedTuple
 
 from hadoctor.model import address
+from hadoctor.model.clusters import default_of
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.differences import default_of
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.model.option import Option
 from hadoctor.source import Span
 

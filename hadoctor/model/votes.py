@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hadoctor.model.cmap import Cmap, Entry
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.target import DEFAULT, Target
 
 PROVIDERS = ("corosync_votequorum", "corosync_ykd")

@@ -14,12 +14,10 @@ from functools import wraps
 from queue import Queue
 from typing import Any
 
+from hadoctor.collect.probe.system import ProcessList, details, find, run
+from hadoctor.collect.remote.agent import questions as probes
 from hadoctor.facts import Unknown
 from hadoctor.facts.serialize import load
-from hadoctor.probe.command import find, run
-from hadoctor.probe.process_list import ProcessList
-from hadoctor.probe.procfs import details
-from hadoctor.remote.agent import questions as probes
 from hadoctor.repair import disk
 from hadoctor.repair.apply import (
     Order,
@@ -36,7 +34,7 @@ from hadoctor.repair.journal import Entry, Journal, State, Unreadable
 from hadoctor.repair.rollout import store
 from hadoctor.repair.rollout.store import Store, staged
 from hadoctor.repair.step import Argv, FileRecord, Repair, Result, RunRecord, Status
-from hadoctor.util.masking import KEY_MIN, Masks
+from hadoctor.util.secrets import KEY_MIN, Masks
 
 KEY_SIZE = 256
 """As corosync-keygen makes it."""

@@ -14,9 +14,9 @@ from collections.abc import Callable, Iterator
 from difflib import SequenceMatcher
 from typing import Any, NamedTuple
 
+from hadoctor.collect.probe.system import find, run
 from hadoctor.command import is_host
 from hadoctor.facts import Unknown
-from hadoctor.probe.command import find, run
 from hadoctor.repair import disk
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.executor import Executor, Timer, undo_or_stuck

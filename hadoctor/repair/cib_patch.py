@@ -7,15 +7,15 @@ import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts.node.shell import Shell
-from hadoctor.probe.world import World
 from hadoctor.repair.step import Argv, Disruption, Repair, Run
-from hadoctor.scheduler.cib_status import STANDBY
 from hadoctor.scheduler.preview import preview
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
+from hadoctor.scheduler.status import STANDBY
 from hadoctor.scheduler.transition import Action
-from hadoctor.util.secret import masked
+from hadoctor.util.secrets import masked
 
 # Changes elements of the live CIB with one patch, and restores them with another one.
 #

@@ -7,26 +7,23 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.corosync import subject
 from hadoctor.command import Command, sh
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node import drift
-from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
-from hadoctor.facts.node.proxmox import CONF as PROXMOX
-from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.sockets import Sockets
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node import running as drift
+from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState, Proxmox
+from hadoctor.facts.node.files import CONF as PROXMOX
+from hadoctor.facts.node.network import Sockets
+from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.services import Stack
 from hadoctor.facts.peers import Peer
-from hadoctor.inputs.corosync import subject
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.clusters import Cluster
+from hadoctor.model.clusters import SHARED, Cluster, differences
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.differences import SHARED, differences
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.repair.apply import Content, Order, Origin
 from hadoctor.repair.disk import digest
 from hadoctor.repair.planners.conf_change import reads_it, tested
@@ -35,7 +32,7 @@ from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import FILE, Disruption, for_file
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS, Target
-from hadoctor.util.masking import KEY_MIN, Masks
+from hadoctor.util.secrets import KEY_MIN, Masks
 
 # Decides which version of a file is correct, by the majority and by what is running.
 #

@@ -9,23 +9,21 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import NamedTuple
 
+from hadoctor.collect.probe.outage import Poller, Silence
+from hadoctor.collect.probe.pacemaker import live_cib, unready
+from hadoctor.collect.probe.query import ask
+from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
-from hadoctor.diagnosis.ranking import layer
+from hadoctor.diagnosis.graph import layer
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
 from hadoctor.facts.node.fencing import FenceHistory
-from hadoctor.facts.node.quorum import QuorumState
+from hadoctor.facts.node.running import QuorumState
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import Literal
-from hadoctor.model.pacemaker.agent_info import is_address
+from hadoctor.model.pacemaker.agent_info import Address, is_address
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted
-from hadoctor.model.pacemaker.vip import Address
-from hadoctor.probe.idle import unready
-from hadoctor.probe.outage import Poller, Silence
-from hadoctor.probe.pacemaker import live_cib
-from hadoctor.probe.query import ask
-from hadoctor.probe.world import World
 from hadoctor.repair.apply import DeferSignals, StoppedError
 from hadoctor.repair.cib_patch import online_command, standby_repair
 from hadoctor.repair.disk import RefusedError
@@ -34,13 +32,12 @@ from hadoctor.repair.health import LossKind
 from hadoctor.repair.sessions import NodeSession, this_machine
 from hadoctor.repair.status import PAUSE, PacemakerStatus, Tell, pacemaker_status, trouble, wait
 from hadoctor.repair.step import Result, Status
-from hadoctor.scheduler import cib_status
-from hadoctor.scheduler.cib_status import with_standby
+from hadoctor.scheduler import status
 from hadoctor.scheduler.moves import Down, Move, down, moves, stopped, without
-from hadoctor.scheduler.preview import BusyError, idle, preview
+from hadoctor.scheduler.preview import BusyError, Situation, idle, preview
 from hadoctor.scheduler.reasons import reasons
 from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
-from hadoctor.scheduler.situation import Situation
+from hadoctor.scheduler.status import with_standby
 from hadoctor.target import Targets
 
 # Pacemaker's prediction for putting a node on standby. The scheduler knows neither agents nor
@@ -381,8 +378,8 @@ def _before(world: World, plan: Plan) -> _Before | str:
         return cib.why
     for why in state_objections(seen, plan.node):
         return why
-    if cib_status.STANDBY in cib_status.attributes(cib, plan.node):
-        return f"'{plan.node}' already has a transient attribute '{cib_status.STANDBY}'"
+    if status.STANDBY in status.attributes(cib, plan.node):
+        return f"'{plan.node}' already has a transient attribute '{status.STANDBY}'"
     try:
         now = standby_preview(cib, plan.node, plan.pacemaker)
     except SchedulerError as error:
@@ -527,9 +524,9 @@ class _Drill:
         if isinstance(cib, Unknown):
             yield f"cannot check that the configuration is unchanged: {cib.why}"
             return
-        if cib_status.configuration(cib) != cib_status.configuration(self.before.cib):
+        if status.configuration(cib) != status.configuration(self.before.cib):
             yield "somebody changed the configuration during the test"
-        if cib_status.STANDBY in cib_status.attributes(cib, self.plan.node):
+        if status.STANDBY in status.attributes(cib, self.plan.node):
             yield f"'{self.plan.node}' still has the attribute: {sh('{}', online_command(self.plan.node))}"
 
 

@@ -16,10 +16,10 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
+from hadoctor.collect.probe.system import find, run
+from hadoctor.collect.probe.world import ENVIRONMENT, VARIABLES, Ran
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.probe.command import find, run
-from hadoctor.probe.world import ENVIRONMENT, VARIABLES, Ran
 from hadoctor.repair import disk
 from hadoctor.repair.disk import Making, RefusedError
 from hadoctor.repair.journal import Entry, Journal, State, Unreadable

@@ -10,18 +10,16 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property
 from itertools import takewhile
 
+from hadoctor.collect.probe.corosync import running
+from hadoctor.collect.probe.files import ha_status
+from hadoctor.collect.probe.pacemaker import live_cib, unready
+from hadoctor.collect.probe.query import ask
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
-from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.proxmox import PAUSE_HA
+from hadoctor.facts.node.files import AUTHKEY, PAUSE_HA
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.phrase import listed
-from hadoctor.probe.corosync import running
-from hadoctor.probe.idle import unready
-from hadoctor.probe.pacemaker import live_cib
-from hadoctor.probe.pmxcfs import ha_status
-from hadoctor.probe.query import ask
 from hadoctor.repair.health import LossKind, described
 from hadoctor.repair.planners.site import TIED
 from hadoctor.repair.prediction import (
@@ -62,7 +60,7 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.status import DLM, SBD, ClusterStatus, NodeAccess, poll, trouble
 from hadoctor.repair.step import Argv, Repair, Symptom
 from hadoctor.repair.step import Run as Command
-from hadoctor.scheduler import cib_status
+from hadoctor.scheduler import status as cib_status
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
 from hadoctor.thing import Kind, port
 

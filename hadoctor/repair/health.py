@@ -8,23 +8,23 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from enum import Enum, auto
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
+from hadoctor.collect.probe.applications import unfit_replicas
+from hadoctor.collect.probe.corosync import link_states
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
-from hadoctor.engine.run import Report
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.inputs.snapshot import Text, pacemaker_of
+from hadoctor.model.pacemaker.fencing import Fencing
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import listed
-from hadoctor.probe.corosync import link_states
-from hadoctor.probe.pacemaker import live_cib
-from hadoctor.probe.replication import unfit_replicas
 from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.rollout.actions import COROSYNC
 from hadoctor.repair.status import ClusterStatus, NodeAccess, Tell, poll, wait
 from hadoctor.repair.step import Disruption, Symptom
-from hadoctor.scheduler import cib_status
+from hadoctor.scheduler import status
 from hadoctor.scheduler.moves import moves, placed, stopped
-from hadoctor.verdict.fencing import Fencing
 
 VETO = "-INFINITY"
 """The promotion score of an instance that must not be promoted."""
@@ -181,7 +181,7 @@ def resource_losses(before: Resources, after: Resources) -> Iterator[Loss]:
             text = f"{resource} stops on {listed(sorted({*was.nodes} - {*nodes}))}"
             yield Loss(LossKind.INSTANCE, resource, text)
     yield from _replica_losses(before, after)
-    for ticket in sorted(cib_status.tickets(before.cib) - cib_status.tickets(after.cib)):
+    for ticket in sorted(status.tickets(before.cib) - status.tickets(after.cib)):
         yield Loss(LossKind.TICKET, ticket, f"the ticket {ticket} is lost")
     for node in sorted(_fenceable(before) - _fenceable(after)):
         if any(state.name == node for state in new.nodes):
@@ -219,7 +219,7 @@ def _promotable(state: Resources) -> dict[str, set[str]]:
     nodes: dict[str, set[str]] = {}
     for primitive in state.pacemaker.primitives:
         for node in state.cluster.sure if primitive.clone and primitive.clone.promotable else ():
-            score = cib_status.attributes(state.cib, node).get(score_attribute(primitive.id), VETO)
+            score = status.attributes(state.cib, node).get(score_attribute(primitive.id), VETO)
             if not score.startswith("-") and (primitive.id, node) not in state.unfit:
                 nodes.setdefault(primitive.id, set()).add(node)
     return nodes

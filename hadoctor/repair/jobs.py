@@ -7,20 +7,20 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from contextlib import suppress
 from typing import NamedTuple
 
-from hadoctor.diagnosis.ranking import when
+from hadoctor.collect.probe.world import absent
+from hadoctor.collect.remote import program
+from hadoctor.collect.remote.connection import LostError, connect
+from hadoctor.collect.remote.survey import Visit
+from hadoctor.collect.remote.world import Remote
+from hadoctor.collect.snapshots import this_node
+from hadoctor.diagnosis.graph import when
 from hadoctor.diagnosis.run import diagnose
-from hadoctor.diagnosis.snapshots import this_node
+from hadoctor.engine import Report
 from hadoctor.engine.registry import RuleSet
-from hadoctor.engine.run import Report
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
 from hadoctor.facts import Facts
 from hadoctor.finding import Reported
-from hadoctor.probe.world import absent
-from hadoctor.remote import program
-from hadoctor.remote.connection import LostError, connect
-from hadoctor.remote.survey import Visit
-from hadoctor.remote.world import Remote
 from hadoctor.repair import sessions
 from hadoctor.repair.apply import IN_A_COMMAND, has_stars
 from hadoctor.repair.distribute import Proposal, Transfer

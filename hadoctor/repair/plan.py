@@ -8,21 +8,22 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from importlib import import_module
 from typing import Any, NamedTuple
 
+from hadoctor.collect.probe.machine import Machine
+from hadoctor.collect.probe.systemd import show
+from hadoctor.collect.probe.tasks import changed_since, monotonic_origin
+from hadoctor.collect.probe.world import World
 from hadoctor.defect import STOPS, Intent
-from hadoctor.diagnosis.ranking import current, deliberate
-from hadoctor.engine.outcome import Report as OutcomeReport
-from hadoctor.engine.run import Report, describe
+from hadoctor.diagnosis.graph import current, deliberate
+from hadoctor.engine import Report
+from hadoctor.engine import Report as OutcomeReport
+from hadoctor.engine.judge import describe
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.changes import Changes
+from hadoctor.facts.node.files import PAUSE_HA, Proxmox
 from hadoctor.facts.node.gaps import timed_out
-from hadoctor.facts.node.proxmox import PAUSE_HA, Proxmox
 from hadoctor.facts.node.services import Services
 from hadoctor.facts.node.wording import ago
 from hadoctor.finding import Reported, Severity
-from hadoctor.probe.last_change import changed_since, monotonic_origin
-from hadoctor.probe.machine import Machine
-from hadoctor.probe.systemctl import show
-from hadoctor.probe.world import World
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.executor import Listed, listed
 from hadoctor.repair.journal import Entry, Journal, Unreadable

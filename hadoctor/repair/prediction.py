@@ -8,24 +8,23 @@ from functools import cached_property
 from itertools import pairwise
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
+from hadoctor.collect.probe.applications import stays_down
+from hadoctor.collect.probe.configuration import corosync
+from hadoctor.collect.probe.corosync import running
+from hadoctor.collect.probe.network import sockets
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.routes import own_interfaces
+from hadoctor.collect.probe.tasks import KeySummary, key_summary
+from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.drift import in_use
 from hadoctor.facts.node.files import AUTHKEY
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.inputs.snapshot import Text, pacemaker_of
+from hadoctor.facts.node.running import QuorumState, in_use
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.agent_info import is_agent, plain
 from hadoctor.model.reload import NODE, Needs, edits, intact_links
 from hadoctor.phrase import listed
-from hadoctor.probe.configuration import corosync
-from hadoctor.probe.corosync import running
-from hadoctor.probe.pacemaker import live_cib
-from hadoctor.probe.replication import stays_down
-from hadoctor.probe.routes import own_interfaces
-from hadoctor.probe.sockets import sockets
-from hadoctor.probe.tasks import KeySummary, key_summary
-from hadoctor.probe.world import World
 from hadoctor.repair.distribute import rejection
 from hadoctor.repair.health import (
     VETO,
@@ -61,7 +60,7 @@ from hadoctor.repair.rollout.actions import (
 from hadoctor.repair.rollout.store import saved
 from hadoctor.repair.status import SBD, ClusterStatus, NodeAccess
 from hadoctor.repair.step import Argv, Disruption
-from hadoctor.scheduler import cib_status
+from hadoctor.scheduler import status
 from hadoctor.scheduler.moves import placed
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
@@ -428,12 +427,12 @@ class Simulation:
         elif words[:1] == ("ip",) and self._undoing:
             self.membership.cut(node, self._links_of(node, words))
         elif words[:2] == ("cibadmin", "--patch") and (state := self._state(managed=False)):
-            cib = cib_status.patched(state.cib, words[-1])
+            cib = status.patched(state.cib, words[-1])
             model = pacemaker_of(Text("cib.xml", cib), self._access.targets[node])
             self._step("", state._replace(cib=cib, pacemaker=model or state.pacemaker))
         elif sets_attribute and (state := self._state(managed=False)):
             named = (options[option] for option in ("--node", "--name", "--update"))
-            self._step("", state._replace(cib=cib_status.with_attribute(state.cib, *named)))
+            self._step("", state._replace(cib=status.with_attribute(state.cib, *named)))
 
     def join(self, node: str) -> None:
         """Follows a node on which Pacemaker already runs into the main partition."""
@@ -454,7 +453,7 @@ class Simulation:
             raise SchedulerError(state.why)
         for resource, node in state.unfit if state else ():
             assert state is not None
-            cib = cib_status.with_attribute(state.cib, node, score_attribute(resource), VETO)
+            cib = status.with_attribute(state.cib, node, score_attribute(resource), VETO)
             state = state._replace(cib=cib)
         return state
 
@@ -463,7 +462,7 @@ class Simulation:
         `managed`: as if maintenance mode had ended, since that only postpones the damage."""
         if self._now is None and self._actual:
             cib = self._actual.cib
-            cib = cib_status.without_maintenance(cib) if managed else cib
+            cib = status.without_maintenance(cib) if managed else cib
             self._now = self._baseline = self._settled(self._actual._replace(cib=cib))
         return self._now
 
@@ -471,7 +470,7 @@ class Simulation:
         transition = settle(self._scheduler, state.cib, *event)
         self._objections += (f"the scheduler would fence '{n}'" for n in sorted(transition.fenced))
         # The scheduler's output does not have the cluster's options.
-        cluster = transition.state._replace(maintenance=cib_status.in_maintenance(state.cib))
+        cluster = transition.state._replace(maintenance=status.in_maintenance(state.cib))
         return state._replace(cluster=cluster, cib=transition.cib)
 
     def _step(self, when: str, changed: Resources, *event: str) -> None:
@@ -504,7 +503,7 @@ class Simulation:
         if state := self._state():
             cib = state.cib
             for name in names:
-                cib = cib_status.with_standby(cib, name)
+                cib = status.with_standby(cib, name)
             self._step(f"without {label}", state._replace(cib=cib))
             if not everywhere:
                 self._switch_over(state, names)
@@ -525,13 +524,13 @@ class Simulation:
                     self._lines.append(text)
                     self._losses.add(Loss(LossKind.REPLICA, resource, text))
                     score = score_attribute(resource)
-                    cib = cib_status.with_attribute(self._now.cib, name, score, VETO)
+                    cib = status.with_attribute(self._now.cib, name, score, VETO)
                     self._now = self._now._replace(cib=cib)
 
     def _return(self, nodes: tuple[str, ...]) -> None:
         names = self._unames(nodes)
         if names and (state := self._state()):
-            cib = cib_status.without_attributes(state.cib, names, cib_status.STANDBY.__eq__)
+            cib = status.without_attributes(state.cib, names, status.STANDBY.__eq__)
             when = "when maintenance mode ends" if self.frozen else f"with {listed(nodes)} back"
             self._step(when, state._replace(cib=cib))
 
@@ -560,15 +559,15 @@ class Simulation:
     def _after_restart(self, state: Resources, nodes: tuple[str, ...]) -> bytes:
         """Returns the CIB without the parts of its status that Pacemaker only has in memory."""
         names, kept = self._unames(nodes), {*self._restored(state, self._unames(nodes))}
-        cib = cib_status.without_attributes(state.cib, names, lambda name: name not in kept)
+        cib = status.without_attributes(state.cib, names, lambda name: name not in kept)
         for node in set(self._status.running(PACEMAKER)).intersection(nodes) - self._main:
             other = live_cib(self._access.world(node))
-            newer = isinstance(other, bytes) and cib_status.version(other) > cib_status.version(cib)
+            newer = isinstance(other, bytes) and status.version(other) > status.version(cib)
             if newer and state.pacemaker.primitives:
                 self._objections.append(
                     f"the CIB on {node} has a higher version, and would replace that of the cluster"
                 )
-        return cib_status.without_tickets(cib) if names == self._unames(self._main) else cib
+        return status.without_tickets(cib) if names == self._unames(self._main) else cib
 
     def _restored(self, state: Resources, names: Collection[str]) -> Iterator[str]:
         """Yields the transient attributes that agents set again: when they start, or in maintenance

@@ -7,13 +7,13 @@ from collections.abc import Callable, Iterable, Iterator
 from enum import Enum
 from typing import NamedTuple, TypeVar, get_type_hints
 
+from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.engine.fix import difference
 from hadoctor.facts import Facts, Unknown
 from hadoctor.finding import Reported
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import SAME_FILE
-from hadoctor.probe.world import World
 from hadoctor.repair import cib_patch
 from hadoctor.repair.rollout.actions import CONF, Rollout
 from hadoctor.repair.step import (

@@ -6,15 +6,21 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from hadoctor.collect.inputs.snapshot import installed
+from hadoctor.collect.probe.machine import Machine
+from hadoctor.collect.remote import program
+from hadoctor.collect.remote.connection import (
+    AgentError,
+    Connection,
+    LostError,
+    connect,
+    invalid,
+    last_line,
+)
+from hadoctor.collect.remote.route import Route
+from hadoctor.collect.remote.world import SLACK, Remote
+from hadoctor.facts.kinds import Failure
 from hadoctor.facts.serialize import LoadError, load
-from hadoctor.facts.unreachable import Failure
-from hadoctor.inputs.installed import installed
-from hadoctor.probe.machine import Machine
-from hadoctor.remote import program
-from hadoctor.remote.connection import AgentError, Connection, LostError, connect, invalid
-from hadoctor.remote.failure import last_line
-from hadoctor.remote.route import Route
-from hadoctor.remote.world import SLACK, Remote
 from hadoctor.repair.apply import CONFIRMED_WITHIN
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import Transfer
@@ -26,7 +32,7 @@ from hadoctor.repair.step import Argv, Repair, Result, Run, Status
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
-    from hadoctor.remote.survey import Visit
+    from hadoctor.collect.remote.survey import Visit
 
 AGENT = "hadoctor.repair.agent"
 STEP = 45.0

@@ -7,25 +7,23 @@ from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
+from hadoctor.collect.probe import pacemaker
+from hadoctor.collect.probe.corosync import quorum
+from hadoctor.collect.probe.identity import daemons
+from hadoctor.collect.probe.pacemaker import IDLE, dc_state, unready
+from hadoctor.collect.probe.world import World
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.links import KnetLinks
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import DAEMONS, Stack
-from hadoctor.probe import pacemaker
-from hadoctor.probe.corosync import quorum
-from hadoctor.probe.idle import IDLE, unready
-from hadoctor.probe.pacemaker import dc_state
-from hadoctor.probe.stack import daemons
-from hadoctor.probe.world import World
+from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.services import DAEMONS, Stack
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.rollout.actions import COROSYNC, DEVICE, PACEMAKER
 from hadoctor.repair.step import Disruption, Repair
 from hadoctor.target import Targets
 
 if TYPE_CHECKING:
-    from hadoctor.remote.route import Route
+    from hadoctor.collect.remote.route import Route
 
 SBD, DLM = "sbd", "dlm_controld"
 _UNITS = {"corosync-qdevic": DEVICE, **dict.fromkeys(("pacemakerd", *DAEMONS), PACEMAKER)}

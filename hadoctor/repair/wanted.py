@@ -8,13 +8,13 @@ from typing import NamedTuple
 
 from hadoctor.command import joined
 from hadoctor.condition import Condition
-from hadoctor.diagnosis.located import role
+from hadoctor.diagnosis.graph import role
 from hadoctor.facts.interfaces import Interfaces, Local
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.routes import Route
+from hadoctor.facts.node.network import Route
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, TextIO
 
 if TYPE_CHECKING:
-    from hadoctor.engine.run import Report
+    from hadoctor.engine import Report
 
 FORMATS = {
     "human": "for people: code frames, reasons, a summary",
@@ -21,12 +21,20 @@ FORMATS = {
     "prometheus": "metrics for node_exporter's textfile collector",
     "nagios": "the line and exit code of a monitoring plugin",
 }
+_MODULES = {
+    "human": "human",
+    "html": "html",
+    **dict.fromkeys(("json", "json-lines"), "json"),
+    **dict.fromkeys(("brief", "sarif", "github", "junit", "gitlab"), "ci"),
+    **dict.fromkeys(("prometheus", "nagios"), "monitoring"),
+}
 Renderer = Callable[["Report", TextIO], None]
 
 
 def renderer(name: str) -> Renderer:
-    """The renderer of that name; its module is imported when it is asked for."""
+    """Returns the function that writes this format. Its module is only imported now."""
     from importlib import import_module
 
-    found: Renderer = import_module(f"hadoctor.report.{name.replace('-', '_')}").render
-    return found
+    module = import_module(f"hadoctor.report.{_MODULES[name]}")
+    render: Renderer = getattr(module, f"render_{name.replace('-', '_')}", None) or module.render
+    return render

@@ -8,28 +8,33 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.defect import KeptFromRunning
-from hadoctor.diagnosis.ranking import layer, layer_of, pressing, section
+from hadoctor.diagnosis.graph import layer, layer_of, pressing, role, section
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing
-from hadoctor.facts.node.unseen import Part
-from hadoctor.finding import Reported, Severity
+from hadoctor.facts.node.gaps import Part
+from hadoctor.finding import Kind, Lead, Reported, Severity, guided
 from hadoctor.report.entry import finding, on_a_line
 from hadoctor.report.fold import Shown, covers, fold
-from hadoctor.report.frame import HANG, Piece
-from hadoctor.report.offer import offer, with_next_step
+from hadoctor.report.gaps import reason, sentences
 from hadoctor.report.summary import skipped
-from hadoctor.report.text import plural, printable, shortened
-from hadoctor.report.unseen import reason, sentences
+from hadoctor.report.text import HANG, Piece, plural, printable, shortened
 from hadoctor.rule import LAYERS, When
+from hadoctor.source import shown
+from hadoctor.util.secrets import masked
 
 if TYPE_CHECKING:
-    from hadoctor.engine.outcome import Cause, Report
-    from hadoctor.lead import Lead
+    from hadoctor.engine import Cause, Report
     from hadoctor.repair.plan import Plan
+    from hadoctor.repair.procedure import Procedure
+    from hadoctor.repair.step import Repair
 
 Lines = Iterator[list[Piece]]
 
-SIGNS = {None: ("good", "✓"), Severity.WARNING: ("warning", "!"), Severity.ERROR: ("error", "✗")}
+BOARD_SIGNS = {
+    None: ("good", "✓"),
+    Severity.WARNING: ("warning", "!"),
+    Severity.ERROR: ("error", "✗"),
+}
 UNKNOWN = ("dim", "–")
 RUNNING = "RUN"
 """The family of the rules that look at what runs."""
@@ -133,14 +138,14 @@ def _layers(report: Report, node: Node, columns: int) -> Lines:
                 text = ("dim", shortened(printable(why), room))
                 yield [_sign(UNKNOWN), ("plain", f" {name:<{NAME}} "), text]
             else:
-                yield [_sign(SIGNS[None]), *_healthy(node, name, columns)]
+                yield [_sign(BOARD_SIGNS[None]), *_healthy(node, name, columns)]
             continue
         first, *others = [r for r in here if r.severity is worst]
         more = f" (+{len(others)} more)" if others else ""
         room = columns - NAME - 6 - len(first.code) - len(more)
         message = shortened(printable(first.finding.message), room)
         yield [
-            _sign(SIGNS[worst]),
+            _sign(BOARD_SIGNS[worst]),
             ("plain", f" {name:<{NAME}} "),
             ("code", first.code),
             ("plain", f" {message}"),
@@ -236,8 +241,6 @@ def in_full(causes: Sequence[Folded], columns: int, *, verbose: bool) -> Lines:
 
 def leads(cause: Folded, *, verbose: bool) -> Lines:
     if cause.leads:
-        from hadoctor.report.leads import lines
-
         yield from lines(cause.shown.reported, cause.leads, verbose=verbose)
 
 
@@ -355,3 +358,107 @@ def _end(
         yield [("warning", "no problems found, but the cluster was not seen completely")]
     for sentence in unseen:
         yield [HANG, ("warning", sentence)]
+
+
+# What changed before a problem and what differs, as the lines below its cause.
+
+TITLES = {Kind.CHANGE: "what changed:", Kind.DIFFERENCE: "what differs:", Kind.ORIGIN: "origin:"}
+WORDS = {Kind.CHANGE: "changed", Kind.DIFFERENCE: "differs", Kind.ORIGIN: "origin"}
+LEADS_SIGNS = {"+": "fixed", "-": "mark"}
+"""The styles of the lines of a diff."""
+PROMINENT, COMPACT = (3, 6), (1, 2)
+"""How many leads of each kind are shown without -v, and how many lines of each."""
+
+
+def unexplained(cause: Reported) -> bool:
+    """Whether it is only a symptom, so that the leads are the best that there is."""
+    meaning = role(cause)
+    return bool(meaning.shows) and not meaning.causes
+
+
+def discreet(lead: Lead) -> Lead:
+    """With stars instead of secrets. They are recognised in the lines of a file, so the signs of
+    a diff are set aside."""
+    signs = [line[:1] if line[:1] in LEADS_SIGNS else "" for line in lead.details]
+    lines = (line[len(sign) :] for sign, line in zip(signs, lead.details, strict=True))
+    hidden = _masked("\n".join(line.replace("\n", "\\n") for line in lines)).split("\n")
+    details = tuple(sign + line for sign, line in zip(signs, hidden, strict=False))
+    return lead._replace(text=_masked(lead.text), details=details)
+
+
+def _masked(text: str) -> str:
+    return shown(masked(text.encode(errors="backslashreplace")))
+
+
+def sentence(lead: Lead) -> str:
+    return printable(f"on {lead.node}: {lead.text}" if lead.node else lead.text)
+
+
+def detail(line: str) -> Piece:
+    return LEADS_SIGNS.get(line[:1], "dim"), printable(line.expandtabs(4))
+
+
+def lines(cause: Reported, leads: Sequence[Lead], *, verbose: bool) -> Iterator[list[Piece]]:
+    """Each kind under a title of its own for a symptom; otherwise as short as a `why`."""
+    for kind in dict.fromkeys(one.kind for one in leads):
+        prominent = unexplained(cause) and kind is not Kind.ORIGIN
+        many = prominent or kind is Kind.ORIGIN
+        most, most_lines = (None, None) if verbose else PROMINENT if many else COMPACT
+        some = [discreet(one) for one in leads if one.kind is kind]
+        label: list[Piece] = [("gutter", "  = "), ("plain", f"{WORDS[kind]}: ")]
+        if prominent:
+            yield [("plain", "  "), ("path", TITLES[kind])]
+            label = [("plain", " " * 6)]
+        for number, one in enumerate(listed := some[:most], 1):
+            left = len(some) - number if number == len(listed) else 0
+            more = f" (+{left} more with -v)" if left else ""
+            yield [*label, HANG, ("plain", sentence(one)), ("dim", more)]
+            yield from _details(one.details, most_lines)
+
+
+def _details(details: Sequence[str], most: int | None) -> Iterator[list[Piece]]:
+    margin = ("plain", " " * 8)
+    # A line that counts one hidden line would save nothing.
+    listed = details if most is None or len(details) <= most + 1 else details[:most]
+    yield from ([margin, HANG, detail(line)] for line in listed)
+    if left := len(details) - len(listed):
+        yield [margin, ("dim", f"(+{left} lines with -v)")]
+
+
+# What `diagnose --fix` could do about the findings: the last line of the board, and the next step
+# of a finding that has none of its own.
+
+COMMAND = "hadoctor diagnose --fix"
+
+
+def offer(plan: Plan, first: Iterable[Reported]) -> str:
+    """`first`: the most likely cause, with its consequences."""
+    from hadoctor.repair.procedure import Turn
+
+    cause = tuple(first)
+    repairs = plural(len(plan.repairs), "repair") if plan.repairs else ""
+    if any(_cures(one, cause) for one in plan.repairs):
+        return f"{COMMAND} has {repairs} for this"
+    codes = ", ".join(dict.fromkeys(one.cures[0].code for one in plan.repairs if one.cures))
+    told = any(one.turn is not Turn.LATER for one in plan.procedures)
+    parts = ("shows what to do" if told else "", f"has {repairs} for {codes}" if repairs else "")
+    said = " and ".join(part for part in parts if part)
+    return f"{COMMAND} {said}" if said else ""
+
+
+def with_next_step(plan: Plan | None, reported: Reported) -> Reported:
+    """The finding with the most specific advice there is: its own fix, a repair or procedure, the
+    advice of its rule, or the rule's page."""
+    fix, rule = reported.finding.fix, rule_of(reported.code)
+    if fix is not None and (rule is None or fix.title != rule.advice):
+        return reported
+    offered: list[Repair | Procedure] = [*plan.repairs, *plan.procedures] if plan else []
+    planned = (f"{one.title}: {COMMAND}" for one in offered if _cures(one, (reported,)))
+    general = fix.title if fix else f"see the corrected example: hadoctor rule {reported.code}"
+    step = guided(next(planned, general))
+    return reported._replace(finding=reported.finding._replace(fix=step))
+
+
+def _cures(one: Repair | Procedure, found: Iterable[Reported]) -> bool:
+    keys = {symptom.key for symptom in one.cures}
+    return any((reported.code, reported.finding.about) in keys for reported in found)

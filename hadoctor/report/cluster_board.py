@@ -3,35 +3,43 @@ node. What the nodes have in common is shown once. The last line says where to l
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from os.path import commonprefix
+from string import digits
 from typing import TYPE_CHECKING
 
-from hadoctor.diagnosis.ranking import current, layer_of
-from hadoctor.engine.outcome import Cause
-from hadoctor.facts.node.wording import listed
+from hadoctor.collect.bundle.layouts import TOGETHER
+from hadoctor.collect.bundle.tree import NOT_COLLECTED
+from hadoctor.condition import Condition
+from hadoctor.diagnosis.graph import current, layer_of, role
+from hadoctor.engine import Cause
+from hadoctor.facts import Facts
+from hadoctor.facts.node.cluster import ClusterState, by_resource
+from hadoctor.facts.node.firewall import Firewall
+from hadoctor.facts.node.gaps import clustered, uses_pacemaker
+from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.finding import Reported, Severity
-from hadoctor.report.board import SIGNS, UNKNOWN, Lines, Node, body, unknown
+from hadoctor.phrase import listed
+from hadoctor.report.board import BOARD_SIGNS, NAME, UNKNOWN, Lines, Node, body, unknown
 from hadoctor.report.fold import fold
-from hadoctor.report.frame import HANG, Piece
-from hadoctor.report.grid import grid
-from hadoctor.report.state import state, unused
+from hadoctor.report.gaps import sentences
+from hadoctor.report.history.words import dated
 from hadoctor.report.summary import judged_for
-from hadoctor.report.text import plural, printable
-from hadoctor.report.unseen import sentences
+from hadoctor.report.text import HANG, Piece, plural, printable, width
 from hadoctor.rule import LAYERS
 from hadoctor.thing import node
 
 if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Member, Origin
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.diagnosis.snapshots import Member
-    from hadoctor.engine.outcome import Report
+    from hadoctor.engine import Report
 
 SUMMARY_MAX = 8
 AFFECTED = ("warning", "~")
 UNREACHABLE = ("error", "?")
 LEGEND = {
-    SIGNS[Severity.ERROR]: "error",
-    SIGNS[Severity.WARNING]: "warning",
+    BOARD_SIGNS[Severity.ERROR]: "error",
+    BOARD_SIGNS[Severity.WARNING]: "warning",
     AFFECTED: "consequence",
     UNKNOWN: "not checked",
     UNREACHABLE: "unreachable",
@@ -49,11 +57,9 @@ def document(
     gaps = [*_unseen(diagnosis, names), *_unreachable(diagnosis)]
     when, background = f"checked in {snapshots.seconds:.1f} s", []
     if snapshots.origins:
-        from hadoctor.report import bundles
-
-        when = bundles.collected(diagnosis)
-        background = list(bundles.background(diagnosis, verbose=verbose))
-        gaps += [[HANG, ("warning", printable(one))] for one in bundles.caveats(diagnosis)]
+        when = collected(diagnosis)
+        background = list(bundles_background(diagnosis, verbose=verbose))
+        gaps += [[HANG, ("warning", printable(one))] for one in caveats(diagnosis)]
     yield [HANG, ("path", f"{count}: {judged_for(report)} ({when})")]
     yield from _layers(diagnosis, names, columns)
     yield []
@@ -105,7 +111,9 @@ def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
             _worst(report, one.name, name) or UNREACHABLE for one in diagnosis.snapshots.unreachable
         ]
         used = [name not in unused(one.facts) for one in members]
-        signs = [s if u or s != SIGNS[None] else UNKNOWN for s, u in zip(signs, used, strict=True)]
+        signs = [
+            s if u or s != BOARD_SIGNS[None] else UNKNOWN for s, u in zip(signs, used, strict=True)
+        ]
         if any(used) or set(signs) != {UNKNOWN}:
             rows[name] = signs + gone
     yield from grid(names, rows, columns)
@@ -131,13 +139,13 @@ def _sign(report: Report, name: str, of: str) -> Piece:
         return worst
     if any(name in one.on or (name in one.affects and one.code.startswith("RUN")) for one in found):
         return AFFECTED
-    return UNKNOWN if unknown(report, of) else SIGNS[None]
+    return UNKNOWN if unknown(report, of) else BOARD_SIGNS[None]
 
 
 def _worst(report: Report, name: str, of: str) -> Piece | None:
     """The sign for the causes on a node in a layer."""
     here = (r.severity for r, *_ in report.causes if name in r.on and layer_of(r) == of)
-    return SIGNS.get(max(here, default=Severity.INFO))
+    return BOARD_SIGNS.get(max(here, default=Severity.INFO))
 
 
 def _without_repeats(findings: Sequence[Reported]) -> Iterator[Reported]:
@@ -200,3 +208,132 @@ def _first_cause(causes: Sequence[Cause], names: Sequence[str]) -> Lines:
             affects = f"; it affects {_nodes(first.affects, names)}" if first.affects else ""
             text = f"start with {first.code} {first.name} on {_nodes(first.on, names)}{affects}"
             yield [HANG, (first.severity.word, printable(text))]
+
+
+# A table of signs with a column for each node, which fits the terminal however they are named.
+
+MARGIN = NAME + 2
+
+
+def grid(names: Sequence[str], rows: Mapping[str, Sequence[Piece]], columns: int) -> Lines:
+    room = columns - MARGIN
+    heads, key = _heads([printable(name) for name in names], room)
+    widest = max(map(width, heads))
+    cell = widest + (2 if (widest + 2) * len(heads) <= room else 1)
+    step = max(1, room // cell)
+    for start in range(0, len(heads), step):
+        line = "".join(head + " " * (cell - width(head)) for head in heads[start : start + step])
+        yield [("plain", " " * (MARGIN + 1)), ("path", line.rstrip())]
+        for title, signs in rows.items():
+            *first, last = signs[start : start + step]
+            padded = [(style, sign.ljust(cell)) for style, sign in first]
+            yield [("plain", f"  {title:<{NAME}} "), *padded, last]
+    if key:
+        yield [("plain", "  "), HANG, ("dim", key)]
+
+
+def _common(names: list[str]) -> str:
+    """The beginning that all have, without splitting a number."""
+    return commonprefix(names).rstrip(digits)  # noqa: RUF071 not paths
+
+
+def _heads(names: list[str], room: int) -> tuple[list[str], str]:
+    """The names, the parts in which they differ, or numbers; and how to read them."""
+    prefix = _common(names)
+    rests = [name.removeprefix(prefix) for name in names]
+    suffix = _common([rest[::-1] for rest in rests])[::-1]
+    short = [rest.removesuffix(suffix) for rest in rests]
+    for heads, key in ((names, ""), (short, f"nodes: {prefix}*{suffix}")):
+        if all(heads) and (max(map(width, heads)) + 1) * len(heads) <= room:
+            return heads, key
+    numbered = {str(number): name for number, name in enumerate(names, 1)}
+    return list(numbered), "nodes: " + ", ".join(f"{n}={name}" for n, name in numbered.items())
+
+
+# The state of a cluster in a few words, for a node where nothing is wrong.
+
+
+def state(facts: Facts) -> str:
+    """`2 of 2 nodes online, quorate, 5 resources running`."""
+    cluster, running = facts.get(ClusterState), facts.get(RunningMap)
+    quorum = facts.get(QuorumState)
+    words = []
+    if isinstance(cluster, ClusterState):
+        members = [node for node in cluster.nodes if node.type == "member"]
+        online = sum(node.online for node in members)
+        words.append(f"{online} of {plural(len(members), 'node')} online")
+    elif isinstance(running, RunningMap):
+        words.append(f"{len(running.joined)} of {plural(len(running.nodes), 'node')} online")
+    if isinstance(quorum, QuorumState) and quorum.quorate:
+        words.append("quorate")
+    if isinstance(cluster, ClusterState):
+        active = sum(one.active for one in cluster.resources)
+        none = "no resources configured"
+        words.append(f"{plural(active, 'resource')} running" if cluster.resources else none)
+        if stopped := sum(not copies.nodes for copies in by_resource(cluster)):
+            words.append(f"{stopped} stopped")
+    return ", ".join(words)
+
+
+def unused(facts: Facts) -> tuple[str, ...]:
+    """The layers that this node does not have."""
+    if not clustered(facts):
+        return "quorum", "pacemaker", "resources", "fencing"
+    return () if uses_pacemaker(facts) else ("pacemaker", "resources", "fencing")
+
+
+# What the report on support bundles has in addition: where the facts are from, and their incident.
+
+UNEXPLAINED = Condition.NODE_ABSENT | Condition.LINK_DOWN
+
+
+def used(found: Diagnosis) -> list[Origin]:
+    return [one for one in found.snapshots.origins if one.used]
+
+
+def collected(found: Diagnosis) -> str:
+    return f"collected {date(max(one.taken for one in used(found)), used(found)[0].zone)}"
+
+
+def bundles_background(found: Diagnosis, *, verbose: bool) -> Lines:
+    zone = used(found)[0].zone
+    bundles: dict[str, list[Origin]] = {}
+    for one in found.snapshots.origins:
+        label, tool = "from" if one.used else "not used:", "cleaned " * one.cleaned + one.tool
+        bundles.setdefault(f"{label} {one.path}: {tool}", []).append(one)
+    for bundle, some in bundles.items():
+        names, when = listed(one.node for one in some), date(some[0].taken, zone)
+        yield [HANG, ("dim", printable(f"{bundle} of {names}, {when}"))]
+    if any(one.tool == "supportconfig" for one in used(found)):
+        yield [HANG, ("dim", "supportconfig drops comments, so line numbers differ on the node")]
+    yield []
+    if found.history:
+        from hadoctor.report.history.terminal import lines
+
+        yield from lines(found.history, found.snapshots, verbose=verbose)
+
+
+def caveats(found: Diagnosis) -> Iterator[str]:
+    """What limits the diagnosis of bundles, besides the facts that are unknown."""
+    snapshots = found.snapshots
+    if snapshots.absent:
+        yield f"{', '.join(snapshots.absent)}: not checked: no bundle has its data"
+    blind = [one.name for one in snapshots.members if one.facts.get(Firewall) is NOT_COLLECTED]
+    if blind and any(role(one.finding).shows & UNEXPLAINED for one in found.report.causes):
+        yield (
+            f"{listed(blind)}: not checked: the firewall, which may be the cause;"
+            " 'hadoctor show facts' on the node saves its rules"
+        )
+    times = [one.taken for one in used(found)]
+    if times and max(times) - min(times) > TOGETHER:
+        yield "the nodes were collected at different times, so they may show different states"
+    if any(one.cleaned and not one.used for one in snapshots.origins):
+        yield "reports that were cleaned separately have unrelated names: diagnose each alone"
+
+
+def stamp(seconds: float, zone: int) -> str:
+    return dated(seconds, zone).isoformat()
+
+
+def date(seconds: float, zone: int) -> str:
+    return f"{dated(seconds, zone):%Y-%m-%d %H:%M:%S %Z}" if seconds else "at an unknown time"

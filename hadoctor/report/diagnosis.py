@@ -2,19 +2,30 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TextIO
+from collections.abc import Iterator, Sequence
+from datetime import datetime, timezone
+from typing import TYPE_CHECKING, Any, TextIO
 
+from hadoctor.defect import KeptFromRunning
+from hadoctor.finding import Severity
+from hadoctor.phrase import listed
 from hadoctor.report import board
-from hadoctor.report.state import state, unused
+from hadoctor.report.board import Lines, folded, in_full, remainder, short
+from hadoctor.report.cluster_board import state, unused, with_nodes
+from hadoctor.report.entry import on_a_line
+from hadoctor.report.fold import fold
 from hadoctor.report.summary import judged_for
-from hadoctor.report.terminal import columns_of, page_width, write
+from hadoctor.report.terminal import columns_of, page_width, write_terminal
+from hadoctor.report.text import HANG, Piece, plural, printable
 
 if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Pasted
     from hadoctor.diagnosis.run import Diagnosis
+    from hadoctor.finding import Comparison
     from hadoctor.repair.plan import Plan
 
 
-def render(
+def render_diagnosis(
     found: Diagnosis,
     stream: TextIO,
     *,
@@ -26,9 +37,7 @@ def render(
     """`selected`: whether only some rules were asked. `plan`: what --fix could do."""
     report, snapshots, columns = found.report, found.snapshots, columns_of(stream) or board.COLUMNS
     if snapshots.pasted:
-        from hadoctor.report import pasted
-
-        lines = pasted.document(
+        lines = pasted_document(
             found, snapshots.pasted, columns, verbose=verbose, selected=selected
         )
     elif snapshots.alone:
@@ -40,4 +49,134 @@ def render(
         from hadoctor.report.cluster_board import document
 
         lines = document(found, columns, verbose=verbose, selected=selected)
-    write(lines, stream, color=color, piped=page_width())
+    write_terminal(lines, stream, color=color, piped=page_width())
+
+
+# The diagnosis of pasted text: what was recognised, the cause, and what would settle it.
+
+NORMAL = "this looks normal: it shows none of the problems that hadoctor knows"
+ONLY_PAST = "the logs show an incident; the rules found no other problem"
+
+
+def recognised(pasted: Pasted) -> str:
+    nodes: dict[str, list[str]] = {}
+    for what, node in pasted.recognised:
+        nodes.setdefault(what, []).extend(filter(None, [node]))
+    kinds: dict[str, list[str]] = {}
+    for what, some in nodes.items():
+        kinds.setdefault(f" from {listed(some)}" if some else "", []).append(what)
+    return "Recognised: " + "; ".join(listed(some, len(some)) + of for of, some in kinds.items())
+
+
+def wanted(pasted: Pasted) -> Iterator[str]:
+    for command, node in pasted.wanted:
+        yield f"To find the cause, add the output of this, from {node or 'the same node'}: {command}"
+
+
+def pasted_document(
+    found: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, selected: bool
+) -> Lines:
+    report, names = found.report, [one.name for one in found.snapshots.members]
+    yield [HANG, ("path", printable(recognised(pasted)))]
+    yield []
+    causes = folded([with_nodes(one, names, repeats=verbose) for one in report.causes])
+    full = [
+        one
+        for number, one in enumerate(causes)
+        if verbose or not number or one.shown.reported.severity is Severity.ERROR or one.follows
+    ]
+    yield from in_full(full, columns, verbose=verbose)
+    if rest := [one for one in causes if one not in full]:
+        if len(full) == 1:
+            yield [("plain", "also found:")]
+        yield from (line for one in rest for line in short(one.shown))
+        yield []
+    infos = (one for one in report.findings if one.severity is Severity.INFO)
+    stopped = [one for one in infos if isinstance(one.finding.data, KeptFromRunning)]
+    if stopped and not verbose:
+        yield from on_a_line(list(fold(stopped)), columns)
+        yield []
+    if found.history:
+        from hadoctor.report.history.terminal import lines
+
+        yield from lines(found.history, found.snapshots, verbose=verbose)
+    yield from remainder(report, verbose, columns)
+    shown = [one.severity for cause in causes for one in cause.findings]
+    if shown:
+        yield [("dim", f"more: hadoctor rule {report.findings[0].code}")]
+        counts = (plural(shown.count(one), one.word) for one in sorted(set(shown), reverse=True))
+        yield [(max(shown).word, ", ".join(counts))]
+    elif report.broken or report.unreadable:
+        yield [("warning", "no problems found, but not everything could be checked")]
+    elif found.history:
+        yield [("warning", ONLY_PAST)]
+    elif stopped:
+        yield [("good", "no problems found, if that is on purpose")]
+    else:
+        yield [("good", "the selected rules found no problems" if selected else NORMAL)]
+    if pasted.wanted:
+        where = printable(pasted.wanted[0].node) or "the same node"
+        yield [HANG, ("plain", f"to find the cause, run this on {where} and add the output:")]
+        yield from ([("plain", f"  {one.command}")] for one in pasted.wanted)
+
+
+# What `diagnose --compare` has found, for people and as JSON.
+
+MOST = 15
+"""Differences of each node and kind without -v."""
+
+
+def render_comparison(
+    comparisons: Sequence[Comparison], stream: TextIO, *, color: bool, verbose: bool
+) -> None:
+    write_terminal(_lines(comparisons, verbose), stream, color=color)
+
+
+def _lines(comparisons: Sequence[Comparison], verbose: bool) -> Iterator[list[Piece]]:
+    for one in comparisons:
+        yield []
+        yield [("path", printable(_head(one)))]
+        settings = [found.text for found in one.differences if not found.state]
+        yield from _list(settings, verbose)
+        if states := [found.text for found in one.differences if found.state]:
+            yield [("dim", "  in the state of the cluster:")]
+            yield from _list(states, verbose)
+        if one.not_compared:
+            parts = listed(one.not_compared, len(one.not_compared) if verbose else 4)
+            yield [
+                ("dim", "  not compared, as only one side has them: "),
+                HANG,
+                ("dim", printable(parts)),
+            ]
+
+
+def _head(one: Comparison) -> str:
+    if not one.path:
+        return f"{one.node} was not compared: it has no saved facts"
+    count = plural(len(one.differences), "difference") if one.differences else "no differences"
+    when = f" (saved {taken:%Y-%m-%d %H:%M} UTC)" if (taken := _taken(one)) else ""
+    return f"{one.node} compared with {one.path}{when}: {count}"
+
+
+def _taken(one: Comparison) -> datetime | None:
+    return datetime.fromtimestamp(one.taken, timezone.utc) if 0 < one.taken < 2**34 else None
+
+
+def _list(texts: Sequence[str], verbose: bool) -> Iterator[list[Piece]]:
+    shown = texts if verbose else texts[:MOST]
+    yield from ([("plain", "    "), HANG, ("plain", printable(text))] for text in shown)
+    if left := len(texts) - len(shown):
+        yield [("dim", f"    (+{left} more with -v)")]
+
+
+def objects(comparisons: Sequence[Comparison]) -> list[dict[str, Any]]:
+    return [
+        {
+            "node": one.node,
+            "path": one.path or None,
+            "saved": taken.isoformat(timespec="seconds") if (taken := _taken(one)) else None,
+            "differences": [found._asdict() for found in one.differences],
+            "not_compared": list(one.not_compared),
+        }
+        for one in comparisons
+    ]

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
-from hadoctor.report.frame import HANG, Piece
-from hadoctor.report.text import printable
+from hadoctor.report.text import HANG, Piece, printable
 
 if TYPE_CHECKING:
-    from hadoctor.probe.outage import Silence
+    from hadoctor.collect.probe.outage import Silence
     from hadoctor.repair.drill import Floating, Gap, Leg, Outcome, Preview
     from hadoctor.scheduler.moves import Down, Move
 

@@ -1,12 +1,25 @@
-"""What a run could not check. Every format shows it, so that a gap never looks like a pass."""
+"""What a run did not check or count. Every format shows it, so that a gap never looks like a pass."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
+from hadoctor.command import sh
+from hadoctor.engine import Baselined
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.gaps import Part
+from hadoctor.facts.node.services import CONF
+from hadoctor.finding import Severity
+from hadoctor.report.text import plural, printable
+
 if TYPE_CHECKING:
-    from hadoctor.engine.run import Report
+    from hadoctor.collect.inputs.folders import Unread
+    from hadoctor.engine import Report
+    from hadoctor.facts.node.gaps import Unseen
+    from hadoctor.finding import Reported
+
+# What a run could not check. Every format shows it, so that a gap never looks like a pass.
 
 NOT_CHECKED = "not-checked"
 
@@ -29,3 +42,99 @@ def gaps(report: Report) -> Iterator[Gap]:
 def cut_off(report: Report) -> Iterator[Gap]:
     for one in report.cut_off:
         yield Gap(one.input, one.code, f"{one.code} was {one.why}")
+
+
+# Messages about unknown parts of a node's state. As long as there are any, it is not called healthy.
+
+
+def sentences(found: Iterable[Unseen]) -> Iterator[str]:
+    """A sentence for each reason: `not checked: quorum, fencing (permission denied; run as root)`."""
+    parts: dict[str, list[str]] = {}
+    for one in found:
+        if one.part is Part.CONFIGURATION and one.why.kind is Missing.NO_FILE:
+            yield f"not a cluster node: no {CONF}"
+        else:
+            parts.setdefault(reason(one.why), []).append(one.part.value)
+    if parts:
+        yield "not checked: " + "; ".join(f"{', '.join(p)} ({why})" for why, p in parts.items())
+
+
+def by_node(found: Iterable[Unseen]) -> Iterator[str]:
+    """The same with the names of the nodes, for a report on several."""
+    nodes: dict[str, list[Unseen]] = {}
+    for one in found:
+        # Over ssh and in bundles, the origin of the facts is the node itself.
+        origin, _, name = one.node.rpartition(":")
+        nodes.setdefault(name if origin == name else one.node, []).append(one)
+    for name, parts in nodes.items():
+        yield from (f"{printable(name)}: {sentence}" for sentence in sentences(parts))
+
+
+def reason(why: Unknown) -> str:
+    if why.kind is Missing.NO_PERMISSION:
+        return "permission denied; run as root"
+    if why.kind is Missing.NOT_GIVEN:
+        return "not among the facts"
+    return printable(why.why)
+
+
+# The findings that do not count, in words for people.
+
+
+def marked(one: Reported) -> str:
+    """The message, for formats that must not show such a finding as an error or warning."""
+    return f"{one.finding.message} ({one.severity.word} that does not count)"
+
+
+def as_infos(report: Report) -> Iterator[Reported]:
+    """These findings for formats that have only a severity and a message."""
+    for one in report.uncounted_findings:
+        finding = one.finding._replace(message=marked(one), blocks=None)
+        yield one._replace(severity=Severity.INFO, finding=finding)
+
+
+def lines(report: Report) -> Iterator[str]:
+    for one in report.uncounted_findings:
+        at = one.finding.at
+        if one.severity > Severity.INFO:
+            yield f"{at.source.name}:{at.line}: {one.code} {marked(one)}"
+
+
+def total(report: Report) -> str:
+    """Empty if there are no errors or warnings among them."""
+    number = sum(one.severity > Severity.INFO for one in report.uncounted_findings)
+    return f"{plural(number, 'finding')} not counted" if number else ""
+
+
+# The files of a folder that look like configurations and were not read, a line for each reason.
+
+SHOWN = 3
+"""Names in a line; a folder can have hundreds of old CIBs."""
+
+
+def unread(files: tuple[Unread, ...], *, verbose: bool) -> Iterator[str]:
+    by_reason: dict[str, list[str]] = {}
+    for file in files:
+        by_reason.setdefault(file.why, []).append(printable(file.path))
+    for why, paths in by_reason.items():
+        more = 0 if verbose else len(paths) - SHOWN
+        names = ", ".join(paths[:SHOWN] if more > 0 else paths)
+        yield f"not read: {names}{f' and {more} more' if more > 0 else ''}: {printable(why)}"
+
+
+# What a baseline has hidden, and which of its findings are gone.
+
+LISTED = 5
+
+
+def baseline_lines(baseline: Baselined, *, verbose: bool) -> Iterator[str]:
+    path, gone = printable(baseline.path), baseline.gone
+    yield f"{plural(baseline.hidden, 'known finding')} hidden by {path}"
+    if gone:
+        yield f"{plural(len(gone), 'known finding')} gone; " + sh(
+            "update with --write-baseline {}", path
+        )
+    for file, code, message in gone if verbose else gone[:LISTED]:
+        yield printable(f"  {file}: {code} {message}")
+    if len(gone) > LISTED and not verbose:
+        yield f"  and {len(gone) - LISTED} more (-v)"

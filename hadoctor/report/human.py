@@ -8,24 +8,26 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TextIO
 
+from hadoctor.collect.inputs.language import CONF, NOTATIONS
+from hadoctor.engine import Upgrade
 from hadoctor.engine.registry import files
 from hadoctor.facts.subject import COROSYNC
 from hadoctor.finding import Severity
-from hadoctor.inputs.language import CONF, NOTATIONS
 from hadoctor.phrase import listed
 from hadoctor.report.entry import has_lines, line_numbers, on_a_line
 from hadoctor.report.fold import Shown, fold, once_for_all_files
-from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.summary import fixable_files, skipped, summary
-from hadoctor.report.terminal import columns_of, write
-from hadoctor.report.text import printable
+from hadoctor.report.terminal import columns_of, write_terminal
+from hadoctor.report.text import HANG, Piece, plural, printable
+from hadoctor.target import DISTRIBUTIONS
 
 if TYPE_CHECKING:
-    from hadoctor.engine.run import Report
-    from hadoctor.engine.suppress import Unused
+    from hadoctor.engine import Report, Unused
     from hadoctor.finding import Reported
     from hadoctor.report.board import Folded
-    from hadoctor.report.older import Older
+    from hadoctor.report.fold import Older
+    from hadoctor.scheduler.moves import Down, Move
+    from hadoctor.scheduler.verdict import Loss, Verdict
 
 ROOM = 38
 """Lines for the findings: with the verdict and the summary they fill two screens of 24 lines."""
@@ -60,7 +62,7 @@ def render(
 ) -> None:
     """The last three are explained in `View`."""
     view = View(infos, verbose, full, columns_of(stream))
-    write(document(report, view), stream, color=color)
+    write_terminal(document(report, view), stream, color=color)
 
 
 def document(report: Report, view: View) -> Iterator[list[Piece]]:
@@ -77,7 +79,7 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
     found = report.findings if rest is None else rest
     uncounted, dated = report.uncounted_findings, ""
     if report.searched and not infos:
-        from hadoctor.report import older
+        from hadoctor.report import fold as older
 
         found = older.marked(found, report.targets, least=2)
         uncounted, dated = older.without_dated(uncounted, report.targets)
@@ -117,7 +119,7 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
         place = f"{printable(unused.at.source.name)}:{unused.at.line}"
         yield [HANG, ("path", place), ("plain", f": {printable(unused.why)}")]
     if report.unread:
-        from hadoctor.report.unread import unread
+        from hadoctor.report.gaps import unread
 
         for line in unread(report.unread, verbose=view.verbose):
             yield [HANG, ("plain", line)]
@@ -138,9 +140,7 @@ def document(report: Report, view: View) -> Iterator[list[Piece]]:
         verbose=view.verbose,
     )
     if report.verdicts is not None:
-        from hadoctor.report import verdict
-
-        yield from verdict.lines(report.verdicts, view.verbose)
+        yield from verdict_lines(report.verdicts, view.verbose)
 
 
 def _shown(findings: Sequence[Reported], view: View) -> tuple[Shown, ...]:
@@ -149,7 +149,7 @@ def _shown(findings: Sequence[Reported], view: View) -> tuple[Shown, ...]:
 
 def _current_causes(report: Report, view: View) -> tuple[list[Folded], list[Reported]]:
     """What is wrong on saved nodes now, as `diagnose` shows it, and all other findings."""
-    from hadoctor.diagnosis.ranking import current
+    from hadoctor.diagnosis.graph import current
     from hadoctor.report.board import folded
     from hadoctor.report.cluster_board import with_nodes
 
@@ -181,7 +181,7 @@ def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
     for one in shown:
         at = one.reported.finding.at
         if one.reported.upgrade:
-            from hadoctor.report.older import older
+            from hadoctor.report.fold import older
 
             old.setdefault(older(one.reported), {})[at.source.name] = None
         elif one.reported.finding.blocks and not one.reported.guessed:
@@ -207,8 +207,8 @@ def _verdict(report: Report, shown: Iterable[Shown]) -> Iterator[list[Piece]]:
 def _framed(shown: Sequence[Shown], columns: int, fixable: Container[str]) -> int:
     """How many findings are shown in full: as many as there is room for. The others are a list. Findings that
     share a line of it stay together."""
-    from hadoctor.report.listing import alone
-    from hadoctor.report.wrap import wrapped
+    from hadoctor.report.entry import alone
+    from hadoctor.report.terminal import wrapped
 
     least = sum(one.reported.finding.blocks is not None for one in shown[:BLOCKING])
     # In full a finding takes at least three lines, in the list one.
@@ -226,7 +226,7 @@ def _findings(
 ) -> Iterator[list[Piece]]:
     yield from _in_full(shown[:framed], columns, fixable)
     if framed < len(shown):
-        from hadoctor.report.listing import listing
+        from hadoctor.report.entry import listing
 
         yield from listing(shown[framed:], columns)
 
@@ -242,3 +242,143 @@ def _in_full(
     for here in lines.values():
         yield from on_a_line(here, columns, fixable)
         yield []
+
+
+# The verdict for people: whether the cluster survives the loss of each node, and why not.
+
+MOST = 8
+"""Only so many moves, and resources with the same reason, are shown without -v."""
+
+
+def verdict_lines(verdicts: Iterable[Verdict], verbose: bool) -> Iterator[list[Piece]]:
+    verdicts = list(verdicts)
+    if not verdicts:
+        yield [("plain", "verdict: "), ("dim", "no Pacemaker configuration given")]
+    for verdict in verdicts:
+        yield []
+        yield from _one(verdict, 1_000_000 if verbose else MOST)
+
+
+def _one(verdict: Verdict, most: int) -> Iterator[list[Piece]]:
+    path = printable(verdict.path)
+    if verdict.unchecked:
+        yield [
+            ("path", path),
+            ("plain", ": verdict: "),
+            ("warning", "not checked"),
+            ("plain", f": {printable(verdict.unchecked)}"),
+        ]
+        return
+    nodes = plural(len(verdict.nodes), "node")
+    yield [
+        ("path", path),
+        ("plain", f": verdict of {printable(verdict.program)}, with {nodes} online"),
+    ]
+    for down in reasons(verdict.never, most):
+        yield [("warning", "  never starts"), ("plain", f": {printable(down)}")]
+    for loss in verdict.losses:
+        yield from _loss(loss, most)
+    if not verdict.losses:
+        yield [("plain", "  nothing is running that could fail with a node")]
+    for assumed in verdict.assumed:
+        yield [("dim", f"  assumes: {printable(assumed)}")]
+
+
+def _loss(loss: Loss, most: int) -> Iterator[list[Piece]]:
+    head: Piece = ("code", f"  without {printable(loss.node)}")
+    if loss.unchecked:
+        yield [head, ("plain", ": "), ("warning", "not checked")]
+        yield [("plain", f"    {printable(loss.unchecked)}")]
+        return
+    yield [head, ("plain", ": "), outcome(loss), ("plain", destinations(loss.moves, most))]
+    said = {one.why for one in loss.down}
+    for down in reasons(loss.down, most):
+        yield [("plain", f"    down: {printable(down)}")]
+    for note in loss.notes:
+        if note not in said:
+            yield [("dim", f"    {printable(note)}")]
+
+
+def outcome(loss: Loss) -> Piece:
+    if loss.survived:
+        return "good", "survives"
+    if not loss.running:
+        return "error", "everything stops"
+    return "error", f"{plural(len(loss.down), 'resource')} down"
+
+
+def destinations(moves: tuple[Move, ...], most: int) -> str:
+    ways: dict[tuple[tuple[str, ...], bool], list[str]] = {}
+    for move in moves:
+        ways.setdefault((move.to, move.promoted), []).append(move.resource)
+    words = [
+        f"{_names(names, most)} {'promoted on' if promoted else 'to'} {', '.join(to)}"
+        for (to, promoted), names in ways.items()
+    ]
+    if words[most:]:
+        words[most:] = [f"and to {len(words) - most} more places"]
+    return printable(f"; {'; '.join(words)}" if words else "")
+
+
+def reasons(down: tuple[Down, ...], most: int) -> Iterator[str]:
+    """Resources that are down for the same reason in one line."""
+    found: dict[str, list[str]] = {}
+    for one in down:
+        found.setdefault(one.why, []).append(one.resource)
+    for number, (why, names) in enumerate(found.items()):
+        if number == most:
+            yield f"and more, for {len(found) - most} other reasons (-v shows them)"
+            return
+        yield f"{_names(names, most)}: {why}"
+
+
+def _names(names: list[str], most: int) -> str:
+    shown = ", ".join(names[:most])
+    return f"{shown} and {len(names) - most} more" if names[most:] else shown
+
+
+# The answer to "can I upgrade?", for people.
+
+_WHEN = {
+    True: "can be changed before the upgrade:",
+    False: "to change during the upgrade, as today's release may not run the result:",
+}
+_STOP = "corosync 2 and 3 cannot form one cluster: stop it on all nodes for the upgrade"
+
+
+def verdict(upgrade: Upgrade) -> str:
+    if upgrade.blockers:
+        said = f"not ready, {plural(len(upgrade.blockers), 'blocker')}"
+        said += f" ({', '.join(dict.fromkeys(one.code for one in upgrade.blockers))})"
+    elif upgrade.missing:
+        said = f"cannot tell, because {upgrade.missing[0]}"
+    elif upgrade.other_errors:
+        said = "nothing blocks it, but fix today's errors first"
+    else:
+        said = "ready, as far as checked" if upgrade.unchecked else "ready"
+    return printable(f"upgrade to {DISTRIBUTIONS[upgrade.distribution].title}: {said}")
+
+
+def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[list[Piece]]:
+    """`brief`: the findings were already shown. `selected`: only some rules were asked."""
+    from hadoctor.report.board import short
+
+    yield []
+    for before, heading in _WHEN.items():
+        here = [one.reported for one in upgrade.changes if one.before is before]
+        if here:
+            yield [HANG, ("path", heading)]
+        for one in fold(here):
+            first, *more = short(one)
+            if brief:
+                at = one.reported.finding.at
+                first[-1], more = ("dim", f" ({printable(at.source.name)}:{at.line})"), []
+            yield from ([("plain", "  "), *line] for line in (first, *more))
+    if upgrade.needs_stop:
+        yield [HANG, ("warning", _STOP)]
+    limits = (*upgrade.missing, *upgrade.unchecked, *["rules that were not selected"] * selected)
+    for limit in limits:
+        yield [("plain", "not checked: "), HANG, ("plain", printable(limit))]
+    good = upgrade.ready and not upgrade.other_errors
+    style = "error" if upgrade.blockers else "good" if good else "warning"
+    yield [HANG, (style, verdict(upgrade))]

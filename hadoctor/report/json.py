@@ -4,27 +4,27 @@ only ever added to."""
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, TextIO
 
-from hadoctor.engine.discretion import reveals
+from hadoctor.engine import Cause, Report
+from hadoctor.engine.judge import identity
 from hadoctor.engine.registry import rule_of
-from hadoctor.finding import Applicability, Severity
+from hadoctor.finding import Applicability, Reported, Severity
+from hadoctor.model.redaction import reveals
 from hadoctor.source import Span, shown
 from hadoctor.target import dotted
 
 if TYPE_CHECKING:
     from hadoctor.diagnosis.run import Diagnosis
-    from hadoctor.engine.outcome import Cause
-    from hadoctor.engine.run import Report, Skipped
-    from hadoctor.finding import Finding, Reported
-    from hadoctor.lead import Lead
-    from hadoctor.verdict.types import Placement, Verdict
+    from hadoctor.engine import Skipped
+    from hadoctor.finding import Finding, Lead
+    from hadoctor.scheduler.verdict import Placement, Verdict
 
 SCHEMA = 1
 
 
-def render(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
+def render_json(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
     # ASCII only: names of files may hold bytes that no encoding likes.
     json.dump(document(report, diagnosis), stream, indent=2)
     stream.write("\n")
@@ -111,8 +111,8 @@ def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
             ],
             "wanted": [{"command": line, "node": node or None} for line, node in pasted.wanted],
         }
-    from hadoctor.report.bundles import stamp
-    from hadoctor.report.history.diagnosed import timeline
+    from hadoctor.report.cluster_board import stamp
+    from hadoctor.report.history.terminal import timeline
 
     return {
         "bundles": [
@@ -133,7 +133,7 @@ def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
 def _incidents(diagnosis: Diagnosis | None) -> dict[str, Any]:
     if diagnosis is None:
         return {}
-    from hadoctor.report.history.json import incidents
+    from hadoctor.report.history import incidents
 
     return {"incidents": incidents(diagnosis.history) if diagnosis.history else []}
 
@@ -141,7 +141,7 @@ def _incidents(diagnosis: Diagnosis | None) -> dict[str, Any]:
 def _compared(report: Report) -> dict[str, Any]:
     if not report.comparisons:
         return {}
-    from hadoctor.report.comparison import objects
+    from hadoctor.report.diagnosis import objects
 
     return {"compared": objects(report.comparisons)}
 
@@ -243,7 +243,7 @@ def finding_objects(
 
 
 def lead_object(lead: Lead) -> dict[str, Any]:
-    from hadoctor.report.leads import discreet
+    from hadoctor.report.board import discreet
 
     kind, text, node, details, time = discreet(lead)
     return {
@@ -312,3 +312,34 @@ def _place(span: Span) -> dict[str, Any]:
         "end_line": last.line,
         "end_column": last.column,
     }
+
+
+# JSON Lines: the JSON report with a line for each finding, and a last line with the rest.
+
+
+class Writer:
+    """Writes each finding once, whether it comes early or with the report."""
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+        self._early: set[Hashable] = set()
+
+    def early(self, found: list[Reported]) -> None:
+        self._findings(found)
+        self._early.update(map(identity, found))
+
+    def finish(self, report: Report, diagnosis: Diagnosis | None = None) -> None:
+        self._findings(report.findings, report.causes)
+        rest = document(report, diagnosis)
+        del rest["findings"]
+        print(json.dumps({"type": "summary", **rest}), file=self._stream, flush=True)
+
+    def _findings(self, found: Iterable[Reported], causes: Iterable[Cause] = ()) -> None:
+        new = (one for one in found if identity(one) not in self._early)
+        for one in finding_objects(new, causes):
+            print(json.dumps({"type": "finding", **one}), file=self._stream)
+        self._stream.flush()
+
+
+def render_json_lines(report: Report, stream: TextIO, diagnosis: Diagnosis | None = None) -> None:
+    Writer(stream).finish(report, diagnosis)

@@ -6,16 +6,15 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from hadoctor.collect.inputs.language import NOTATIONS
 from hadoctor.finding import Applicability, Severity
-from hadoctor.inputs.language import NOTATIONS
 from hadoctor.report.entry import applicable
-from hadoctor.report.frame import HANG, Piece
 from hadoctor.report.gaps import cut_off
-from hadoctor.report.text import plural, printable
+from hadoctor.report.text import HANG, Piece, plural, printable
 from hadoctor.target import dotted
 
 if TYPE_CHECKING:
-    from hadoctor.engine.run import Report
+    from hadoctor.engine import Report
     from hadoctor.report.fold import Shown
 
 _NAMED = 5
@@ -53,7 +52,7 @@ def summary(
     if report.suppressed:
         yield [("dim", f"{plural(report.suppressed, 'finding')} suppressed by comments")]
     if report.baseline:
-        from hadoctor.report.baseline import baseline_lines
+        from hadoctor.report.gaps import baseline_lines
 
         for line in baseline_lines(report.baseline, verbose=verbose):
             yield [HANG, ("plain", line)]
@@ -72,7 +71,7 @@ def summary(
     for gap in cut_off(report):
         yield [HANG, ("warning", printable(f"{gap.path}: {gap.text}"))]
     if report.unseen:
-        from hadoctor.report.unseen import by_node
+        from hadoctor.report.gaps import by_node
 
         for line in by_node(report.unseen):
             yield [HANG, ("warning", line)]

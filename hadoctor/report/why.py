@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
 
-from hadoctor.report.frame import HANG, Piece
-from hadoctor.report.text import printable
+from hadoctor.report.text import HANG, Piece, printable
 from hadoctor.scheduler.why.answer import Answer, Explanation, Fact, Remedy, Topic
 from hadoctor.source import Span
 from hadoctor.util.formats import WHY
 
 if TYPE_CHECKING:
-    from hadoctor.history.incident import History, Incident
+    from hadoctor.diagnosis.history.incident import History, Incident
 
 Line = list[Piece]
 
@@ -133,7 +132,7 @@ def as_json(name: str, answer: Answer | None, past: Past | None, stream: TextIO)
     if answer:
         found |= answer._asdict() | {"topics": [*map(_topic_data, answer.topics)]}
     if past and past.incident:
-        from hadoctor.report.history.json import incident_object
+        from hadoctor.report.history import incident_object
 
         found["incident"] = incident_object(past.incident, past.history)
     stream.write(json.dumps(found, indent=2) + "\n")

@@ -6,10 +6,8 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hadoctor.facts.node.cluster import ClusterState, ResourceState
-from hadoctor.facts.node.copies import plain
-from hadoctor.facts.reasons import NOT_SEARCHED, Explanation, Question, Reasons
-from hadoctor.facts.waiting import Waiting
+from hadoctor.facts.node.cluster import ClusterState, ResourceState, plain
+from hadoctor.facts.reasons import NOT_SEARCHED, Explanation, Question, Reasons, Waiting
 from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import is_promoted

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hadoctor.facts.reasons import Answer, Question, Reason, Reasons
+from hadoctor.scheduler.preview import Situation
 from hadoctor.scheduler.simulate import Scheduler, SchedulerError
-from hadoctor.scheduler.situation import Situation
 from hadoctor.scheduler.why.answer import Aim, Fact, Goal, Kind
 from hadoctor.scheduler.why.search import Search
 

@@ -1,7 +1,7 @@
 """Runs Pacemaker's scheduler, crm_simulate, on a private copy of the CIB.
 
 It only gets a file: it contacts no cluster, runs no agent and fences nobody. It records what it
-would do in a copy of the CIB. tests/verdict traces it, to verify that it starts no program and
+would do in a copy of the CIB. tests/scheduler/verdict traces it, to verify that it starts no program and
 opens no connection. Program, arguments and environment are fixed. It runs on this machine, or
 on a node over ssh.
 
@@ -18,14 +18,13 @@ import time
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
+from hadoctor.collect.probe.world import ENVIRONMENT, FOLDERS, SCRATCH
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.probe.world import ENVIRONMENT, FOLDERS, SCRATCH
-from hadoctor.scheduler.text_output import ENDED, as_xml
-from hadoctor.scheduler.transition import Action, Transition, initial, read
+from hadoctor.scheduler.transition import ENDED, Action, Transition, as_xml, initial, read
 from hadoctor.util.sandbox import Job, Result, Sandbox
 
 if TYPE_CHECKING:
-    from hadoctor.remote.route import Route
+    from hadoctor.collect.remote.route import Route
 
 NAME = "crm_simulate"
 MONITOR = "crm_mon"
@@ -76,7 +75,7 @@ class Scheduler:
         self._cuts_off = False
         self._runner: _Runner = _Here(ENVIRONMENT, SCRATCH)
         if on is not None:
-            from hadoctor.remote.simulator import Simulator
+            from hadoctor.collect.remote.world import Simulator
 
             self._runner = Simulator(on)
 

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import NamedTuple
+from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
 
+from hadoctor.collect.probe.pacemaker import read_cluster
+from hadoctor.collect.probe.query import reply
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.probe.pacemaker import read_cluster
-from hadoctor.probe.reply import reply
-from hadoctor.syntax.element import Element
+from hadoctor.syntax.element import Element as SyntaxElementElement
 
 
 class Action(NamedTuple):
@@ -64,14 +66,71 @@ def initial(out: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
     return state, tuple(_runnable(root))
 
 
-def _runnable(root: Element) -> Iterator[Action]:
+def _runnable(root: SyntaxElementElement) -> Iterator[Action]:
     planned = (one for part in root.all("actions") for one in part.children)
-    return (_action(one) for one in planned if one.get("blocked") != "true")
+    return (_transition_action(one) for one in planned if one.get("blocked") != "true")
 
 
-def _action(element: Element) -> Action:
+def _transition_action(element: SyntaxElementElement) -> Action:
     node, dest = element.get("source") or element.get("node") or "", element.get("dest")
     if element.tag == "node_action":
         return Action((element.get("task") or "?").lower().partition(" ")[0], "", node or "?")
     task, resource = element.get("action") or element.tag, element.get("resource") or "?"
     return Action(task, resource, dest or node or "?", node if dest and dest != node else "")
+
+
+# Converts the text of crm_simulate 2.0 to the XML that later releases print.
+#
+# The text lists clones and bundles without their members, so the final state comes from crm_mon.
+# Source: LogAction() and LogNodeActions() in lib/pacemaker of Pacemaker 2.0.5.
+
+ENDED = b"\nRevised cluster status:"
+_FENCING = r"(?m)^ \* Fencing (?P<target>\S+) \("
+_NODE_ACTION = r" \* (?P<task>Shutdown|Fence \(\w+\)) (?P<node>\S+)"
+_RESOURCE_ACTION = r" \* (\S+) +(\S+) +\(([^()]+)\) *(?! )(?:due to (.*?))?( \(blocked\)|blocked)?"
+_NOT_NODES = ("->", "Stopped", "Started", "Slave", "Master", "Unknown")
+
+
+def as_xml(out: bytes, status: bytes) -> bytes:
+    """`status`: the XML of crm_mon for the resulting CIB. Raises ValueError rather than overlook an
+    action."""
+    _, heading, rest = out.decode("utf-8", "replace").partition("\nTransition Summary:\n")
+    if not heading:
+        raise ValueError("crm_simulate did not print its actions")
+    summary, _, executed = rest.partition("\nExecuting cluster transition:\n")
+    root = Element("pacemaker-result")
+    SubElement(root, "actions").extend(
+        [_text_output_action(line) for line in summary.splitlines() if line.startswith(" * ")]
+    )
+    SubElement(root, "transition").extend(
+        [Element("fencing_action", one.groupdict()) for one in re.finditer(_FENCING, executed)]
+    )
+    SubElement(root, "revised_cluster_status").extend(_final_state(status))
+    return tostring(root, "unicode").encode()
+
+
+def _final_state(status: bytes) -> list[Element]:
+    try:
+        parts = [one for one in fromstring(status) if one.tag in ("nodes", "resources")]
+    except ParseError:
+        parts = []
+    if not parts:
+        raise ValueError("crm_mon cannot read the result of crm_simulate")
+    return parts
+
+
+def _text_output_action(line: str) -> Element:
+    if found := re.match(_NODE_ACTION, line):
+        return Element("node_action", found.groupdict())
+    found = re.fullmatch(_RESOURCE_ACTION, line)
+    if found is None:
+        raise ValueError(f"crm_simulate printed an unknown action: {line.strip()[:200]}")
+    action, resource, details, reason, blocked = found.groups()
+    made = Element("rsc_action", action=action.lower(), resource=resource)
+    nodes = (word for word in details.split() if word not in _NOT_NODES)
+    made.attrib.update(zip(("source", "dest"), nodes, strict=False))
+    if reason:
+        made.set("reason", reason)
+    if blocked:
+        made.set("blocked", "true")
+    return made

@@ -6,18 +6,15 @@ content of each line and reports what is wrong with it.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.source import Source, Span
-from hadoctor.syntax.grammar import tree
-from hadoctor.syntax.lines import lines
-from hadoctor.syntax.reader import BLANKS, Reader
+from hadoctor.syntax.grammar import token, tokens, tree
 from hadoctor.syntax.tree import Comment, Document, Junk, Kind, Pair, Problem, Section
 from hadoctor.target import DEFAULT, Target
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
-
     from lark import Token, Tree
 
 
@@ -32,7 +29,6 @@ def parse(source: Source, target: Target = DEFAULT) -> Document:
     misplaced = builder.misplaced()
     if not misplaced:
         return Document(source, root, tuple(problems), nesting_sure=True)
-    from hadoctor.syntax.indentation import closed_by_indentation
 
     found, causes = closed_by_indentation(source, found, builder.sections, misplaced)
     root = _Builder(source, reader).build(tree("corosync", found))
@@ -172,3 +168,264 @@ class _Builder:
         if len(unclosed) == 1 and not unclosed[0].name and not self.reader.strict:
             unclosed = []  # Corosync 2 treats a nameless section at top level as the file itself.
         return self.surplus + [Problem(Kind.UNCLOSED, section.head_span) for section in unclosed]
+
+
+# Finds the start and end of names, keys and values on a line of corosync.conf, by release.
+#
+# This follows the daemon's own parser; each release was tested. It strips one newline, one carriage
+# return, then blanks. Blanks are spaces and tabs, and since 3.1.8 also the single byte 0xA0.
+
+BLANKS = " \t"
+
+
+class Reader(NamedTuple):
+    """How one release reads lines."""
+
+    nbsp_is_blank: bool
+    """Whether the byte 0xA0 counts as a blank. If so, callers replace it with a space first."""
+    strict: bool
+    """Whether unusable lines are rejected (3.x) or silently ignored (2.x)."""
+    refuses_empty_key: bool
+
+    @staticmethod
+    def of(target: Target) -> Reader:
+        return Reader(
+            nbsp_is_blank=target.since("3.1.8"),
+            strict=target.since("3.0"),
+            refuses_empty_key=target.since("3.1.10"),
+        )
+
+    def content(self, line: str) -> str:
+        """The part of a line that the daemon looks at: without line end and trailing blanks."""
+        if line.endswith("\n"):
+            line = line[:-1]
+        if line.endswith("\r"):
+            line = line[:-1]
+        return line.rstrip(BLANKS)
+
+    def trim(self, text: str) -> tuple[int, int]:
+        """The bounds of a name or key in `text`, without blanks, trailing colons and braces. The
+        first character always stays. 2.x does not trim the end of a name with a single character.
+        """
+        start = len(text) - len(text.lstrip(BLANKS))
+        end = len(text)
+        while end - 1 > start and text[end - 1] in BLANKS + ":{":
+            end -= 1
+        if not self.strict and end - 1 == start:
+            end = len(text)
+        return start, max(start, end)
+
+    def behind(self, text: str, mark: int) -> int:
+        """The start of the text after the character at index `mark`, skipping blanks."""
+        at = mark + 1
+        while at < len(text) and text[at] in BLANKS:
+            at += 1
+        return at
+
+    def open(self, text: str) -> tuple[int, int, int]:
+        """For a line with `{`: the start and end of the section name, and the start of the text
+        after the brace."""
+        after = self.behind(text, text.index("{"))
+        if self.strict:
+            start, end = self.trim(text[: after - 1])
+        else:
+            # 2.x first trims the whole line and then cuts it after the brace, so text after the
+            # brace leaves the brace in the name.
+            start, end = self.trim(text)
+            end = max(start, min(end, after - 1))
+        return start, end, after
+
+    def pair(self, text: str) -> tuple[int, int, int]:
+        """For a line with `:`: the start and end of the key, and the start of the value."""
+        value = self.behind(text, text.index(":"))
+        start, end = self.trim(text[: value - 1])
+        return start, end, value
+
+
+# Splits a corosync.conf into lines as one release of the daemon reads them: the tokens for the
+# grammar.
+#
+# Releases differ on lines that are too long for the daemon's buffer, on lines with a NUL byte, and on
+# several braces on one line.
+
+BUFFER = 511
+"""The size of the daemon's line buffer in bytes, including the line end."""
+
+
+def lines(source: Source, reader: Reader) -> tuple[list[Token], list[Problem]]:
+    """The tokens, and the lines that the daemon cannot read completely."""
+    text = source.text
+    if reader.nbsp_is_blank:
+        text = text.replace("\xa0", " ")
+    found = tokens("corosync", text)
+    problems: list[Problem] = []
+    if "\0" in text or max(map(len, text.split("\n"))) >= BUFFER:
+        found = [part for line in found for part in _readable(line, source, reader, problems)]
+    if reader.strict:
+        found = [
+            part
+            for line in found
+            for part in (_braces(line) if line.type in ("OPEN", "CLOSE") else (line,))
+        ]
+    return found, problems
+
+
+def _readable(
+    line: Token, source: Source, reader: Reader, problems: list[Problem]
+) -> Iterator[Token]:
+    """Corosync 2 splits long lines every 511 bytes, and ignores the rest of a line after a NUL.
+    Corosync 3 rejects both, unless the NUL comes first (then the line is empty) or the file ends
+    without a newline."""
+    if len(line) < BUFFER and "\0" not in line:
+        yield line
+        return
+    first = line.start_pos or 0
+    reported = False
+    for start in range(first, first + len(line), BUFFER):
+        piece = line[start - first : start - first + BUFFER]
+        seen = piece.partition("\0")[0]
+        at_end = start + len(piece) == len(source.data) and len(piece) < BUFFER
+        if seen and not seen.endswith("\n") and not at_end and not reported:
+            reported = True
+            kind = Kind.NUL if "\0" in piece else Kind.LINE_TOO_LONG
+            end = first + len(line.rstrip("\r\n"))
+            at = source.span(start, max(start, end))
+            problems.append(Problem(kind, at, refused=reader.strict))
+            if reader.strict:
+                yield token("UNREADABLE", line, first)
+                return
+        yield from tokens("corosync", seen, start)
+
+
+def _braces(line: Token) -> Iterator[Token]:
+    """Corosync 3 rejects lines like `}}` and `node { nodeid: 1 }`. The first is meant to end two
+    sections, the second its own."""
+    yield line
+    closing = line.count("}")
+    if line.type == "CLOSE":
+        for _ in range(closing - 1):
+            yield line
+    elif closing >= line.count("{") and line.partition("{")[2].strip():
+        yield token("CLOSE", line, line.start_pos or 0)
+
+
+# Finds missing and surplus braces by indentation.
+#
+# The daemon only counts braces and reports an error at the end of the file. But people indent: after
+# a section without a closing brace, the next line is indented no deeper than the head of that
+# section. Missing braces are added here, so that the grammar nests the sections as the author
+# intended. The result is used for hints and further parsing, never to decide what the daemon does.
+
+TOP_LEVEL = frozenset(
+    ("totem", "nodelist", "quorum", "logging", "system", "uidgid", "nozzle", "resources", "service")
+)
+MEMBERS = {
+    "totem": ("interface",),
+    "nodelist": ("node",),
+    "quorum": ("device",),
+    "logging": ("logger_subsys", "logging_daemon"),
+}
+
+
+def closed_by_indentation(
+    source: Source, lines: list[Token], sections: list[Section], misplaced: list[Problem]
+) -> tuple[list[Token], list[Problem]]:
+    """The lines with an empty CLOSE token for each missing brace, and the problems, placed at their
+    causes.
+
+    `sections`: the sections of these lines, in order.
+    """
+    closer = _Closer(any(problem.kind is Kind.UNCLOSED for problem in misplaced))
+    heads = iter(sections)
+    for line in lines:
+        if line.type == "OPEN":
+            closer.open(line, next(heads))
+        elif line.type == "PAIR":
+            closer.pair(line, source)
+        elif line.type == "CLOSE":
+            closer.close(line, source)
+        closer.lines.append(line)
+    for left in closer.stack:
+        closer.unclosed(left)
+    return closer.lines, closer.problems
+
+
+class _Open:
+    """A section that is still open."""
+
+    def __init__(self, section: Section) -> None:
+        self.section = section
+        self.indent = section.indent
+        self.indented: bool | None = None
+        """Whether its content is indented deeper than its head; None if it has no content yet."""
+
+
+class _Closer:
+    def __init__(self, left_open: bool) -> None:
+        self.left_open = left_open
+        """False if there are only surplus braces: then all sections end where the daemon ends them."""
+        self.lines: list[Token] = []
+        self.problems: list[Problem] = []
+        self.stack: list[_Open] = []
+        self.early: Section | None = None
+        """The first section whose closing brace is not indented like its head."""
+
+    def open(self, line: Token, section: Section) -> None:
+        self.leave(line, section.indent, section.head_span)
+        while (
+            self.left_open
+            and self.stack
+            and section.indent <= self.stack[-1].indent
+            and section.name in TOP_LEVEL
+            and section.name not in MEMBERS.get(self.stack[-1].section.name, ())
+        ):
+            self.end(line, section.head_span)
+        self.content(section.indent)
+        self.stack.append(_Open(section))
+
+    def pair(self, line: Token, source: Source) -> None:
+        start, indent = line.start_pos or 0, _indent(line)
+        self.leave(line, indent, Span(source, start + indent, start + len(line.rstrip())))
+        self.content(indent)
+
+    def content(self, indent: int) -> None:
+        if self.stack and self.stack[-1].indented is None:
+            self.stack[-1].indented = indent > self.stack[-1].indent
+
+    def leave(self, line: Token, indent: int, at: Span) -> None:
+        """Ends the sections whose content is indented deeper than this line."""
+        while self.deeper_than(indent - 1):
+            self.end(line, at)
+
+    def deeper_than(self, indent: int) -> bool:
+        """Whether the innermost section is indented deeper, and its indentation is consistent."""
+        if not self.left_open or not self.stack:
+            return False
+        innermost = self.stack[-1]
+        return innermost.indent > indent and bool(innermost.indented)
+
+    def close(self, line: Token, source: Source) -> None:
+        start, indent = line.start_pos or 0, _indent(line)
+        while len(self.stack) > 1 and self.deeper_than(indent):
+            self.end(line, Span(source, start, start + len(line.removesuffix("\n"))))
+        if self.stack:
+            ended = self.stack.pop()
+            if ended.indent != indent and self.early is None:
+                self.early = ended.section
+            return
+        brace = Span(source, start + indent, start + indent + 1)
+        if not self.problems or self.problems[-1].at != brace:
+            cause = self.early.head_span if self.early else None
+            self.problems.append(Problem(Kind.STRAY_CLOSE, brace, True, cause))
+
+    def end(self, line: Token, at: Span) -> None:
+        """Ends the innermost section before this line, because its brace is missing."""
+        self.lines.append(token("CLOSE", "", line.start_pos or 0))
+        self.unclosed(self.stack.pop(), at)
+
+    def unclosed(self, left: _Open, at: Span | None = None) -> None:
+        self.problems.append(Problem(Kind.UNCLOSED, left.section.head_span, True, at))
+
+
+def _indent(line: Token) -> int:
+    return len(line) - len(line.lstrip(BLANKS))

@@ -1,10 +1,80 @@
-"""What the standard library of Python 3.10 lacks."""
+"""Evens out differences between Python versions: TOML as people save it, and errors from a lack of
+memory."""
 
+from __future__ import annotations
+
+import re
 import sys
+import unicodedata
+from typing import Any
+
+__all__ = ["tomllib"]
+
+# What the standard library of Python 3.10 lacks.
 
 if sys.version_info >= (3, 11):
     import tomllib
 else:
     import tomli as tomllib
 
-__all__ = ["tomllib"]
+
+# Recognises a lack of memory, whatever error it causes.
+
+RESERVE = 8 * 1024 * 1024
+
+
+def exhausted(error: Exception) -> bool:
+    """Near the limit of memory, Python also raises OSError, ImportError and SystemError."""
+    try:
+        bytes(RESERVE)
+    except MemoryError:
+        return True
+    return isinstance(error, MemoryError)
+
+
+# Reads TOML files as people save them.
+
+_TYPOGRAPHIC = re.compile("[\u00a0\u00ab\u00bb\u200b\u2010-\u2015\u2018-\u201f\u202f\u2212]")
+
+
+class TomlError(ValueError):
+    def __init__(self, line: int, column: int, problem: str) -> None:
+        super().__init__(f"{problem} (at line {line}, column {column})")
+        self.line, self.column, self.problem = line, column, problem
+
+
+def decoded(data: bytes) -> str:
+    """Editors on Windows add a byte order mark, or use UTF-16. Raises UnicodeDecodeError."""
+    return data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
+
+
+def parsed(text: str) -> dict[str, Any]:
+    """Raises TomlError."""
+
+    try:
+        return tomllib.loads(text)
+    except tomllib.TOMLDecodeError as error:
+        found = re.search(r"\(at line (\d+), column (\d+)\)", str(error))
+        line, column = (int(found[1]), int(found[2])) if found else (text.count("\n") + 1, 1)
+        message = str(error).partition(" (at ")[0]
+        problem = _cause(text.split("\n")[line - 1], column) or message[:1].lower() + message[1:]
+        raise TomlError(line, column, problem) from error
+    except RecursionError as error:
+        raise TomlError(1, 1, "nested too deeply") from error
+    except ValueError as error:  # a number with thousands of digits, February 30
+        raise TomlError(1, 1, f"not valid TOML: {str(error)[:100].lower()}") from error
+
+
+def _cause(line: str, column: int) -> str:
+    if line.startswith("<<<<<<<"):
+        return "unresolved merge conflict"
+    # A typographic closing quote is noticed only at the end of the line.
+    found = _TYPOGRAPHIC.match(line, column - 1) or (
+        _TYPOGRAPHIC.search(line) if column >= len(line.rstrip("\r")) else None
+    )
+    if found is None:
+        return ""
+    name = unicodedata.name(found[0]).lower()
+    if "quot" in name:
+        return f'typographic quotes ({found[0]}); replace them with "'
+    return f"typographic character ({name}); replace it with a plain one"

@@ -34,10 +34,10 @@ primitive vip IPaddr2 \\
 The parser of crmsh 4.4.1 and 5.1.0, which is asked by the tests.
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Severity, Unchecked
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Reach, Severity, Unchecked
 from hadoctor.model.refusal import Topic
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("PCM001", severity=Severity.ERROR, reach=Reach.STATEMENT)

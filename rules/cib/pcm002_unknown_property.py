@@ -36,8 +36,8 @@ rsc_defaults resource-stickiness=100
 The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, as their daemons list them; crm_verify, which says nothing.
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Edit, Finding, Fix, Severity
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.crm.session import KEYWORDS
 from hadoctor.model.pacemaker.cib_release import from_before, judged
 from hadoctor.model.pacemaker.edits import fix, rename
@@ -46,7 +46,7 @@ from hadoctor.model.pacemaker.options import elsewhere, instead, near, option, r
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import BOOTSTRAP, Setting
 from hadoctor.phrase import NOT_USED, did_you_mean
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 MOST = 500

@@ -34,14 +34,14 @@ property no-quorum-policy=ignore \\
 The options of Pacemaker 2.1.5, 2.1.10 and 3.0.2, and how they read values; crm_verify.
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.cib_release import judged
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.option import Option, Place, Type
 from hadoctor.model.pacemaker.options import option, rows
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import must_be
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 
 DECIDES = (Type.BOOLEAN, Type.WORD)

@@ -27,10 +27,10 @@ Never.
 crm_verify of Pacemaker 2.1.5 (takes the broken file, exit 0), 3.0.0 and 3.0.2 (exit 78).
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Finding, Severity
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.refusal import Topic
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("PCM007", severity=Severity.ERROR, reach=Reach.STATEMENT)

@@ -28,9 +28,9 @@ Until all nodes are upgraded: the oldest node determines which schema all can re
 crm_verify of Pacemaker 2.1.5, 2.1.10, 3.0.0 and 3.0.2 on CIBs with these names; the schemas that they install.
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.cib.schemas import NAMES, first_with_schema, may_have, newest, outdated
+from hadoctor.model.cib.load import NAMES, first_with_schema, may_have, newest, outdated
 from hadoctor.rule import Findings, rule
 
 

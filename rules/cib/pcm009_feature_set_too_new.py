@@ -28,9 +28,9 @@ If the target is not the release of the nodes. Without `--target`, a CIB is chec
 crm_verify of Pacemaker 2.1.10, 3.0.0 and 3.0.2; that of 2.1.5 says nothing.
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
-from hadoctor.model.cib.schemas import NEWEST_FEATURES, feature_set, first_with_features, may_have
+from hadoctor.model.cib.load import NEWEST_FEATURES, feature_set, first_with_features, may_have
 from hadoctor.rule import Findings, rule
 from hadoctor.target import leading_release, release
 

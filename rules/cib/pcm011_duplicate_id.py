@@ -30,10 +30,10 @@ primitive proxy nginx
 crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Severity
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import Topic
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("PCM011", severity=Severity.ERROR, reach=Reach.STATEMENT)

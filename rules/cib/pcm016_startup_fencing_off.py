@@ -28,12 +28,12 @@ property stonith-enabled=true
 Pacemaker Explained, "Cluster Options"; crm_verify -VV names the risk and exits with 0
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, remove_pair
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean
 from hadoctor.phrase import use_default
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("PCM016", severity=Severity.ERROR, reach=Reach.PLACES)

@@ -28,7 +28,7 @@ property stonith-enabled=true
 The scheduler of Pacemaker 2.1.5 and 3.0.2, asked with crm_simulate; crmsh 4.4.1 and 5.1.0
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Applicability, Finding, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.edits import fix, remove_pair, twice

@@ -37,12 +37,12 @@ crm_verify, crm_simulate and cibadmin --upgrade of Pacemaker 2.1.5, 2.1.10, 3.0.
 """
 
 from hadoctor.defect import Dated
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.cib_release import from_before
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 from ._removed_in_3 import Removed, removed
 

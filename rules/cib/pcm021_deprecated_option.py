@@ -30,7 +30,7 @@ Pacemaker 2.1.5, 2.1.10, 3.0.0 and 3.0.2, asked with crm_verify and crm_simulate
 """
 
 from hadoctor.defect import Early
-from hadoctor.finding import Finding, Fix, Note, Severity
+from hadoctor.finding import Finding, Fix, Note, Reach, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.cib_release import from_before, judged, own_release
 from hadoctor.model.pacemaker.edits import fix, remove_pair, rename
@@ -39,7 +39,7 @@ from hadoctor.model.pacemaker.options import option, rows
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.model.pacemaker.values import boolean
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.target import release
 
 

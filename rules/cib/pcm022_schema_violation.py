@@ -30,12 +30,12 @@ The RELAX NG schemas of Pacemaker 2.1.5 (up to 3.9) and 3.0 (4.0); the tests ask
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Severity
-from hadoctor.model.crm.kinds import CONTAINERS, MEMBERS
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Reach, Severity
+from hadoctor.model.crm.objects import CONTAINERS, MEMBERS
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.refusal import Topic
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("PCM022", severity=Severity.ERROR, reach=Reach.PLACES)

@@ -31,10 +31,10 @@ monitor web 10s:20s
 crmsh 4.4.1 and 5.1.0, which are asked by the tests.
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Severity
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import Topic
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("PCM023", severity=Severity.ERROR, reach=Reach.STATEMENT)

@@ -37,10 +37,10 @@ crmsh 4.4.0, 4.6, 5.0 and 5.1 (rc2): what each stores
 
 import re
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Finding, Severity
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 HARMLESS = ("id", "description")

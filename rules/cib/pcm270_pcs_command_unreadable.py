@@ -34,10 +34,10 @@ pcs constraint location vip prefers n1=50
 pcs(8) of 0.9.169 to 0.12.3.
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Severity
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Reach, Severity
 from hadoctor.model.refusal import Topic
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("PCM270", severity=Severity.ERROR, reach=Reach.STATEMENT)

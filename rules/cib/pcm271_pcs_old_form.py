@@ -35,9 +35,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from hadoctor.defect import Dated
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Blocks, Edit, Finding, Fix, Note, Severity, guided
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Blocks, Edit, Finding, Fix, Note, Reach, Severity, guided
+from hadoctor.rule import Findings, rule
 from hadoctor.target import Target, release
 
 if TYPE_CHECKING:

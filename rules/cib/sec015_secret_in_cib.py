@@ -40,9 +40,9 @@ ref: refs/heads/main
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SecretsFile
-from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
+from hadoctor.finding import Finding, Note, Reach, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("SEC015", severity=Severity.WARNING, reach=Reach.WORD)

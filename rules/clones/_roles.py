@@ -1,9 +1,9 @@
 """Which resources are tied to a role of a promotable clone."""
 
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import Tie, colocated
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.ties import Tie, colocated
 
 
 def tied_to_role(

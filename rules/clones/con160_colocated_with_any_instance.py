@@ -39,8 +39,8 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import plain
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import colocated, placed_by_rule
 from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
-from hadoctor.model.pacemaker.ties import colocated, placed_by_rule
 from hadoctor.rule import Findings, rule
 
 from ._roles import tied_to_role

@@ -44,10 +44,10 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_address, is_agent
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import colocated, complete, ordered
 from hadoctor.model.pacemaker.relations import Graphs, is_promoted
 from hadoctor.model.pacemaker.resources import PROMOTED, Resource
-from hadoctor.model.pacemaker.stack import DRBD, Stack
-from hadoctor.model.pacemaker.ties import colocated, complete, ordered
+from hadoctor.model.pacemaker.services import DRBD, Stack
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 

@@ -34,8 +34,8 @@ clone ags ag meta promotable=true notify=true
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
-from hadoctor.model.pacemaker.alike import EachResource
-from hadoctor.model.pacemaker.clone_needs import set_meta, unmet
+from hadoctor.model.pacemaker.meta_attributes import set_meta, unmet
+from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

@@ -35,10 +35,9 @@ clone topologies topology meta interleave=true
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
-from hadoctor.model.pacemaker.alike import EachResource
-from hadoctor.model.pacemaker.clone_needs import set_meta
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.meta_attributes import set_meta
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources

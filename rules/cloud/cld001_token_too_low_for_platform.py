@@ -48,7 +48,7 @@ primitive fence stonith:fence_azure_arm params msi=true
 
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.platforms import Platform
+from hadoctor.model.distributions import Platform
 from hadoctor.rule import Findings, rule
 
 

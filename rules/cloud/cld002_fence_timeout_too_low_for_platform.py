@@ -33,11 +33,11 @@ primitive fence stonith:fence_azure_arm params msi=true pcmk_reboot_timeout=900
 """
 
 from hadoctor.finding import Finding, Severity
+from hadoctor.model.distributions import Platform
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.fence_device import effective_timeout, fence_devices
+from hadoctor.model.pacemaker.fencing import effective_timeout, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import seconds
-from hadoctor.model.platforms import Platform
 from hadoctor.rule import Findings, rule
 
 

@@ -31,10 +31,10 @@ primitive vip IPaddr2 params ip=10.0.0.9 cidr_netmask=32 nic=eth0
 """
 
 from hadoctor.finding import Finding, Severity
+from hadoctor.model.distributions import Platform
+from hadoctor.model.pacemaker.agent_info import addresses
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.vip import addresses
-from hadoctor.model.platforms import Platform
 from hadoctor.rule import Findings, rule
 
 

@@ -40,13 +40,13 @@ property cluster-infrastructure=corosync
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.distributions import Platform
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import plain
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.fence_device import fence_devices, priority_delay, two_nodes
+from hadoctor.model.pacemaker.fencing import fence_devices, priority_delay, two_nodes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import seconds
-from hadoctor.model.platforms import Platform
 from hadoctor.rule import Findings, rule
 
 

@@ -1,7 +1,7 @@
 """The node attributes that the status section of a CIB shows."""
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.kinds import PacemakerFile
 
 
 def transient(file: PacemakerFile | Unknown) -> set[str]:

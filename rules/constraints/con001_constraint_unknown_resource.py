@@ -30,10 +30,10 @@ location web-on-a web 100: a
 crmsh 4.4.1 and the schema of Pacemaker 2.1.5, which are asked by the tests.
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Severity, Unchecked
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Reach, Severity, Unchecked
 from hadoctor.model.refusal import Topic
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("CON001", severity=Severity.ERROR, reach=Reach.STATEMENT)

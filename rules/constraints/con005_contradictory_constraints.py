@@ -46,9 +46,8 @@ from collections.abc import Iterator
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY, Colocation, Constraint, Member, Order
-from hadoctor.model.pacemaker.graph import Cycle
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.relations import Graphs, is_promoted, pairs
+from hadoctor.model.pacemaker.relations import Cycle, Graphs, is_promoted, pairs
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

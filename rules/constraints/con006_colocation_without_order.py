@@ -45,7 +45,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import Graphs, before, depends, is_promoted, pairs
-from hadoctor.model.pacemaker.stack import Stack, resources
+from hadoctor.model.pacemaker.services import Stack, resources
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 

@@ -43,7 +43,7 @@ from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import Graphs, before, depends, pairs
-from hadoctor.model.pacemaker.stack import resources
+from hadoctor.model.pacemaker.services import resources
 from hadoctor.model.pacemaker.values import INFINITY
 from hadoctor.rule import Findings, rule
 

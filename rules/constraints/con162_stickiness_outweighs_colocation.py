@@ -44,7 +44,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.ties import colocated, stickiness
+from hadoctor.model.pacemaker.placement import colocated, stickiness
 from hadoctor.rule import Findings, rule
 
 

@@ -38,12 +38,11 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import is_address, is_agent, plain
+from hadoctor.model.pacemaker.agent_info import Address, addresses, is_address, is_agent, plain
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import Graphs, before
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.vip import Address, addresses
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 

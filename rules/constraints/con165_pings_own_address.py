@@ -35,11 +35,10 @@ clone pings ping
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import plain
-from hadoctor.model.pacemaker.connectivity import writers
+from hadoctor.model.pacemaker.agent_info import addresses, plain
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.vip import addresses
+from hadoctor.model.pacemaker.placement import writers
 from hadoctor.rule import Findings, rule
 
 

@@ -45,7 +45,7 @@ from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.model.pacemaker.agent_info import plain
 from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker

@@ -52,8 +52,8 @@ nodelist {
 
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import CorosyncFile
+from hadoctor.model.invalid_text import secret, template
 from hadoctor.model.outline import outline
-from hadoctor.model.stray_text import secret, template
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 from hadoctor.source import Span

@@ -51,12 +51,12 @@ from collections.abc import Iterator
 from hadoctor.edit import newline
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import AlteredConf
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
+from hadoctor.model.invalid_text import plain, secret, swallowed_brace, template
 from hadoctor.model.outline import also, pairs
-from hadoctor.model.stray_text import plain, secret, swallowed_brace, template
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Kind, Pair, Problem
 

@@ -50,14 +50,12 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import AlteredConf
-from hadoctor.finding import Applicability, Blocks, Edit, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.enum_values import takes
-from hadoctor.model.merge import LineFault, findings
-from hadoctor.model.outline import Place, junk
-from hadoctor.model.stray_text import is_junk, secret, template
+from hadoctor.model.invalid_text import is_junk, secret, takes, template
+from hadoctor.model.outline import LineFault, Place, findings, junk
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Junk, Kind, Section
 
 _EQUALS = r"([\w.-]+)([ \t]*=>?[ \t]*)(.*)"

@@ -54,15 +54,14 @@ nodelist {
 """
 
 from hadoctor.edit import insert_above
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.address import parse
+from hadoctor.model.addresses import uses
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.enum_values import refusals
+from hadoctor.model.invalid_text import comment, refusals, secret
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.outline import is_section, pairs
-from hadoctor.model.resolved_addresses import uses
-from hadoctor.model.stray_text import comment, secret
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair
 
 _WHY = {

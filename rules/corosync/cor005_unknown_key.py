@@ -58,16 +58,14 @@ nodelist {
 from collections.abc import Iterator
 
 from hadoctor.edit import rename
-from hadoctor.finding import Applicability, Severity
+from hadoctor.finding import Applicability, Reach, Severity
 from hadoctor.model.cmap import PATH_MAX
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.merge import LineFault, findings
-from hadoctor.model.names import dotted
-from hadoctor.model.outline import Place, pairs
-from hadoctor.model.releases import elsewhen, near_key
-from hadoctor.model.stray_text import illegal
+from hadoctor.model.invalid_text import dotted, illegal
+from hadoctor.model.outline import LineFault, Place, findings, pairs
+from hadoctor.model.schema import elsewhen, near_key
 from hadoctor.phrase import IGNORED, did_you_mean, either
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair
 from hadoctor.thing import option
 

@@ -47,12 +47,12 @@ quorum {
 import re
 
 from hadoctor.edit import set_value
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Finding, Fix, Reach, Severity
 from hadoctor.model.cmap import CmapFault, FaultKind
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.stray_text import comment
+from hadoctor.model.invalid_text import comment
 from hadoctor.phrase import REJECTED, must_be
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 WORDS = {"yes": "1", "on": "1", "true": "1", "no": "0", "off": "0", "false": "0"}
 UNITS = {"ms": 1, "msec": 1, "s": 1000, "sec": 1000, "seconds": 1000, "m": 60000, "min": 60000}

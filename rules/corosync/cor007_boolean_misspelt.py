@@ -42,12 +42,12 @@ logging {
 """
 
 from hadoctor.edit import set_value
-from hadoctor.finding import Applicability, Severity
+from hadoctor.finding import Applicability, Reach, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.enum_values import Word, wrong_words
-from hadoctor.model.merge import LineFault, findings
+from hadoctor.model.invalid_text import Word, wrong_words
+from hadoctor.model.outline import LineFault, findings
 from hadoctor.phrase import REJECTED, either, must_be
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 
 _ON = ("on", "yes", "true", "1", "y", "enable", "enabled")

@@ -46,7 +46,7 @@ from hadoctor.edit import append
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, Unchecked
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.model.outline import also
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Section

@@ -54,12 +54,12 @@ nodelist {
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Note, Reach, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.model.links import Node
+from hadoctor.rule import Findings, rule
 
 
 @rule("COR010", severity=Severity.ERROR, reach=Reach.PLACES)

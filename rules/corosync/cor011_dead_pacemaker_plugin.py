@@ -37,10 +37,10 @@ from hadoctor.defect import Obsolete
 from hadoctor.edit import delete
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import ServiceFiles
-from hadoctor.finding import Finding, Fix, Severity, guided
+from hadoctor.finding import Finding, Fix, Reach, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
 WHY = "corosync 2 and later does not load plugins; enable pacemaker.service instead"

@@ -51,10 +51,10 @@ totem {
 
 from hadoctor.defect import Obsolete
 from hadoctor.edit import delete, rename
-from hadoctor.finding import Applicability, Edit, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
 

@@ -55,13 +55,13 @@ quorum {
 * the daemon, started, and `corosync-cmapctl`
 """
 
-from hadoctor.finding import Applicability, Edit, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Edit, Finding, Fix, Note, Reach, Severity
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.invalid_text import illegal
 from hadoctor.model.outline import Place, broken_heads, is_section, outline
-from hadoctor.model.releases import elsewhen, near_section
-from hadoctor.model.stray_text import illegal
+from hadoctor.model.schema import elsewhen, near_section
 from hadoctor.phrase import did_you_mean, either
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
 # Sections of corosync 1: COR011, COR025.

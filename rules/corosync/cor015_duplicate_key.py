@@ -40,11 +40,11 @@ totem {
 """
 
 from hadoctor.edit import delete
-from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Note, Reach, Severity
 from hadoctor.model.corosync import Corosync
+from hadoctor.model.invalid_text import illegal, secret
 from hadoctor.model.outline import Place, is_section, outline
-from hadoctor.model.stray_text import illegal, secret
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Junk, Pair, Section
 
 _FIRST_COUNTS = ("logging.logger_subsys", "logging.logging_daemon")

@@ -47,9 +47,8 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Blocks, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.merge import LineFault, findings
-from hadoctor.model.names import bad_names, dotted
-from hadoctor.model.stray_text import illegal
+from hadoctor.model.invalid_text import bad_names, dotted, illegal
+from hadoctor.model.outline import LineFault, findings
 from hadoctor.phrase import IGNORED, either
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair

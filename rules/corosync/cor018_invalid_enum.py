@@ -43,15 +43,14 @@ logging {
 from collections.abc import Iterator
 
 from hadoctor.edit import delete, set_value
-from hadoctor.finding import Applicability, Blocks, Edit, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.enum_values import LINK_MODE_MAX, Word, wrong_words
-from hadoctor.model.merge import LineFault, findings
-from hadoctor.model.numbers import dscp
-from hadoctor.model.stray_text import bare
+from hadoctor.model.invalid_text import LINK_MODE_MAX, Word, bare, wrong_words
+from hadoctor.model.option import dscp
+from hadoctor.model.outline import LineFault, findings
 from hadoctor.phrase import NOT_STARTED, REJECTED, either, must_be, too_long
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 
 _MEANT = {"warn": "warning", "critical": "crit", "fatal": "crit", "trace": "debug", "no": "none"}

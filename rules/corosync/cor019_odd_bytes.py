@@ -54,17 +54,23 @@ from typing import NamedTuple
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import AlteredConf
-from hadoctor.finding import Applicability, Blocks, Edit, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.enum_values import refusals
-from hadoctor.model.merge import LineFault, findings
-from hadoctor.model.names import bad_names
-from hadoctor.model.outline import outline
-from hadoctor.model.stray_text import characters, is_junk, look_alikes, odd, only_odd, plain
+from hadoctor.model.invalid_text import (
+    bad_names,
+    characters,
+    is_junk,
+    look_alikes,
+    odd,
+    only_odd,
+    plain,
+    refusals,
+)
+from hadoctor.model.outline import LineFault, findings, outline
 from hadoctor.phrase import REJECTED, too_long
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
-from hadoctor.syntax.lines import BUFFER
+from hadoctor.syntax.corosync import BUFFER
 from hadoctor.syntax.tree import Junk, Kind, Pair, Section
 
 

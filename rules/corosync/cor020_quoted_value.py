@@ -43,13 +43,12 @@ totem {
 * the daemon, `corosync -t` and started
 """
 
-from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
-from hadoctor.model.enum_values import refusals
+from hadoctor.model.invalid_text import quoted, refusals
 from hadoctor.model.option import Kind, Option
 from hadoctor.model.outline import is_section, pairs
-from hadoctor.model.stray_text import quoted
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair
 
 _WHY = {

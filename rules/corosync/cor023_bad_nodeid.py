@@ -49,13 +49,13 @@ from bisect import bisect_left
 from collections.abc import Iterator
 from itertools import count
 
-from hadoctor.finding import Blocks, Finding, Note, Severity, guided
+from hadoctor.finding import Blocks, Finding, Note, Reach, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.model.outline import NOTES_MAX, also
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Condition, Findings, Reach, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 
 MAX = 65535

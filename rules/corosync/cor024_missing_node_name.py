@@ -60,7 +60,7 @@ import re
 from hadoctor.edit import append
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import CibNames
-from hadoctor.facts.node.proxmox import Proxmox
+from hadoctor.facts.node.files import Proxmox
 from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity, guided
 from hadoctor.model import address
 from hadoctor.model.corosync import Corosync

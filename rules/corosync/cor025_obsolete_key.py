@@ -41,11 +41,11 @@ from collections.abc import Iterator, Sequence
 
 from hadoctor.defect import Obsolete
 from hadoctor.edit import delete
-from hadoctor.finding import Finding, Fix, Severity
+from hadoctor.finding import Finding, Fix, Reach, Severity
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
 SINCE = {"totem.threads": "2", "totem.vsftype": "2", "compatibility": "2"}

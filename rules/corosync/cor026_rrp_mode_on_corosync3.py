@@ -37,10 +37,10 @@ totem {
 
 from hadoctor.defect import Obsolete
 from hadoctor.edit import rename
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("COR026", severity=Severity.INFO, reach=Reach.PLACES)

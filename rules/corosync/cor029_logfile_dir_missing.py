@@ -44,9 +44,8 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import ClusterFiles
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.logging import logfiles
-from hadoctor.model.stray_text import bare
+from hadoctor.model.corosync import Corosync, logfiles
+from hadoctor.model.invalid_text import bare
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import file
 

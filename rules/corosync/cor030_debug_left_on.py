@@ -35,10 +35,10 @@ logging {
 """
 
 from hadoctor.edit import set_value
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("COR030", severity=Severity.INFO, reach=Reach.WORD)

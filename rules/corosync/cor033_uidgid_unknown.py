@@ -48,7 +48,7 @@ from hadoctor.facts.kinds import UidgidFile
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked
 from hadoctor.model.cmap import FaultKind
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.numbers import strtol
+from hadoctor.model.option import strtol
 from hadoctor.model.outline import outline, pairs
 from hadoctor.phrase import REJECTED, must_be
 from hadoctor.rule import Findings, rule

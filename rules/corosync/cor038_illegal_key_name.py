@@ -42,14 +42,12 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.edit import rename
-from hadoctor.finding import Applicability, Blocks, Edit, Severity
+from hadoctor.finding import Applicability, Blocks, Edit, Reach, Severity
 from hadoctor.model.corosync import CorosyncFile
-from hadoctor.model.merge import LineFault, findings
-from hadoctor.model.names import BadName, bad_names
-from hadoctor.model.outline import broken_heads, pairs
-from hadoctor.model.stray_text import illegal, only_odd, plain
+from hadoctor.model.invalid_text import BadName, bad_names, illegal, only_odd, plain
+from hadoctor.model.outline import LineFault, broken_heads, findings, pairs
 from hadoctor.phrase import REJECTED
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import shown
 from hadoctor.syntax.tree import Kind, Pair
 

@@ -36,8 +36,7 @@ logging {
 
 from hadoctor.edit import delete
 from hadoctor.finding import Blocks, Finding, Fix, Severity, guided
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.logging import logfiles
+from hadoctor.model.corosync import Corosync, logfiles
 from hadoctor.rule import Findings, rule
 
 

@@ -41,7 +41,7 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.agent_info import has_data, is_agent
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Findings, rule

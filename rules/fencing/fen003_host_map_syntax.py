@@ -34,13 +34,19 @@ primitive fence2 stonith:fence_virsh params pcmk_host_map="node1:vm\\ 1 node2=vm
 * the fencer and cibadmin of Pacemaker 2.1.5, cibadmin of 3.0.0
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, rename, set_value
-from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
-from hadoctor.model.pacemaker.host_map import LINE_BREAK, delays, host_map, misjoined
+from hadoctor.model.pacemaker.fencing import (
+    LINE_BREAK,
+    FenceDevice,
+    delays,
+    fence_devices,
+    host_map,
+    misjoined,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
-from hadoctor.rule import Condition, Findings, Reach, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 

@@ -41,12 +41,7 @@ from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Fix, Note, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import add_pair, fix
-from hadoctor.model.pacemaker.fence_device import (
-    FenceDevice,
-    priority_delay,
-    racing,
-    two_nodes,
-)
+from hadoctor.model.pacemaker.fencing import FenceDevice, priority_delay, racing, two_nodes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

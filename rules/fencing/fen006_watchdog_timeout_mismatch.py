@@ -44,7 +44,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker import values, watchdog
+from hadoctor.model.pacemaker import fencing, values
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
@@ -61,11 +61,11 @@ from hadoctor.thing import daemon, option
 def watchdog_timeout_mismatch(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, sbd: SbdFile | Unknown
 ) -> Findings:
-    setting = watchdog.watchdog_timeout(pacemaker)
+    setting = fencing.watchdog_timeout(pacemaker)
     if setting is None or pacemaker.properties.depends(setting.name):
         return
     have = pacemaker.property("have-watchdog")
-    if have is not None and watchdog.runs(pacemaker) is False:
+    if have is not None and fencing.runs(pacemaker) is False:
         yield Finding(
             f"{setting.name} is '{setting.value}', but have-watchdog is '{have.value}'",
             setting.at,

@@ -42,14 +42,14 @@ from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.fence_device import (
+from hadoctor.model.pacemaker.fencing import (
     DELAYS,
     FenceDevice,
+    delays,
     priority_delay,
     racing,
     two_nodes,
 )
-from hadoctor.model.pacemaker.host_map import delays
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

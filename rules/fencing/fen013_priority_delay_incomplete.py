@@ -39,7 +39,7 @@ property stonith-enabled=true priority-fencing-delay=30s
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.fence_device import fence_devices, priority_delay
+from hadoctor.model.pacemaker.fencing import fence_devices, priority_delay
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

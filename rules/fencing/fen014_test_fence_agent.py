@@ -30,11 +30,10 @@ fencing_topology a: dump fence b: dump fence
 * the descriptions of the agents, cluster-glue and fence-agents
 """
 
-from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.fence_device import KDUMP, fence_devices
+from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.model.pacemaker.fencing import KDUMP, fence_devices, watchdog_timeout
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.watchdog import watchdog_timeout
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 PRETENDERS = {
     "null": "reports success without fencing",

@@ -42,7 +42,7 @@ property stonith-enabled=true
 from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.fence_device import KDUMP, fence_devices
+from hadoctor.model.pacemaker.fencing import KDUMP, fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource

@@ -40,14 +40,19 @@ property stonith-enabled=true have-watchdog=true stonith-watchdog-timeout=60s st
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.sbd_disks import SbdDisk, SbdDisks
+from hadoctor.facts.node.fencing import SbdDisk, SbdDisks
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.fence_device import FenceDevice, effective_timeout, fence_devices
-from hadoctor.model.pacemaker.host_map import delays
+from hadoctor.model.pacemaker.fencing import (
+    FenceDevice,
+    delays,
+    effective_timeout,
+    fence_devices,
+    fencing_timeout,
+    watchdog_timeout,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import seconds
-from hadoctor.model.pacemaker.watchdog import fencing_timeout, watchdog_timeout
 from hadoctor.rule import Findings, rule
 
 

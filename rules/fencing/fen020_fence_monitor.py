@@ -31,7 +31,7 @@ primitive sbd stonith:external/sbd
 
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.fence_device import KDUMP, fence_devices
+from hadoctor.model.pacemaker.fencing import KDUMP, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule

@@ -33,7 +33,7 @@ primitive web nginx
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

@@ -38,7 +38,7 @@ from hadoctor.facts import Unknown
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker.edits import fix, remove_pair
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.node_names import NodeNames
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule

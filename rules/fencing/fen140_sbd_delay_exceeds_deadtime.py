@@ -48,9 +48,9 @@ SBD_DELAY_START=yes
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.sbd_disks import SbdDisks
+from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker import values, watchdog
+from hadoctor.model.pacemaker import fencing, values
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
@@ -70,7 +70,7 @@ def sbd_delay_exceeds_deadtime(
     if isinstance(sbd, Unknown) or not pacemaker.whole or len(pacemaker.members) != 2:
         return
     delay, startup = sbd.sbd.get("SBD_DELAY_START"), pacemaker.property("startup-fencing")
-    if delay is None or not pacemaker.fencing or watchdog.runs(pacemaker) is False:
+    if delay is None or not pacemaker.fencing or fencing.runs(pacemaker) is False:
         return
     if startup is not None and values.boolean(startup.value or "") is False:
         return

@@ -12,11 +12,10 @@ from typing import NamedTuple
 
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.hooks import DISCOVERY
-from hadoctor.model.firewall.judge import Standing, judge
-from hadoctor.model.firewall.packet import Cast, Direction, Packet, port
+from hadoctor.model.firewall.evaluate import DISCOVERY
+from hadoctor.model.firewall.obstacles import Standing, judge
+from hadoctor.model.firewall.packets import Cast, Direction, End, Host, Packet, ends, pair, port
 from hadoctor.model.firewall.ruleset import Rule, RuleSet
-from hadoctor.model.firewall.traffic import End, Host, ends, pair
 
 _ASK, _ANSWER = port(135), port(136)
 _SOLICITED = 0xFF0200000000000000000001FF000000

@@ -10,11 +10,9 @@ from typing import NamedTuple
 
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.evaluate import Allowed, verdict
-from hadoctor.model.firewall.judge import Standing, judge
-from hadoctor.model.firewall.packet import Cast, Direction, Packet, State, port
-from hadoctor.model.firewall.pool import Numbers
-from hadoctor.model.firewall.ruleset import Condition, Field, Rule, RuleSet
-from hadoctor.model.firewall.traffic import Host, packets
+from hadoctor.model.firewall.obstacles import Standing, judge
+from hadoctor.model.firewall.packets import Cast, Direction, Host, Packet, State, packets, port
+from hadoctor.model.firewall.ruleset import Condition, Field, Numbers, Rule, RuleSet
 
 USUAL = (5404, 5405, 5406)
 """The ports that guides recommend to open."""

@@ -2,12 +2,11 @@
 
 from collections.abc import Iterator
 
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.judge import Standing
 from hadoctor.model.firewall.managers import Keeper, keeper, table_of
-from hadoctor.model.firewall.obstacles import Obstacle
-from hadoctor.model.firewall.packet import Direction
+from hadoctor.model.firewall.obstacles import Obstacle, Standing
+from hadoctor.model.firewall.packets import Direction
 from hadoctor.model.firewall.ruleset import RuleSet, Verb
 from hadoctor.source import Span
 from hadoctor.thing import Thing, links, node, port

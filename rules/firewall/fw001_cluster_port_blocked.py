@@ -54,19 +54,17 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.absent import absent
-from hadoctor.facts.node.cluster_host import Crossing, nameless
-from hadoctor.facts.node.flapping import flapping
-from hadoctor.facts.node.links import KnetLinks
+from hadoctor.facts.node.firewall import Crossing, nameless
+from hadoctor.facts.node.links import KnetLinks, flapping
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.membership import absent
+from hadoctor.facts.node.packet_paths import REPEATED, Trails
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.trails import REPEATED, Trails
-from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.judge import Standing
-from hadoctor.model.firewall.obstacles import Obstacle, obstacles
-from hadoctor.model.firewall.packet import Direction
+from hadoctor.model.firewall.obstacles import Obstacle, Standing, obstacles
+from hadoctor.model.firewall.packets import Direction
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._packets import concerned, manager, message, seen

@@ -50,11 +50,11 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.judge import Standing
+from hadoctor.model.firewall.obstacles import Standing
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._near_misses import misses

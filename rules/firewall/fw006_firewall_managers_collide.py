@@ -39,10 +39,10 @@ Never: keep one of them.
 from itertools import combinations
 
 from hadoctor.command import sh
-from hadoctor.facts.node.firewall_units import FirewallUnit, FirewallUnits
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.firewall import FirewallUnit, FirewallUnits
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 
 KEEPERS = ("ufw", "firewalld")

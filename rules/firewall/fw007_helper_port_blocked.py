@@ -59,13 +59,12 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.cluster_host import Crossing
+from hadoctor.facts.node.firewall import Crossing
 from hadoctor.facts.node.services import Services
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.judge import Standing
-from hadoctor.model.firewall.obstacles import met
-from hadoctor.model.firewall.services import helpers
+from hadoctor.model.firewall.obstacles import Standing, met
+from hadoctor.model.firewall.packets import helpers
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._packets import concerned, seen

@@ -66,13 +66,13 @@ COMMIT
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.packet import Direction
+from hadoctor.model.firewall.packets import Direction
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._discovery import deaf

@@ -31,8 +31,8 @@ If the host has another firewall now. Then disable the old service.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.firewall_units import FirewallUnits
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.firewall import FirewallUnits
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 

@@ -46,16 +46,23 @@ COMMIT
 """
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.clock import Clock
-from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.firewall import Crossing
+from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.firewall.evaluate import Blocked, verdict
-from hadoctor.model.firewall.judge import Standing
-from hadoctor.model.firewall.obstacles import met
-from hadoctor.model.firewall.packet import EPHEMERAL, Direction, Packet, Ports, State, port, reverse
+from hadoctor.model.firewall.obstacles import Standing, met
+from hadoctor.model.firewall.packets import (
+    EPHEMERAL,
+    Direction,
+    Packet,
+    Ports,
+    State,
+    port,
+    reverse,
+)
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 
 from ._packets import concerned, seen

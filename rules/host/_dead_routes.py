@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.routes import Route, Routes
+from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.running import RunningMap
 
 

@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 
-from hadoctor.facts.node.measured import Measured
+from hadoctor.facts.node.packet_paths import Measured
 from hadoctor.facts.node.pings import Ping
-from hadoctor.facts.node.wording import listed
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition
 from hadoctor.thing import Thing, links, node
 

@@ -4,13 +4,10 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.facts.interfaces import Interface, Interfaces
-from hadoctor.facts.node.carriers import Carriers
-from hadoctor.facts.node.flapping import flapping
-from hadoctor.facts.node.link_interfaces import own_interfaces
-from hadoctor.facts.node.links import KnetLinks
+from hadoctor.facts.node.links import KnetLinks, flapping
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.routes import Routes
-from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.network import Carriers, Routes
+from hadoctor.facts.node.running import RunningMap, number, own_interfaces
 
 LEAST = 560
 """Bytes of data. As long as knet has found nothing out, it takes a packet of 576 bytes."""

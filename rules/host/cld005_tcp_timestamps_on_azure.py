@@ -42,9 +42,9 @@ primitive probe azure-lb params port=62500
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.host import Sysctls
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.agent_info import plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

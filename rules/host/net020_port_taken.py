@@ -37,8 +37,8 @@ totem {
 * udp(7), ss(8)
 """
 
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.sockets import Sockets
+from hadoctor.facts.node.network import Sockets
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule

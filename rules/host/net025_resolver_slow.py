@@ -31,10 +31,10 @@ If nothing on the node resolves names.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 
 SLOW = 2.0

@@ -48,11 +48,11 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces
 from hadoctor.facts.node.firewall import Firewall
-from hadoctor.facts.node.kernel import Sysctls
+from hadoctor.facts.node.host import Sysctls
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.routes import Route, Routes
+from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import parse
 from hadoctor.model.firewall.ruleset import Action, Chain, Verb

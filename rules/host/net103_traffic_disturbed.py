@@ -34,11 +34,10 @@ During such a test, or if filters keep the cluster's packets out of that queue.
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.measured import Measured
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.qdiscs import Qdiscs
-from hadoctor.facts.node.routes import Routes
+from hadoctor.facts.node.network import Qdiscs, Routes
+from hadoctor.facts.node.packet_paths import Measured
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links

@@ -33,14 +33,13 @@ If the other node is off: its tunnel is then down, too.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.ipsec import Ipsec, Policy
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.routes import Route, Routes
+from hadoctor.facts.node.network import Ipsec, Policy, Route, Routes
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.firewall.words import cidr
+from hadoctor.model.firewall.ruleset import cidr
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 

@@ -41,9 +41,9 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.measured import Measured, OnPath
+from hadoctor.facts.node.packet_paths import Measured, OnPath
 from hadoctor.facts.node.pings import Ping
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -42,9 +42,8 @@ totem {
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.measured import Measured, OnPath
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import percent
+from hadoctor.facts.node.packet_paths import Measured, OnPath
+from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -50,13 +50,13 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.links import KnetLinks, Ring
-from hadoctor.facts.node.measured import Measured, OnPath
+from hadoctor.facts.node.network import Routes
+from hadoctor.facts.node.packet_paths import Measured, OnPath
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import address, links, node
 

@@ -37,7 +37,7 @@ If nobody else can log in to this host, and no container can reach the file.
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

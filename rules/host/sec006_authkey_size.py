@@ -50,7 +50,7 @@ totem {
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, rule

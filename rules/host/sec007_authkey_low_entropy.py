@@ -35,7 +35,7 @@ In a test cluster.
 
 from hadoctor.command import sh
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

@@ -34,7 +34,7 @@ If nobody else can log in to this host.
 
 from hadoctor.command import sh
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

@@ -33,7 +33,7 @@ from datetime import timezone
 
 from hadoctor.command import sh
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, rule
 

@@ -69,10 +69,9 @@ totem {
 from collections.abc import Iterator
 from itertools import islice
 
-from hadoctor.facts.fleet import Fleet
+from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
-from hadoctor.model.clusters import Cluster, groups
-from hadoctor.model.differences import Answer, Difference, differences
+from hadoctor.model.clusters import Answer, Cluster, Difference, differences, groups
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import option

@@ -76,7 +76,7 @@ nodelist {
 * the daemon: exec/main.c, the lock file
 """
 
-from hadoctor.facts.fleet import Fleet
+from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.clusters import Clash, Cluster, clashes, node_addresses, unique
 from hadoctor.rule import Findings, rule

@@ -54,9 +54,9 @@ totem {
   (2) is different than my config version (1)! Exiting"
 """
 
-from hadoctor.facts.fleet import Fleet
+from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.differences import differences
+from hadoctor.model.clusters import differences
 from hadoctor.rule import Findings, rule
 
 PATH = "totem.config_version"

@@ -3,7 +3,7 @@
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peer
-from hadoctor.model.crypto import effective
+from hadoctor.model.corosync import effective
 
 WRITTEN = {
     "transport": ("totem.transport",),

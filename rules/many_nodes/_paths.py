@@ -9,9 +9,9 @@ from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
 from hadoctor.facts.node.log import Log, Symptom
 from hadoctor.facts.node.pings import Ping, Pings
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.wording import listed
 from hadoctor.facts.peers import Paths, Peer, Peers
 from hadoctor.finding import Unchecked
+from hadoctor.phrase import listed
 
 Pair = tuple[Peer, Peer]
 RECENT = 10.0

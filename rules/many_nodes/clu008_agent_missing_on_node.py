@@ -39,11 +39,11 @@ If the resource cannot run on that node for a reason that is not in a location c
 * Pacemaker Administration: probes, the exit code 5 (not installed)
 """
 
-from hadoctor.facts.node.units import UnitFiles
+from hadoctor.facts.node.services import UnitFiles
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.placement import kept_from
-from hadoctor.model.pacemaker.unit import units
+from hadoctor.model.pacemaker.services import units
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

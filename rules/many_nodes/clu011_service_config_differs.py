@@ -39,11 +39,11 @@ If the file must differ in more than the host's own names and addresses, or if t
 * drbd.conf(5): the same file on both nodes; haproxy(1); exports(5)
 """
 
-from hadoctor.facts.node.service_configs import ServiceConfigs
+from hadoctor.facts.node.applications import ServiceConfigs
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.placement import kept_from
-from hadoctor.model.pacemaker.service_files import service_files
+from hadoctor.model.pacemaker.services import service_files
 from hadoctor.rule import Findings, rule
 
 from ._sides import odd, places, sides

@@ -38,10 +38,10 @@ If the files of one node are old.
 * two nodes that were changed apart
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.cib.canonical import canonical
+from hadoctor.model.cib.text import canonical
 from hadoctor.rule import Findings, When, rule
 from hadoctor.syntax.element import Element
 

@@ -38,9 +38,9 @@ While a node is under repair.
 
 from hadoctor.command import sh
 from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.wording import listed
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import daemon
 

@@ -49,9 +49,9 @@ from itertools import combinations
 from typing import NamedTuple
 
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.wording import listed
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 

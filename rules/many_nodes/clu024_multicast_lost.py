@@ -58,8 +58,8 @@ totem {
 
 from itertools import combinations
 
+from hadoctor.facts.node.packet_paths import Trail, Trails
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.trails import Trail, Trails
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule

@@ -40,8 +40,7 @@ After maintenance on the network, until the outages have aged out of the log.
 
 from itertools import combinations
 
-from hadoctor.facts.node.flapping import flapping, slow_links
-from hadoctor.facts.node.links import KnetLinks, LinkState
+from hadoctor.facts.node.links import KnetLinks, LinkState, flapping, slow_links
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.peers import Peer, Peers

@@ -42,11 +42,11 @@ If a router or load balancer answers for this address on purpose.
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.arp import ArpAnswers
 from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.pings import ArpAnswers
 from hadoctor.facts.peers import Peers
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.model.pacemaker.vip import addresses
+from hadoctor.model.pacemaker.agent_info import addresses
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 

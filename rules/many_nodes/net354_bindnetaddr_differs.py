@@ -60,7 +60,7 @@ from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.network import overridden
+from hadoctor.model.addresses import overridden
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import links

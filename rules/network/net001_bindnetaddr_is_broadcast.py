@@ -53,10 +53,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.addresses import Network, network, overridden
 from hadoctor.model.cmap import Entry
 from hadoctor.model.cmap_edits import without
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.network import Network, network, overridden
 from hadoctor.rule import Findings, rule
 
 

@@ -53,9 +53,9 @@ nodelist {
 
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
+from hadoctor.model.addresses import uses
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
-from hadoctor.model.resolved_addresses import uses
 from hadoctor.rule import Condition, Findings, rule
 
 

@@ -69,15 +69,15 @@ from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.edit import set_value
 from hadoctor.facts import Unknown
-from hadoctor.facts.hosts import Hosts, Mapping
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.interfaces import Hosts, Mapping
+from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.addresses import uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
-from hadoctor.model.resolved_addresses import uses
 from hadoctor.rule import Condition, Findings, rule
 
 

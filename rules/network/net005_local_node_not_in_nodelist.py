@@ -47,9 +47,8 @@ nodelist {
 from hadoctor.defect import Strange
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
+from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.network import Names
 from hadoctor.finding import Blocks, Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync

@@ -59,8 +59,8 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
+from hadoctor.model.addresses import network, overridden
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.network import network, overridden
 from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 

@@ -42,7 +42,7 @@ nodelist {
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.names import Names
+from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Name, parse
 from hadoctor.model.corosync import Corosync

@@ -46,12 +46,12 @@ nodelist {
 
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.node.names import Answer, Names
+from hadoctor.facts.interfaces import Hosts
+from hadoctor.facts.node.network import Answer, Names
 from hadoctor.finding import Finding, Fix, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.addresses import uses
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.resolved_addresses import uses
 from hadoctor.rule import Condition, Findings, rule
 
 RESERVED = ("invalid", "example")

@@ -54,17 +54,15 @@ from collections.abc import Iterable
 from hadoctor.command import sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
+from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.addresses import BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.network import BITS
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.rule import Findings, rule
 
 

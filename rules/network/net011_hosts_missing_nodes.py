@@ -63,9 +63,9 @@ nodelist {
 
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.proxmox import Proxmox
+from hadoctor.facts.interfaces import Hosts
+from hadoctor.facts.node.files import Proxmox
+from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Name, parse
 from hadoctor.model.corosync import Corosync

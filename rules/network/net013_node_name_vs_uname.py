@@ -57,12 +57,11 @@ nodelist {
 """
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
+from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.rule import Findings, rule
 
 

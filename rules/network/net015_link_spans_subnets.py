@@ -70,9 +70,9 @@ nodelist {
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.address import Literal, parse
+from hadoctor.model.addresses import BITS
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.network import BITS
 from hadoctor.model.outline import also
 from hadoctor.rule import Findings, rule
 

@@ -40,14 +40,14 @@ totem {
 """
 
 from hadoctor.edit import set_value
-from hadoctor.finding import Applicability, Blocks, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Blocks, Finding, Fix, Reach, Severity
 from hadoctor.model.address import Literal, parse
+from hadoctor.model.addresses import uses
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.resolved_addresses import uses
-from hadoctor.model.stray_text import comment
+from hadoctor.model.invalid_text import comment
 from hadoctor.phrase import REJECTED, must_be
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("NET018", severity=Severity.ERROR, reach=Reach.PLACES)

@@ -32,13 +32,11 @@ clone state-clone state meta promotable=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.additions import New, add_operations
 from hadoctor.model.pacemaker.agent_info import known, plain
-from hadoctor.model.pacemaker.alike import EachResource
-from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.operations import Operation
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.edits import New, add_operations, fix
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED, Resource
+from hadoctor.model.pacemaker.settings import Operation
 from hadoctor.model.pacemaker.timing import interval, recurring
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule

@@ -34,15 +34,21 @@ primitive web systemd:nginx op monitor interval=60s op stop interval=0 timeout=1
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.additions import give_timeouts
-from hadoctor.model.pacemaker.alike import EachResource
-from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.ties import complete
-from hadoctor.model.pacemaker.timeouts import Short, by_place, too_short, without
-from hadoctor.model.pacemaker.timing import SYSTEMD, Allowed, Times, seconds
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.model.pacemaker.edits import fix, give_timeouts
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
+from hadoctor.model.pacemaker.placement import complete
+from hadoctor.model.pacemaker.timing import (
+    SYSTEMD,
+    Allowed,
+    Short,
+    Times,
+    by_place,
+    seconds,
+    too_short,
+    without,
+)
+from hadoctor.rule import Findings, rule
 
 UNITS = ("systemd", "upstart")
 FAILED = (

@@ -36,9 +36,9 @@ property start-failure-is-fatal=false
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import plain
-from hadoctor.model.pacemaker.alike import EachResource
-from hadoctor.model.pacemaker.expiry import thresholds
-from hadoctor.model.pacemaker.ties import complete
+from hadoctor.model.pacemaker.pacemaker import EachResource
+from hadoctor.model.pacemaker.placement import complete
+from hadoctor.model.pacemaker.timing import thresholds
 from hadoctor.rule import Findings, rule
 
 NAME = "start-failure-is-fatal"

@@ -29,14 +29,13 @@ primitive state ocf:pacemaker:Stateful op monitor interval=10s role=Promoted op 
 * crm_simulate of Pacemaker 2.1.5 on two online nodes: no such monitor is scheduled
 """
 
-from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.alike import EachResource
+from hadoctor.finding import Finding, Note, Reach, Severity
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.operations import Operation
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import Operation
 from hadoctor.model.pacemaker.timing import interval
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 SINGLE = ("start", "stop", "promote", "demote")
 """Actions that a resource needs once, without an interval."""

@@ -32,14 +32,11 @@ primitive vip IPaddr2 params ip=10.0.0.9 op monitor interval=10s
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.additions import give_timeouts
-from hadoctor.model.pacemaker.alike import EachResource
-from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.timeouts import Short, by_place, too_short
-from hadoctor.model.pacemaker.timing import Times, seconds
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.model.pacemaker.edits import fix, give_timeouts
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
+from hadoctor.model.pacemaker.timing import Short, Times, by_place, seconds, too_short
+from hadoctor.rule import Findings, rule
 
 
 @rule("OPS005", severity=Severity.WARNING, reach=Reach.STATEMENT)

@@ -34,19 +34,18 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import known
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.operations import Operation
 from hadoctor.model.pacemaker.option import Type
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import Operation
 from hadoctor.model.pacemaker.timing import interval
 from hadoctor.phrase import did_you_mean, must_be, quoted
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 from hadoctor.target import Target
 

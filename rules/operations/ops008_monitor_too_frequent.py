@@ -27,11 +27,11 @@ primitive web apache op monitor interval=10s timeout=20s
 * the advice in the agents' meta-data
 """
 
-from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.alike import EachResource
+from hadoctor.finding import Finding, Note, Reach, Severity
+from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.timing import recurring
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 OFTEN = 5000
 """Milliseconds; agents advise no less."""

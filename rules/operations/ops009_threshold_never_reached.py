@@ -29,10 +29,9 @@ primitive web apache op monitor interval=60s timeout=20s meta migration-threshol
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.expiry import expiries, thresholds
-from hadoctor.model.pacemaker.timing import recurring
+from hadoctor.model.pacemaker.pacemaker import EachResource
+from hadoctor.model.pacemaker.timing import expiries, recurring, thresholds
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 

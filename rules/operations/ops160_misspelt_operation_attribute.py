@@ -29,17 +29,16 @@ primitive app Dummy op monitor interval=20 timeout=40 on-fail=fence
 * crm_simulate of Pacemaker 2.1.5 and 3.0.0
 """
 
-from hadoctor.finding import Finding, Note, Severity
+from hadoctor.finding import Finding, Note, Reach, Severity
 from hadoctor.model.pacemaker import options
-from hadoctor.model.pacemaker.alike import EachResource
+from hadoctor.model.pacemaker.agent_history import takes
 from hadoctor.model.pacemaker.edits import fix, rename
 from hadoctor.model.pacemaker.option import Place
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.parameter_history import takes
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import did_you_mean, quoted
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 from hadoctor.thing import resources
 

@@ -31,8 +31,8 @@ primitive service ocf:suse:SAPStartSrv params InstanceName=EN2_ASCS00_sapascs
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import add_attribute, fix, set_value
+from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.timing import recurring
 from hadoctor.rule import Findings, rule
 

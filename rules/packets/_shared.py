@@ -2,8 +2,8 @@
 
 from collections.abc import Callable, Hashable, Iterator
 
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.trails import ORIGIN, Trail, Trails
+from hadoctor.facts.node.packet_paths import ORIGIN, Trail, Trails
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity
 from hadoctor.phrase import listed
 from hadoctor.source import Span

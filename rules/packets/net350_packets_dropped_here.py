@@ -43,7 +43,7 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.trails import REPEATED, Trail, Trails
+from hadoctor.facts.node.packet_paths import REPEATED, Trail, Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

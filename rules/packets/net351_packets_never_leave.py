@@ -41,7 +41,7 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.trails import Trails
+from hadoctor.facts.node.packet_paths import Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -39,8 +39,8 @@ Never.
 * the daemon, with a firewall on the other node that rejects its packets
 """
 
+from hadoctor.facts.node.packet_paths import REPEATED, Trail, Trails
 from hadoctor.facts.node.traffic import CLOSED, LOOP, PROHIBITED
-from hadoctor.facts.node.trails import REPEATED, Trail, Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -46,9 +46,9 @@ While a node is being added or removed.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import Ring
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.packet_paths import ORIGIN, REPEATED, Trails
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.trails import ORIGIN, REPEATED, Trails
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule

@@ -44,9 +44,9 @@ Never.
 """
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.node.packet_paths import Trails
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import Flow
-from hadoctor.facts.node.trails import Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule

@@ -44,8 +44,8 @@ Never.
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.packet_paths import REPEATED, Trail, Trails
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.trails import REPEATED, Trail, Trails
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

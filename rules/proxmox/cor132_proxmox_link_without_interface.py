@@ -42,7 +42,7 @@ nodelist {
 * pve-cluster: verify_conf() in PVE/Corosync.pm
 """
 
-from hadoctor.facts.node.proxmox import Proxmox
+from hadoctor.facts.node.files import Proxmox
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule

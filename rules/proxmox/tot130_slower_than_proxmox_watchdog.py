@@ -50,10 +50,9 @@ totem {
 * pve-ha-manager: watchdog-mux.c, LRM.pm
 """
 
-from hadoctor.facts.node.proxmox import Proxmox
+from hadoctor.facts.node.files import Proxmox
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.timers import TOKEN_COEFFICIENT
+from hadoctor.model.corosync import TOKEN_COEFFICIENT, Corosync
 from hadoctor.rule import Findings, rule
 
 WATCHDOG = 60_000

@@ -39,7 +39,7 @@ quorum {
 * the daemon: quorum is 2 without the option, 1 with it
 """
 
-from hadoctor.facts.node.proxmox import QDEVICE, WHY_QDEVICE, Proxmox
+from hadoctor.facts.node.files import QDEVICE, WHY_QDEVICE, Proxmox
 from hadoctor.finding import Applicability, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import with_value
 from hadoctor.model.corosync import Corosync

@@ -38,12 +38,12 @@ quorum {
 from hadoctor.defect import Dated
 from hadoctor.edit import newline, set_value
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.files import Proxmox
+from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Severity, guided
 from hadoctor.model.cmap_edits import with_value
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.stray_text import comment
+from hadoctor.model.invalid_text import comment
 from hadoctor.model.votes import PROVIDERS
 from hadoctor.phrase import NOT_STARTED, either, must_be
 from hadoctor.rule import Condition, Findings, rule

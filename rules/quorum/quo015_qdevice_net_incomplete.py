@@ -51,10 +51,8 @@ quorum {
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.device import off
-from hadoctor.model.numbers import strtol
-from hadoctor.model.option import Kind, Option
+from hadoctor.model.corosync import Corosync, off
+from hadoctor.model.option import Kind, Option, strtol
 from hadoctor.phrase import either, must_be
 from hadoctor.rule import Condition, Findings, rule
 

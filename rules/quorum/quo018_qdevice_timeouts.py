@@ -68,8 +68,7 @@ quorum {
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.device import off
+from hadoctor.model.corosync import Corosync, off
 from hadoctor.rule import Findings, rule
 
 TIMEOUT, SYNC_TIMEOUT = 10_000, 30_000

@@ -7,11 +7,10 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.routes import NetworkRoutes
+from hadoctor.facts.node.network import NetworkRoutes
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.network import BITS, Network, network
-from hadoctor.model.pacemaker.agent_info import plain
-from hadoctor.model.pacemaker.vip import Address
+from hadoctor.model.addresses import BITS, Network, network
+from hadoctor.model.pacemaker.agent_info import Address, plain
 
 
 class Fault(NamedTuple):

@@ -36,16 +36,16 @@ primitive vip ocf:heartbeat:IPAddr2 params ip=10.0.0.9
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.agents import InstalledAgents
-from hadoctor.finding import Finding, Severity, Unchecked
-from hadoctor.model.pacemaker import agents, parameter_history
+from hadoctor.facts.node.applications import InstalledAgents
+from hadoctor.finding import Finding, Reach, Severity, Unchecked
+from hadoctor.model.pacemaker import agent_history, agents
+from hadoctor.model.pacemaker.agent_history import RETIRED
 from hadoctor.model.pacemaker.agent_info import known
-from hadoctor.model.pacemaker.agent_successors import RETIRED
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, set_value
+from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import did_you_mean
-from hadoctor.rule import Condition, Findings, Reach, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import resources
 
@@ -77,7 +77,7 @@ def unknown_agent(pacemaker: EachResource, installed: InstalledAgents | Unknown)
         if usual:
             yield _not_here(resource.id, agent.name, at)
             continue
-        meant = parameter_history.misspelt(agent.class_, agent.provider or "", agent.type)
+        meant = agent_history.misspelt(agent.class_, agent.provider or "", agent.type)
         meant = meant if meant is None or copy or _could_be(resource, meant) else None
         if meant is None and here is False:
             yield _not_here(resource.id, agent.name, at)
@@ -111,7 +111,7 @@ def _could_be(resource: Resource, meant: str) -> bool:
     ):
         return True
     return any(
-        parameter_history.takes(agent, name) or parameter_history.near_parameter(agent, name)
+        agent_history.takes(agent, name) or agent_history.near_parameter(agent, name)
         for name in names
     )
 

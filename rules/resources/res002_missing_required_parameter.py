@@ -29,14 +29,14 @@ primitive fs @web params device=/dev/vg/data directory=/srv
 * the meta-data of the agents: resource-agents 3.9 to 4.18, Pacemaker 2.1.5, drbd-utils 9.22
 """
 
-from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker import parameter_history
+from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.model.pacemaker import agent_history
 from hadoctor.model.pacemaker.agent_info import dangling
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import AGENT_ERROR, quoted
-from hadoctor.rule import Condition, Findings, Reach, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 
@@ -53,9 +53,9 @@ def missing_required_parameter(pacemaker: EachResource) -> Findings:
         agent = resource.agent
         if agent is None or resource.facts is None:
             continue
-        if parameter_history.rewritten(resource.facts, resource.own_params.names()):
+        if agent_history.rewritten(resource.facts, resource.own_params.names()):
             continue
-        needed = parameter_history.required(agent.class_, agent.provider or "", agent.type)
+        needed = agent_history.required(agent.class_, agent.provider or "", agent.type)
         missing = [n for n in needed if not _has(resource, agent.type, n)]
         if missing and not any(dangling(one) for one in resource.lineage):
             yield Finding(
@@ -69,5 +69,5 @@ def missing_required_parameter(pacemaker: EachResource) -> Findings:
 
 
 def _has(resource: Resource, agent: str, name: str) -> bool:
-    former = parameter_history.FORMER_NAMES.get((agent, name), name)
+    former = agent_history.FORMER_NAMES.get((agent, name), name)
     return any(name in one.own_params or former in one.own_params for one in resource.lineage)

@@ -30,14 +30,14 @@ primitive own ocf:site:proxy params prefix=24
 * of fence agents and others only one release is known: there only what is nearly another name is reported
 """
 
-from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker import parameter_history
+from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.model.pacemaker import agent_history
 from hadoctor.model.pacemaker.agent_info import known, parameters
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, rename
-from hadoctor.model.pacemaker.meta_names import meta_name
+from hadoctor.model.pacemaker.meta_attributes import meta_name
+from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.phrase import did_you_mean
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 INTERNAL = ("CRM_meta_", "OCF_", "trace_", "$")
 
@@ -47,14 +47,14 @@ def unknown_parameter(pacemaker: EachResource) -> Findings:
     for resource, setting in parameters(pacemaker.primitives):
         agent = known(resource)
         name = setting.name
-        if agent is None or parameter_history.takes(agent, name) or name.startswith(INTERNAL):
+        if agent is None or agent_history.takes(agent, name) or name.startswith(INTERNAL):
             continue
-        if meta_name(name, certain=parameter_history.complete(agent)):
+        if meta_name(name, certain=agent_history.complete(agent)):
             continue  # RES012 says where it belongs.
-        meant = parameter_history.near_parameter(agent, name)
-        if meant is None and not parameter_history.complete(agent):
+        meant = agent_history.near_parameter(agent, name)
+        if meant is None and not agent_history.complete(agent):
             continue
-        if parameter_history.rewritten(agent, resource.own_params.names()):
+        if agent_history.rewritten(agent, resource.own_params.names()):
             continue
         there = meant is not None and meant in resource.own_params.names()
         yield Finding(

@@ -33,20 +33,19 @@ clone c web meta clone-max=2 allow-unhealthy-nodes=true priority=5
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker import options, values
+from hadoctor.model.pacemaker.agent_history import takes
 from hadoctor.model.pacemaker.agent_info import known, plain
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, rename
-from hadoctor.model.pacemaker.meta_names import DEFAULTS, PLACES, belongs_to_operations
+from hadoctor.model.pacemaker.meta_attributes import DEFAULTS, PLACES, belongs_to_operations
 from hadoctor.model.pacemaker.option import Place
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.parameter_history import takes
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import NOT_USED, did_you_mean, quoted
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 IGNORED = ("CRM_meta_", "hawk", "sap", "pcs", "trace_", "OCF_", "#")
 """Other programs keep notes under names that begin so."""

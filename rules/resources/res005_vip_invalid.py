@@ -33,15 +33,14 @@ primitive old IPaddr2 params ip=10.0.0.8 cidr_netmask=255.255.255.0 nic=eth0:web
 import re
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Fix, Severity
-from hadoctor.model.network import network
-from hadoctor.model.pacemaker.agent_info import plain
+from hadoctor.finding import Finding, Fix, Reach, Severity
+from hadoctor.model.addresses import network
+from hadoctor.model.pacemaker.agent_info import DOTTED, Address, addresses, dotted, plain
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
-from hadoctor.model.pacemaker.vip import DOTTED, Address, addresses, dotted
 from hadoctor.phrase import AGENT_ERROR, must_be, too_long
-from hadoctor.rule import Condition, Findings, Reach, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 LABEL = 15

@@ -38,12 +38,11 @@ property no-quorum-policy=stop
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import is_address, passive
+from hadoctor.model.pacemaker.agent_info import Address, is_address, passive
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.ties import companions, complete, named, placed_by_rule
-from hadoctor.model.pacemaker.vip import Address
+from hadoctor.model.pacemaker.placement import companions, complete, named, placed_by_rule
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 

@@ -46,12 +46,12 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.units import UnitFiles
+from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.agent_info import passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.unit import units
+from hadoctor.model.pacemaker.services import units
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 

@@ -35,11 +35,9 @@ rsc_defaults migration-threshold=3 failure-timeout=1h
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.expiry import LEAST, Expiry, expiries, longest
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.timing import seconds
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
+from hadoctor.model.pacemaker.timing import LEAST, Expiry, expiries, longest, seconds
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources

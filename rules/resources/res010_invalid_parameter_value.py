@@ -30,7 +30,7 @@ primitive f stonith:fence_ipmilan params ip=10.0.0.1 privlvl=operator lanplus=1
 * the agents of resource-agents 4.12 (what they refuse) and the choices in the meta-data of fence-agents 4.12
 """
 
-from hadoctor.finding import Finding, Fix, Severity
+from hadoctor.finding import Finding, Fix, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import known, parameters
 from hadoctor.model.pacemaker.agents import Agent
 from hadoctor.model.pacemaker.edits import fix, set_value
@@ -38,7 +38,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import AGENT_ERROR, either, must_be
-from hadoctor.rule import Condition, Findings, Reach, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import suggest
 from hadoctor.thing import resources
 

@@ -34,11 +34,10 @@ primitive real IPaddr2 params ip=10.0.0.11 cidr_netmask=32 nic=lo lvs_support=tr
 from collections.abc import Iterator
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import known, passive
+from hadoctor.model.pacemaker.agent_info import Address, known, passive
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
-from hadoctor.model.pacemaker.vip import Address
 from hadoctor.phrase import quoted
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources

@@ -34,18 +34,18 @@ clone c web meta clone-max=2
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Edit, Finding, Severity
+from hadoctor.finding import Edit, Finding, Reach, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker import options
+from hadoctor.model.pacemaker.agent_history import complete, takes
 from hadoctor.model.pacemaker.agent_info import known
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.meta_names import PLACES, belongs_to_operations, meta_name
-from hadoctor.model.pacemaker.parameter_history import complete, takes
+from hadoctor.model.pacemaker.meta_attributes import PLACES, belongs_to_operations, meta_name
+from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 KINDS = {"meta": "meta attribute", "params": "parameter", "op": "operation option"}

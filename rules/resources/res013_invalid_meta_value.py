@@ -32,17 +32,16 @@ rsc_defaults failure-timeout=1h
 
 from collections.abc import Iterator
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import options
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.meta_names import PLACES
+from hadoctor.model.pacemaker.meta_attributes import PLACES
 from hadoctor.model.pacemaker.option import Option, Place, Type
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import NOT_USED, must_be
-from hadoctor.rule import Condition, Findings, Reach, rule
+from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import suggest
 from hadoctor.thing import resources
 

@@ -62,13 +62,13 @@ nodelist {
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.routes import NetworkRoutes
+from hadoctor.facts.node.network import NetworkRoutes
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.model.pacemaker.agent_info import addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import kept_from
-from hadoctor.model.pacemaker.vip import addresses
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

@@ -49,10 +49,10 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
+from hadoctor.model.distributions import PLATFORMS, Platform
 from hadoctor.model.pacemaker.agent_info import is_address, passive, plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.platforms import PLATFORMS, Platform
 from hadoctor.rule import Findings, rule
 
 CLOUD_AGENTS = re.compile(

@@ -46,11 +46,11 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor import thing
 from hadoctor.command import sh
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.restarts import Restarts
+from hadoctor.facts.node.services import Restarts
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.unit import beside
+from hadoctor.model.pacemaker.services import beside
 from hadoctor.rule import Findings, rule
 
 

@@ -34,13 +34,13 @@ primitive vip IPaddr2 params ip=10.0.0.9
 from collections.abc import Iterator
 
 from hadoctor.defect import Dated
-from hadoctor.finding import Edit, Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_successors import RETIRED, Retired
+from hadoctor.finding import Edit, Finding, Note, Reach, Severity
+from hadoctor.model.pacemaker.agent_history import RETIRED, Retired
 from hadoctor.model.pacemaker.cib_release import from_before
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.target import DISTRIBUTIONS
 from hadoctor.thing import resources
 
@@ -71,7 +71,7 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
 
 
 def _dropped(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
-    from hadoctor.model.pacemaker.dropped import dropped
+    from hadoctor.model.pacemaker.agent_history import dropped
 
     distribution = pacemaker.target.distribution
     gone = dropped(distribution)

@@ -34,14 +34,13 @@ clone state-clone state meta promotable=true promoted-max=1
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Applicability, Edit, Finding, Note, Severity
-from hadoctor.model.cib.schemas import NAMES, number
-from hadoctor.model.pacemaker.alike import EachResource
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Applicability, Edit, Finding, Note, Reach, Severity
+from hadoctor.model.cib.load import NAMES, number
 from hadoctor.model.pacemaker.edits import add_pair, fix, set_value
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 

@@ -48,15 +48,14 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import GUESTS, is_agent, plain
 from hadoctor.model.pacemaker.edits import fix, remove_pair, set_value
-from hadoctor.model.pacemaker.operations import Operation
+from hadoctor.model.pacemaker.fencing import unusable_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import colocated
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import UNPROMOTED, Resource
-from hadoctor.model.pacemaker.settings import Setting, Settings
-from hadoctor.model.pacemaker.stack import DRBD
-from hadoctor.model.pacemaker.ties import colocated
+from hadoctor.model.pacemaker.services import DRBD
+from hadoctor.model.pacemaker.settings import Operation, Setting, Settings
 from hadoctor.model.pacemaker.timing import interval
-from hadoctor.model.pacemaker.unusable_devices import unusable_devices
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import option, resources

@@ -36,11 +36,10 @@ property no-quorum-policy=stop
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import add_pair, fix
-from hadoctor.model.pacemaker.expiry import failure_timeout, thresholds
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.timing import failure_timeout, thresholds
 from hadoctor.rule import Findings, rule
 
 

@@ -41,7 +41,7 @@ from collections.abc import Iterator
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import is_agent, plain
-from hadoctor.model.pacemaker.clone_needs import set_meta, unmet
+from hadoctor.model.pacemaker.meta_attributes import set_meta, unmet
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting

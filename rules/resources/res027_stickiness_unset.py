@@ -36,8 +36,7 @@ rsc_defaults resource-stickiness=1
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.additions import add_default
-from hadoctor.model.pacemaker.edits import fix
+from hadoctor.model.pacemaker.edits import add_default, fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

@@ -71,19 +71,18 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.service_binds import ServiceBind, ServiceBinds
-from hadoctor.facts.node.units import UnitFiles
+from hadoctor.facts.node.applications import ServiceBind, ServiceBinds
+from hadoctor.facts.node.host import Sysctls
+from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import parse
-from hadoctor.model.pacemaker.agent_info import passive, plain
+from hadoctor.model.host_files import UNITS
+from hadoctor.model.pacemaker.agent_info import addresses, passive, plain
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.unit import units
-from hadoctor.model.pacemaker.vip import addresses
-from hadoctor.model.service_binds import UNITS
+from hadoctor.model.pacemaker.services import units
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 from hadoctor.thing import option, resources

@@ -71,12 +71,12 @@ property stonith-enabled=false
 from collections.abc import Iterator
 
 from hadoctor.facts.interfaces import Interfaces, Local
-from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.host import Sysctls
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.model.pacemaker.agent_info import Address, addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.vip import Address, addresses
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option, resources
 

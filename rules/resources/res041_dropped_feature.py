@@ -29,10 +29,10 @@ primitive web systemd:apache2 op monitor interval=30s
 * Red Hat, Considerations in adopting RHEL 10: High availability and clusters
 """
 
-from hadoctor.finding import Finding, Note, Severity, guided
+from hadoctor.finding import Finding, Note, Reach, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 from hadoctor.target import DISTRIBUTIONS
 from hadoctor.thing import resources
@@ -43,7 +43,7 @@ def dropped_feature(pacemaker: Pacemaker) -> Findings:
     name = pacemaker.target.distribution
     if not name:
         return
-    from hadoctor.model.pacemaker.dropped import dropped
+    from hadoctor.model.pacemaker.agent_history import dropped
 
     gone = dropped(name)
     users: dict[tuple[str, str], list[tuple[Resource, Span]]] = {}

@@ -3,10 +3,11 @@
 import time
 from collections.abc import Iterator
 
+from hadoctor.facts.logs.catalogue import Explanation, explanation
+from hadoctor.facts.logs.events import AGENT_LEAD, LEAD, Complaint
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.symptoms import AGENT_LEAD, LEAD, Complaint, Explanation, explanation
 from hadoctor.rule import Condition
 from hadoctor.source import Span
 from hadoctor.thing import node, resources

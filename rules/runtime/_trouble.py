@@ -8,15 +8,26 @@ from typing import NamedTuple
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState, Failure, ResourceState
-from hadoctor.facts.node.codes import combined, lacks_agent, meaning, result
-from hadoctor.facts.node.codes import said as told
-from hadoctor.facts.node.copies import FailedOn, Instances, by_resource, plain
+from hadoctor.facts.logs.catalogue import Explanation, explained
+from hadoctor.facts.logs.events import gist
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    FailedOn,
+    Failure,
+    Instances,
+    ResourceState,
+    by_resource,
+    combined,
+    lacks_agent,
+    meaning,
+    plain,
+    result,
+)
+from hadoctor.facts.node.cluster import said as told
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.waiting import Waiting
+from hadoctor.facts.node.wording import evidence
+from hadoctor.facts.reasons import Waiting
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.symptoms import Explanation, explained, gist
 from hadoctor.phrase import listed
 from hadoctor.rule import Condition
 from hadoctor.source import Span

@@ -35,10 +35,8 @@ from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.membership import Quorate
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.qdevice import QdeviceState
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links

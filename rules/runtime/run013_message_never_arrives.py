@@ -41,10 +41,9 @@ Never.
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.link_interfaces import own_interfaces
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.running import RunningMap, number, own_interfaces
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -38,10 +38,10 @@ Never. A single bad link of several does no harm like this: RUN005.
 * the daemon, with a third of the packets lost on its only link
 """
 
+from hadoctor.facts.logs.catalogue import known
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.symptoms import known
 from hadoctor.rule import Condition, Findings, When, rule
 
 RECENT = 120.0

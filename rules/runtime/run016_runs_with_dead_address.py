@@ -41,15 +41,14 @@ Never.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links
 

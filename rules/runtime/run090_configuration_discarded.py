@@ -52,16 +52,16 @@ primitive web ocf:heartbeat:apache
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.discarded import DiscardedCibs
+from hadoctor.facts.node.cluster import DiscardedCibs
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import file
 
 LOGGED = "cib-discarded"
-"""The log line of it, in `logs/messages.txt`."""
+"""The log line of it, in `facts/logs/messages.txt`."""
 
 
 @rule(

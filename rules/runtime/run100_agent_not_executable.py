@@ -34,10 +34,9 @@ If the resource is never probed on this node (`resource-discovery=never`).
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.agents import BrokenAgent, InstalledAgents
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import plain
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.applications import BrokenAgent, InstalledAgents
+from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file, resources

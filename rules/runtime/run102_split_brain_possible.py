@@ -45,10 +45,10 @@ If you have seen that the other node is off.
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.membership import Membership
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import links, node
 

@@ -31,8 +31,7 @@ If the service always needs that long, as large databases and virtual machines d
 * crm_mon of 2.1.5, with the agent Delay
 """
 
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import FailedOn, plain
+from hadoctor.facts.node.cluster import ClusterState, FailedOn, plain
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources

@@ -32,11 +32,11 @@ If the service may run on several nodes. A clone says so to the cluster.
 
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState, ResourceState
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.units import UnitFiles
+from hadoctor.facts.node.services import UnitFiles
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.pacemaker.unit import CLASSES
+from hadoctor.model.pacemaker.services import CLASSES
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import resources
 

@@ -30,10 +30,10 @@ If you have corrected the link and reloaded corosync since, and the other node i
 * corosync 3.1.7, with SCTP on a kernel without it
 """
 
-from hadoctor.facts.node.absent import absent
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.membership import absent
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -29,7 +29,7 @@ While you have stopped pve-cluster for maintenance.
 """
 
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon

@@ -28,9 +28,8 @@ While you use the local file to bring corosync back. Afterwards make the same ch
 * pve-cluster: dcdb_sync_corosync_conf() in dcdb.c
 """
 
-from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.proxmox import CONF, LOCAL
+from hadoctor.facts.node.files import CONF, LOCAL, ClusterFiles
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 

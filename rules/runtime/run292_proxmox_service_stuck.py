@@ -30,8 +30,8 @@ the guest.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.proxmox import HaStatus
+from hadoctor.facts.node.files import HaStatus
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node, resources

@@ -33,7 +33,7 @@ In a cluster of one node.
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.links import RingAddresses
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync

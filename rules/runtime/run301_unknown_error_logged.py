@@ -31,9 +31,10 @@ If the cluster works. Some errors are harmless.
 * the log levels of corosync, Pacemaker, sbd and the resource agents
 """
 
+from hadoctor.facts.logs.catalogue import explanation
+from hadoctor.facts.logs.events import AGENT_LEAD, LEAD
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.symptoms import AGENT_LEAD, LEAD, explanation
 from hadoctor.rule import Condition, Findings, When, rule
 
 from ._complaints import quoted, understood

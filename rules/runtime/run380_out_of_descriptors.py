@@ -29,9 +29,9 @@ Never.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.open_files import OpenFiles
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.stack import Process
+from hadoctor.facts.node.host import OpenFiles
+from hadoctor.facts.node.services import Process
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon

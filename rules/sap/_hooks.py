@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.hana import HanaDatabase, HanaDatabases, HanaHook
-from hadoctor.model.pacemaker.hana import databases
+from hadoctor.facts.node.applications import HanaDatabase, HanaDatabases, HanaHook
+from hadoctor.model.pacemaker.agent_info import databases
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 

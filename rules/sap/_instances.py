@@ -6,9 +6,9 @@ from typing import NamedTuple
 
 from hadoctor.model.pacemaker.agent_info import is_agent, plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import Tie
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.pacemaker.settings import Setting
-from hadoctor.model.pacemaker.ties import Tie
 
 _NAME = re.compile(r"([A-Z][A-Z0-9]{2})_([A-Z]+)([0-9]{2})_[\w.-]+")
 

@@ -48,14 +48,13 @@ import re
 
 from hadoctor.command import joined, sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.guest_agent import GuestAgent
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.network import GuestAgent
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
-from hadoctor.model.distributions import GUEST_AGENT_FILE
+from hadoctor.model.distributions import GUEST_AGENT_FILE, GUEST_AGENT_SETTINGS
+from hadoctor.model.pacemaker.agent_info import addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.vip import addresses
-from hadoctor.model.platforms import GUEST_AGENT_SETTINGS
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 

@@ -46,14 +46,13 @@ from itertools import accumulate
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.agent_info import is_agent, plain
+from hadoctor.model.pacemaker.agent_info import DATABASES, is_agent, plain
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.hana import DATABASES
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import Tie, colocated, stickiness
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.ties import Tie, colocated, stickiness
 from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 

@@ -36,8 +36,7 @@ clone topologies topology
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.agent_info import is_agent, plain
-from hadoctor.model.pacemaker.hana import DATABASES
+from hadoctor.model.pacemaker.agent_info import DATABASES, is_agent, plain
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.rule import Condition, Findings, rule

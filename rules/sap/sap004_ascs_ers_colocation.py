@@ -41,8 +41,8 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.edits import fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import colocated
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.model.pacemaker.ties import colocated
 from hadoctor.rule import Findings, rule
 
 from ._instances import between, enqueue_pairs

@@ -40,7 +40,7 @@ from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.constraints import Order
 from hadoctor.model.pacemaker.edits import add_attribute, fix, set_value
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.ties import ordered
+from hadoctor.model.pacemaker.placement import ordered
 from hadoctor.rule import Findings, rule
 
 from ._instances import between, enqueue_pairs

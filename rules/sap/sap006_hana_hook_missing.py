@@ -48,8 +48,8 @@ clone hanas hana meta promotable=true
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.hana import HanaDatabases
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.applications import HanaDatabases
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource

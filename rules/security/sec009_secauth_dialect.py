@@ -44,10 +44,10 @@ quorum {
 """
 
 from hadoctor.edit import set_value
-from hadoctor.finding import Applicability, Finding, Fix, Severity
+from hadoctor.finding import Applicability, Finding, Fix, Reach, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.phrase import must_be
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 NO = ("no", "off", "0", "false", "disabled", "none", "")
 

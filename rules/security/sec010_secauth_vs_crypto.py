@@ -47,8 +47,7 @@ quorum {
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.cmap_edits import without
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.crypto import effective
+from hadoctor.model.corosync import Corosync, effective
 from hadoctor.rule import Findings, rule
 
 

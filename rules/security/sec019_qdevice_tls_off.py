@@ -52,8 +52,7 @@ quorum {
 
 from hadoctor.edit import set_value
 from hadoctor.finding import Applicability, Finding, Fix, Severity
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.device import off
+from hadoctor.model.corosync import Corosync, off
 from hadoctor.rule import Findings, rule
 
 

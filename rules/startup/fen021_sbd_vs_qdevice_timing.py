@@ -66,12 +66,12 @@ SBD_WATCHDOG_TIMEOUT=35
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile, SbdInUse
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.sbd_disks import SbdDisks
+from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.sbd import Sbd
+from hadoctor.model.pacemaker.fencing import Sbd
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.source import Span
 

@@ -37,10 +37,10 @@ If one of them only serves the time and does not set the clock (`chronyd -x`).
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.clock import Clock, TimeDaemon
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.host import Clock, TimeDaemon
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 
 BEST = ("chrony", "ntp", "openntpd", "timesyncd")

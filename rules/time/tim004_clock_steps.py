@@ -31,8 +31,8 @@ On virtual machines that are suspended and resumed, if the clock should jump aft
 * chrony.conf(5): makestep; ntp.conf(5): tinker panic; ntpdate(8)
 """
 
-from hadoctor.facts.node.clock import Clock
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

@@ -58,7 +58,7 @@ nodelist {
 
 from hadoctor.finding import Blocks, Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import LINKS_MAX
+from hadoctor.model.links import LINKS_MAX
 from hadoctor.model.outline import also
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule

@@ -66,10 +66,9 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
 from hadoctor.model.address import Literal
+from hadoctor.model.addresses import Network, common
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Link
-from hadoctor.model.network import Network, common
-from hadoctor.model.nodes import LINKS_MAX
+from hadoctor.model.links import LINKS_MAX, Link
 from hadoctor.rule import Findings, rule
 
 USUAL = {4: 24, 6: 64}

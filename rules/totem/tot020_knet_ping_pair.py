@@ -58,8 +58,7 @@ totem {
 """
 
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.timers import pings
+from hadoctor.model.corosync import Corosync, pings
 from hadoctor.rule import Findings, rule
 
 KEYS = INTERVAL, TIMEOUT = "knet_ping_interval", "knet_ping_timeout"

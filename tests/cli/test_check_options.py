@@ -11,8 +11,7 @@ import typer
 from hadoctor import cli
 from hadoctor.cli import check as command
 from hadoctor.cli import observe
-from hadoctor.cli.check_options import OF_DIAGNOSE, OPTIONS, options_of
-from hadoctor.cli.parsed import Options
+from hadoctor.cli.options import OF_DIAGNOSE, OPTIONS, Options, options_of
 from tests.cli.test_check import GOOD
 
 VALUES = [option for option in OPTIONS if option.metavar]

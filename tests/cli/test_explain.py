@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.explain import near, text
-from hadoctor.explain.agents import words as agent_words
-from hadoctor.explain.corosync import words as corosync_words
-from hadoctor.explain.pacemaker import words as pacemaker_words
+from hadoctor.report.explain import corosync_words, explain_text, near, pacemaker_words
+from hadoctor.report.explain.agents import words as agent_words
 
 
 @pytest.mark.parametrize(
@@ -34,11 +32,11 @@ from hadoctor.explain.pacemaker import words as pacemaker_words
     ],
 )
 def test_pages(word: str, shown: str) -> None:
-    assert shown in text(word)
+    assert shown in explain_text(word)
 
 
 def test_a_word_of_both_has_both_pages() -> None:
-    shown = text("interval")
+    shown = explain_text("interval")
     assert "quorum.device.heuristics.interval" in shown
     assert "op.interval" in shown
 
@@ -55,13 +53,13 @@ def test_a_word_of_both_has_both_pages() -> None:
     ],
 )
 def test_near(word: str, meant: str | None) -> None:
-    assert not text(word)
+    assert not explain_text(word)
     assert near(word) == meant
 
 
 def test_every_word_has_a_page() -> None:
     for word in {*corosync_words(), *pacemaker_words()} | set(list(agent_words())[::20]):
-        assert text(word).endswith("\n"), word
+        assert explain_text(word).endswith("\n"), word
 
 
 @pytest.mark.parametrize(
@@ -76,4 +74,4 @@ def test_every_word_has_a_page() -> None:
     ],
 )
 def test_what_a_change_needs(word: str, needs: str) -> None:
-    assert f"a change needs: {needs}" in (text(word) or "")
+    assert f"a change needs: {needs}" in (explain_text(word) or "")

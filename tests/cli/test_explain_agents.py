@@ -4,9 +4,9 @@ import fnmatch
 
 import pytest
 
-from hadoctor.explain import text
-from hadoctor.explain.agent_descriptions import described, entries
 from hadoctor.model.pacemaker.agents import agent, names
+from hadoctor.report.explain import explain_text
+from hadoctor.report.explain.agents import described, entries
 
 
 def known(name):
@@ -48,9 +48,9 @@ def test_everything_described_exists():
     ],
 )
 def test_pages(word, shown):
-    assert text(word).count(shown) == 1
+    assert explain_text(word).count(shown) == 1
 
 
 @pytest.mark.parametrize("word", ["::", "ocf::", "ocf:suse:nothing", "ocf:../x:drbd"])
 def test_no_page(word):
-    assert not text(word)
+    assert not explain_text(word)

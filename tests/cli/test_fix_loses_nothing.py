@@ -17,11 +17,11 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.inputs.reading import SIZE_MAX
-from hadoctor.util.write import replace
+from hadoctor.collect.inputs.language import SIZE_MAX
+from hadoctor.util.files import replace
 from tests.cli.test_check import hadoctor
+from tests.collect.inputs.test_language import CIB, FACTS, FOREIGN
 from tests.daemon.fixtures import CORPUS
-from tests.facts.test_language import CIB, FACTS, FOREIGN
 
 pytestmark = pytest.mark.slow
 

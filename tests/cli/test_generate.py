@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.cli import generate_input
+from hadoctor.cli import generate as generate_input
+from hadoctor.collect.inputs.snapshot import subjects
 from hadoctor.facts import Missing, Unknown
-from hadoctor.generate.from_options import Said
-from hadoctor.inputs.snapshot import subjects
+from hadoctor.generate.write_toml import Said
 from hadoctor.target import DEFAULTS
 from tests.cli.here import hadoctor
 from tests.cli.test_check import with_closed

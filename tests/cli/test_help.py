@@ -11,8 +11,7 @@ from typer.main import get_command
 
 from hadoctor.cli import COMMANDS, COMPLETE, _whole
 from hadoctor.cli.exit import Exit
-from hadoctor.cli.guide import EXITS, GUIDES
-from hadoctor.cli.help import UNGROUPED
+from hadoctor.cli.help import EXITS, GUIDES, UNGROUPED
 
 EVERY_PAGE = pytest.mark.parametrize("name", ["", *COMMANDS])
 

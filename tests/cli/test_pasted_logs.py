@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.pasted.part import Part
-from hadoctor.pasted.readers.log import by_host, pasted_log
+from hadoctor.collect.pasted.part import Part
+from hadoctor.collect.pasted.readers.log import by_host, pasted_log
 from tests.patience import ends
 
 HEALTHY = Path(__file__).parents[2] / "fixtures/logs/clean-stop-and-start.journal"

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.plan.planning import VALIDATOR
+from tests.scheduler.plan.planning import VALIDATOR
 
 DEVICE = "device {\nmodel: net\nvotes: 1\nnet {\nhost: q\nalgorithm: ffsplit\n}\n}"
 KEY = "0123456789abcdef" * 16

@@ -9,10 +9,10 @@ from pathlib import Path
 import jsonschema
 import pytest
 
-from hadoctor.cli.show_settings import schema_text
-from hadoctor.config import KEYS, PROFILES, ConfigError, config_of, load
-from hadoctor.engine.profiles import USUAL_IN_A_LAB
+from hadoctor.cli.check import schema_text
+from hadoctor.engine.config import KEYS, PROFILES, ConfigError, config_of, load
 from hadoctor.engine.registry import files
+from hadoctor.engine.settings import USUAL_IN_A_LAB
 from hadoctor.target import PROGRAMS
 from tests.cli.test_baseline import report, resource
 from tests.cli.test_check import BAD
@@ -148,7 +148,7 @@ def test_unused_suppressions_are_removed(cli, name, text, form, unused, needed):
 
 
 def test_the_manual_lists_the_shortcuts_of_a_lab():
-    from hadoctor.engine.profiles import USUAL_IN_A_LAB
+    from hadoctor.engine.settings import USUAL_IN_A_LAB
 
     manual = (Path(__file__).parents[2] / "docs" / "settings.md").read_text()
     row = next(line for line in manual.splitlines() if line.startswith("| `lab` |"))

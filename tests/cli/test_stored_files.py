@@ -7,10 +7,10 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.cli import generate_questions
+from hadoctor.cli import generate_folder
+from hadoctor.collect.inputs import snapshot
+from hadoctor.engine.site_rules import trust_list
 from hadoctor.facts import Missing
-from hadoctor.inputs import saved
-from hadoctor.site.trust import trust_list
 from tests.cli.test_settings import CONF, put
 from tests.cli.test_site_rules import FILE, RULE
 from tests.facts.test_released import lost
@@ -63,21 +63,21 @@ def with_new_fields(kept, value):
 
 
 def test_unknown_fields_of_facts_are_ignored():
-    node = saved.load((SECOND / "facts" / "n1.json").read_bytes())
-    data = json.loads(saved.dump(node))
+    node = snapshot.load((SECOND / "facts" / "n1.json").read_bytes())
+    data = json.loads(snapshot.dump(node))
     facts = {
         k.__name__: with_new_fields(v, data["facts"][k.__name__]) for k, v in node.facts.items()
     }
     later = json.dumps({**data, "added_later": 1, "facts": {**facts, "AddedLater": {}}})
     assert later.count("added_later") > 100
-    assert lost(data, json.loads(saved.dump(saved.load(later.encode())))) == []
+    assert lost(data, json.loads(snapshot.dump(snapshot.load(later.encode())))) == []
 
 
 def test_a_new_word_only_costs_its_fact():
     class Fact(NamedTuple):
         why: Missing | None
 
-    assert "newer hadoctor" in saved._fact(Fact, {"why": "added later"}).why
+    assert "newer hadoctor" in snapshot._fact(Fact, {"why": "added later"}).why
 
 
 def test_an_unknown_setting_is_named_and_a_misspelt_one_refused(cli):
@@ -109,11 +109,11 @@ def test_newer_files_of_generate_are_named(stored):
 
 def test_newer_answers_are_named(tmp_path, capsys):
     path = str(tmp_path / "answers.toml")
-    generate_questions.Kept(path)["name"] = "web"
-    assert generate_questions.Kept(path) == {"name": "web"}
+    generate_folder.Kept(path)["name"] = "web"
+    assert generate_folder.Kept(path) == {"name": "web"}
     edit(path, "hadoctor-answers-1", "hadoctor-answers-2")
     with pytest.raises(SystemExit):
-        generate_questions.Kept(path)
+        generate_folder.Kept(path)
     assert NEWER in capsys.readouterr().err
 
 

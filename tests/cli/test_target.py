@@ -7,13 +7,12 @@ import subprocess
 import pytest
 
 import hadoctor
-from hadoctor.cli import target
-from hadoctor.cli.parsed import Options
-from hadoctor.cli.run_check import run_check
+from hadoctor.cli import options
+from hadoctor.cli.check import run_check
+from hadoctor.cli.options import Options
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, installed
+from hadoctor.collect.probe import local_releases
 from hadoctor.facts.node.identity import Identity
-from hadoctor.inputs.installed import installed
-from hadoctor.inputs.snapshot import NodeSnapshot
-from hadoctor.probe import local_releases
 from hadoctor.report.summary import judged_for
 from hadoctor.target import DEFAULTS
 from tests.required import require
@@ -149,4 +148,4 @@ def test_the_installed_release_is_that_of_the_real_program(status, monkeypatch):
     monkeypatch.delenv(local_releases.IGNORE_INSTALLED)
     monkeypatch.setattr(local_releases, "DPKG_STATUS", status)
     said = subprocess.check_output(["/usr/sbin/corosync", "-v"], text=True)
-    assert f"'{target.for_files(()).corosync.words}'" in said
+    assert f"'{options.for_files(()).corosync.words}'" in said

@@ -10,10 +10,10 @@ import pytest
 
 from hadoctor.cli import apply_fixes
 from hadoctor.cli.observe import Looker
-from hadoctor.cli.parsed import Options
-from hadoctor.inputs import own_files
-from hadoctor.model.pacemaker.dropped import dropped
-from hadoctor.probe import machine
+from hadoctor.cli.options import Options
+from hadoctor.collect.inputs import folders
+from hadoctor.collect.probe import machine
+from hadoctor.model.pacemaker.agent_history import dropped
 from hadoctor.target import DEFAULTS, DISTRIBUTIONS
 from tests.daemon import available
 from tests.daemon.oracle import Oracle
@@ -79,7 +79,7 @@ def test_names_do_not_come_from_another_cluster(cli, sles):
 @pytest.mark.parametrize(("version", "changed"), [("2.4.6", False), (None, False), ("3.1.9", True)])
 def test_the_own_file_is_converted_only_after_the_upgrade(cli, sles, monkeypatch, version, changed):
     installed = DEFAULTS.with_found({"corosync": version}, "installed")
-    monkeypatch.setattr(own_files, "CONFS", (str(sles),))
+    monkeypatch.setattr(folders, "CONFS", (str(sles),))
     monkeypatch.setattr(apply_fixes, "with_installed", lambda _: installed)
     done = cli(CONVERT)
     assert ("knet" in sles.read_text(), "convert a copy" in done.err) == (changed, not changed)

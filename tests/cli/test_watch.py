@@ -11,8 +11,8 @@ from types import SimpleNamespace
 import pytest
 
 import hadoctor
-from hadoctor.cli.parsed import Options
-from hadoctor.cli.watch import run_watch
+from hadoctor.cli.diagnose import run_watch
+from hadoctor.cli.options import Options
 from tests.cli.test_check import BAD, GOOD
 
 
@@ -24,9 +24,9 @@ def test_a_pipe_gets_only_changes(capsys, monkeypatch):
             raise event
         return SimpleNamespace(report=hadoctor.check(str(event), settings={"select": ["COR006"]}))
 
-    monkeypatch.setattr("hadoctor.cli.watch.Looker.look", look)
-    monkeypatch.setattr("hadoctor.cli.watch.write", lambda *_: print("board"))
-    monkeypatch.setattr("hadoctor.cli.watch.write_outputs", lambda *_: None)
+    monkeypatch.setattr("hadoctor.cli.diagnose.Looker.look", look)
+    monkeypatch.setattr("hadoctor.cli.diagnose.write", lambda *_: print("board"))
+    monkeypatch.setattr("hadoctor.cli.diagnose.write_outputs", lambda *_: None)
     with pytest.raises(SystemExit) as ended:
         run_watch(Options(no_config=True), None, 0)
     words = [word for word in capsys.readouterr().out.split() if word in ("board", "new:", "gone:")]
@@ -41,7 +41,7 @@ def test_what_cannot_be_watched(cli, more):
 def test_progress_goes_on_across_steps_but_not_during_a_question():
     script = """if True:
         import os, signal, time
-        from hadoctor.cli.progress import paused, working
+        from hadoctor.cli.terminal import paused, working
         with working("outer"):
             with working("inner"):
                 signal.pause()

@@ -5,11 +5,11 @@ import shutil
 
 import pytest
 
-from hadoctor.cli import completion
-from hadoctor.probe import texts
+from hadoctor.cli import options
+from hadoctor.collect.probe import configuration
 from hadoctor.scheduler import simulate
-from tests.verdict import available
-from tests.why.clusters import FIXTURES, NODES, PROPERTIES, WEB
+from tests.scheduler.verdict import available
+from tests.scheduler.why.clusters import FIXTURES, NODES, PROPERTIES, WEB
 
 pytestmark = pytest.mark.real
 CIB = FIXTURES / "ban-and-standby.xml"
@@ -93,6 +93,6 @@ def test_the_answer_ends_with_the_last_incident(cli, tmp_path):
 
 
 def test_names_are_completed(monkeypatch):
-    monkeypatch.setattr(texts, "CIB_PATH", str(CIB))
-    assert completion.resources_and_nodes("") == ["fence", "web", "alpha", "beta"]
-    assert completion.nodes("b") == ["beta"]
+    monkeypatch.setattr(configuration, "CIB_PATH", str(CIB))
+    assert options.resources_and_nodes("") == ["fence", "web", "alpha", "beta"]
+    assert options.nodes("b") == ["beta"]

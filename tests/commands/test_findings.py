@@ -9,8 +9,8 @@ from functools import partial
 
 import pytest
 
+from hadoctor.engine.examples import run_example
 from hadoctor.engine.registry import all_rules, given
-from hadoctor.examples.run import run_example
 from hadoctor.facts.serialize import LoadError
 from hadoctor.source import Evidence
 from tests.commands.renamed import check_names

@@ -11,7 +11,7 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.planners.script import fetch, on_each, remote, send
 from hadoctor.repair.procedure import Procedure
-from hadoctor.report.plan import machine
+from hadoctor.report.repairs import machine
 from tests.commands.bash import started
 
 NAMES = st.lists(st.sampled_from([*"a $`'\"\\\n\t;*!#~{}-é\u202e\udcff", "$(hit)", "$f"])).map(

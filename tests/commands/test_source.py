@@ -7,20 +7,20 @@ import re
 
 import pytest
 
-from hadoctor.report.programs import PROGRAM
+from hadoctor.report.text import PROGRAM
 from tests.test_architecture import FILES, ROOT, RULE_FILES, tree_of
 
 _COMMAND = re.compile(rf"(?:{PROGRAM}(?: (?!on |with )[^\s,;:`']+)*? |^\$ .*?)[^\s,;]*\{{\}}")
 NOT_PRINTED = (
     "hadoctor/command.py",
     # Run without being shown, or matched against what a bundle contains.
-    "hadoctor/remote/route.py",
+    "hadoctor/collect/remote/route.py",
     "hadoctor/repair/apply.py",
     "hadoctor/bundle/",
-    "hadoctor/probe/log_tasks.py",
+    "hadoctor/collect/probe/tasks.py",
     # Files for /bin/sh, which may not know how sh() spells a character that cannot be printed.
     *(f"hadoctor/generate/{name}.py" for name in ("firewall", "install", "pcs_commands")),
-    "hadoctor/convert/pcs.py",
+    "hadoctor/generate/convert.py",
 )
 
 

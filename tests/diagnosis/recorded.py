@@ -7,14 +7,13 @@ files only have what differs from it; "-" lists the keys that are missing.
 import json
 from pathlib import Path
 
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, load
+from hadoctor.collect.snapshots import Snapshots, member, this_node
 from hadoctor.diagnosis.run import diagnose, explained
-from hadoctor.diagnosis.snapshots import Snapshots, member, this_node
-from hadoctor.engine.outcome import Report
+from hadoctor.engine import Report
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.settings import Settings
-from hadoctor.facts.unreachable import Failure, Unreachable
-from hadoctor.inputs.saved import load
-from hadoctor.inputs.snapshot import NodeSnapshot
+from hadoctor.facts.kinds import Failure, Unreachable
 from hadoctor.target import DEFAULTS
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "clusters"

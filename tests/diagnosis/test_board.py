@@ -4,9 +4,8 @@ import io
 
 import pytest
 
-from hadoctor.report.cluster_board import document
-from hadoctor.report.grid import grid
-from hadoctor.report.terminal import write
+from hadoctor.report.cluster_board import document, grid
+from hadoctor.report.terminal import write_terminal
 from hadoctor.report.text import width
 
 from .recorded import diagnosed, recorded
@@ -14,7 +13,7 @@ from .recorded import diagnosed, recorded
 
 def text(lines):
     stream = io.StringIO()
-    write(lines, stream, color=False)
+    write_terminal(lines, stream, color=False)
     return stream.getvalue()
 
 

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from hadoctor import thing
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.collect.snapshots import Snapshots, member, this_node
 from hadoctor.diagnosis.changes import with_changes
-from hadoctor.diagnosis.snapshots import Snapshots, member, this_node
-from hadoctor.engine.outcome import Cause
+from hadoctor.engine import Cause
 from hadoctor.facts.node.changes import Change, Changes, Onset, Sort, Topic, Trouble, topic
-from hadoctor.facts.node.offset import ClockOffset
+from hadoctor.facts.node.host import ClockOffset
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.target import DEFAULTS
-from tests.test_cause import found
+from tests.diagnosis.test_cause import found
 
 T = 1_000_000
 MISSING = Cause(found("RUN029", thing.node("n2")))

@@ -11,7 +11,7 @@ from hadoctor.diagnosis.graph import UNSEEN
 from hadoctor.engine.registry import files, rule_of
 from hadoctor.finding import Severity
 from hadoctor.thing import daemon, links, node, port, resources
-from tests.test_cause import found, tree
+from tests.diagnosis.test_cause import found, tree
 
 
 def test_the_diagnosis_names_no_rule():

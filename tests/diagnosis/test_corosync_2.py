@@ -6,17 +6,16 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.inputs.snapshot import installed, subjects
+from hadoctor.collect.probe.corosync import addresses
+from hadoctor.collect.probe.node import ask
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import run
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import RingAddresses
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.inputs.installed import installed
-from hadoctor.inputs.snapshot import subjects
-from hadoctor.probe.corosync import addresses
-from hadoctor.probe.node import ask
-from tests.probe.frozen import Frozen
-from tests.probe.worlds import world
+from tests.collect.probe.frozen import Frozen
+from tests.collect.probe.worlds import world
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "corosync-2.4"
 HOST = ("SYS004", "TIM", "NET004", "NET011")

@@ -6,12 +6,11 @@ from typing import NamedTuple
 
 import pytest
 
-from hadoctor.diagnosis.compare.good_day import MismatchError, compare
-from hadoctor.diagnosis.compare.items import of_facts
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, load
+from hadoctor.diagnosis.compare import of_facts
+from hadoctor.diagnosis.good_day import MismatchError, compare
 from hadoctor.facts.compared import DECLARED
 from hadoctor.facts.node.all import KINDS
-from hadoctor.inputs.saved import load
-from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.report.fold import fold
 
 from .recorded import causes, diagnosed, recorded

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from hadoctor.inputs.saved import load
+from hadoctor.collect.inputs.snapshot import load
 from tests.diagnosis.recorded import alone, causes, diagnosed, recorded
 
 NODES = ("n1", "n2", "n3")

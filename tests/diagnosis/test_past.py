@@ -7,16 +7,16 @@ import pytest
 
 from hadoctor.cli import main
 from hadoctor.cli.observe import Looker
-from hadoctor.diagnosis.past import foremost, recent
-from hadoctor.diagnosis.snapshots import Snapshots, member, this_node
+from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.snapshots import Snapshots, member, this_node
+from hadoctor.diagnosis.changes import foremost, recent
+from hadoctor.facts.logs.events import Event
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log
-from hadoctor.inputs.saved import load
-from hadoctor.logs.events import Event
 from hadoctor.target import DEFAULTS
 from tests.diagnosis.recorded import recorded
-from tests.page.pages import FIXTURES, html
 from tests.report.accounts import DAY, NIGHT, account, fencing
+from tests.report.html.pages import FIXTURES, html
 
 FENCED = Event("fenced", NIGHT - 2400, "", "journalctl", {"target": "n2"})
 FAILED = Event("failed", NIGHT - 60, "", "journalctl", {"resource": "db", "where": "n1"})
@@ -117,7 +117,7 @@ def test_a_pasted_symptom_is_not_an_incident(line, tmp_path, capsys):
 
 @pytest.mark.parametrize("name", ["fenced-crmsh4", "differs-crmsh4"])
 def test_pictures_come_before_info_findings(name, monkeypatch):
-    monkeypatch.setattr("hadoctor.cli.page.verdicts", lambda files: ())
+    monkeypatch.setattr("hadoctor.cli.output.verdicts", lambda files: ())
     page = html("diagnose", FIXTURES / "bundles" / f"{name}.tar.xz")
     pictures = page.index('class="lanes"'), page.index('id="pictures"')
     assert max(pictures) < page.index("For information")

@@ -2,12 +2,12 @@
 
 from hadoctor.condition import Condition
 from hadoctor.diagnosis.run import explained
-from hadoctor.facts.node.measured import OnPath
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.packet_paths import OnPath
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Severity
 from hadoctor.report.cluster_board import document
 from hadoctor.thing import links, node
-from tests.test_cause import found, tree
+from tests.diagnosis.test_cause import found, tree
 
 from .recorded import causes, diagnosed, recorded
 from .test_board import text

@@ -1,10 +1,10 @@
 """A diagnosis says where it could not look for changes."""
 
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.collect.snapshots import this_node
 from hadoctor.diagnosis.changes import with_changes
-from hadoctor.diagnosis.snapshots import this_node
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.changes import Changes
-from hadoctor.inputs.snapshot import NodeSnapshot
 from hadoctor.target import DEFAULTS
 from tests.diagnosis.test_changes import FAILED, MISSING, T
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.engine.run import Report
+from hadoctor.engine import Report
 from tests.daemon.addresses import local_addresses
 from tests.examples import blocks
 

@@ -9,9 +9,9 @@ import xml.etree.ElementTree as ElementTree
 from functools import cache
 from pathlib import Path
 
-from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.option import Option, Place, Type
 from hadoctor.model.pacemaker.options import option

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from hadoctor.model.cib.canonical import canonical
+from hadoctor.model.cib.text import canonical
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import load
 from hadoctor.source import Source

@@ -12,9 +12,9 @@ from typing import NamedTuple
 import pytest
 
 from hadoctor.edit import apply
+from hadoctor.engine import Report
 from hadoctor.engine.fix import Fixed, fix, usable
 from hadoctor.engine.registry import all_rules
-from hadoctor.engine.run import Report
 from hadoctor.finding import Applicability, Reported
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync

@@ -13,9 +13,9 @@ from typing import NamedTuple
 
 import pytest
 
+from hadoctor.engine import Report
 from hadoctor.engine.fix import Fixed, fix
 from hadoctor.engine.registry import all_rules
-from hadoctor.engine.run import Report
 from hadoctor.finding import Applicability
 from hadoctor.target import DEFAULTS, Targets
 from tests.differential.scheduler import Text

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.verdict import available
+from tests.scheduler.verdict import available
 
 from .elsewhere import CANNOT_RUN, TESTED
 from .examples import filled

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.cluster_host import cluster_host, nameless
+from hadoctor.facts.node.firewall import cluster_host, nameless
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Answer, Names
-from hadoctor.facts.node.routes import Route, Routes
+from hadoctor.facts.node.network import Answer, Names, Route, Routes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.traffic import Host, packets
+from hadoctor.model.firewall.packets import Host, packets
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 

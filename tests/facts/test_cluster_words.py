@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.absent import absent
-from hadoctor.facts.node.drift import differences
 from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
-from hadoctor.facts.node.routes import Route, Routes
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.sockets import Sockets, UdpSocket
+from hadoctor.facts.node.membership import absent
+from hadoctor.facts.node.network import Route, Routes, Sockets, UdpSocket
+from hadoctor.facts.node.running import RunningMap, differences
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 from hadoctor.syntax.corosync import parse

@@ -3,8 +3,7 @@ third of the packets on its first link."""
 
 from __future__ import annotations
 
-from hadoctor.facts.node.flapping import flapping
-from hadoctor.facts.node.links import KnetLinks, LinkState
+from hadoctor.facts.node.links import KnetLinks, LinkState, flapping
 from hadoctor.facts.node.log import LinkDowns, Log
 from hadoctor.facts.node.running import RunningMap
 

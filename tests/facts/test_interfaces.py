@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces, Local, read
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.network import BITS, network
+from hadoctor.model.addresses import BITS, network
 from hadoctor.source import Source
 
 OUTPUT = """[{"ifindex":1,"ifname":"lo","flags":["LOOPBACK","UP","LOWER_UP"],"addr_info":[

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.pairs import pairs
-from hadoctor.inputs.files import subjects
+from hadoctor.collect.inputs.files import subjects
+from hadoctor.facts.groups import pairs
 from hadoctor.target import DEFAULTS
 from tests.rules.fleets import conf
 

@@ -9,12 +9,13 @@ from typing import Any
 
 from hadoctor.rules.many_nodes._sides import sides, table
 
+from hadoctor.engine import Report
 from hadoctor.engine.registry import chosen, given
-from hadoctor.engine.run import Report, run
+from hadoctor.engine.run import run
 from hadoctor.facts import NEEDS_NODE, Unknown
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.clock import Clock
 from hadoctor.facts.node.files import Authkey
+from hadoctor.facts.node.host import Clock
 from hadoctor.facts.peers import gather
 from hadoctor.facts.subject import NODE, Subject
 from hadoctor.finding import Finding, Severity

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from hadoctor.inputs.saved import dump, load
+from hadoctor.collect.inputs.snapshot import dump, load
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
 FOLDERS = {"9e0c8af": RELEASED / "facts", "5dcbf26": RELEASED / "5dcbf26" / "facts"}

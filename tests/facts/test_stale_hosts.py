@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.node.absent import absent
-from hadoctor.facts.node.routes import Route, Routes
+from hadoctor.facts.node.membership import absent
+from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.running import RunningMap
 
 

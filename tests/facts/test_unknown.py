@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.probe.machine import Machine
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.unknown import dump_unknown, load_unknown
-from hadoctor.probe.machine import Machine
+from hadoctor.facts.wire import dump_unknown, load_unknown
 
 ROOT = Path(__file__).parents[2]
 

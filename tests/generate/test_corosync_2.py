@@ -5,20 +5,19 @@ import sys
 
 import pytest
 
-from hadoctor.generate.ask import ask_all
+from hadoctor.collect.inputs.files import subjects
+from hadoctor.generate.ask import ask_all, known
 from hadoctor.generate.files import generate
-from hadoctor.generate.known import known
 from hadoctor.generate.read import read
 from hadoctor.generate.start_from import start_from
 from hadoctor.generate.values import DescriptionError
 from hadoctor.generate.write_toml import toml
-from hadoctor.inputs.files import subjects
 from hadoctor.target import DEFAULTS
+from tests.collect.probe.worlds import world
 from tests.daemon import available
 from tests.daemon.oracle import Oracle
 from tests.distributions import Constructed, differences
 from tests.extent import rounds
-from tests.probe.worlds import world
 
 from .descriptions import sound
 from .test_workloads import files

@@ -6,16 +6,15 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.inputs.corosync import subject
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.write_toml import toml
-from hadoctor.inputs.corosync import subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.judge import Standing, judge, strangers
+from hadoctor.model.firewall.obstacles import Standing, judge, strangers
+from hadoctor.model.firewall.packets import Host, helpers, packets
 from hadoctor.model.firewall.ruleset import combined
-from hadoctor.model.firewall.services import helpers
-from hadoctor.model.firewall.traffic import Host, packets
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 from tests.extent import every_nth

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from hadoctor.generate.known import known
+from hadoctor.generate.ask import known
 from hadoctor.target import DEFAULT
-from tests.probe.worlds import ADDRESSES, world
+from tests.collect.probe.worlds import ADDRESSES, world
 
 ALL = """\
 [{"ifname": "lo", "flags": ["UP"], "addr_info": [{"local": "127.0.0.1", "prefixlen": 8}]},

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.generate.placed import place
+from hadoctor.generate.files import place
 
 from .host import UNITS
 from .test_install import SYSTEMS

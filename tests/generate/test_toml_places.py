@@ -9,7 +9,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.generate.toml_places import Path, Places
+from hadoctor.generate.values import Path, Places
 from hadoctor.generate.write_toml import toml
 from hadoctor.util.compat import tomllib
 

@@ -11,9 +11,9 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from hadoctor.generate.crm_script import crm_script
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
+from hadoctor.generate.scripts import crm_script
 from hadoctor.generate.write_toml import toml
 from tests.extent import EVERYTHING
 from tests.shell import available

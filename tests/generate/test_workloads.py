@@ -6,9 +6,9 @@ from itertools import product
 
 import pytest
 
-from hadoctor.generate.crm_script import crm_script
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
+from hadoctor.generate.scripts import crm_script
 from hadoctor.generate.values import DescriptionError
 from hadoctor.generate.write_toml import toml
 from hadoctor.util.compat import tomllib

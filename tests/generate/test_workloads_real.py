@@ -7,8 +7,7 @@ from itertools import product
 import pytest
 
 from hadoctor.generate.configuration import primitives
-from hadoctor.generate.crm_script import crm_script
-from hadoctor.generate.pcs_commands import pcs_commands
+from hadoctor.generate.scripts import crm_script, pcs_commands
 from hadoctor.model.pacemaker.agents import agent
 from tests.extent import every_nth, further
 from tests.pcs.oracle import CIB, Pcs

@@ -8,13 +8,13 @@ import sys
 from pathlib import Path
 
 from hadoctor.cli.observe import Looker
-from hadoctor.cli.parsed import Options
+from hadoctor.cli.options import Options
+from hadoctor.collect.probe.machine import Machine
+from hadoctor.collect.probe.node import ask
+from hadoctor.collect.remote import route
+from hadoctor.collect.remote.route import READY, Route
+from hadoctor.collect.snapshots import this_node
 from hadoctor.diagnosis.run import diagnose
-from hadoctor.diagnosis.snapshots import this_node
-from hadoctor.probe.machine import Machine
-from hadoctor.probe.node import ask
-from hadoctor.remote import route
-from hadoctor.remote.route import READY, Route
 from hadoctor.repair.jobs import plan_there, reached
 from hadoctor.repair.plan import plan_node
 from hadoctor.repair.sessions import NodeSession

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, NamedTuple
 
-from hadoctor.facts.node.flapping import LEAST
+from hadoctor.facts.node.links import LEAST
 
 from . import faults, repairs, repairs_cluster, repairs_network
 from .cluster import Cluster

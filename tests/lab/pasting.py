@@ -12,8 +12,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from hadoctor.cli.observe import Looker
-from hadoctor.cli.parsed import Options
-from hadoctor.diagnosis.located import role
+from hadoctor.cli.options import Options
+from hadoctor.diagnosis.graph import role
 from hadoctor.finding import Reported
 
 from .codes import EVERYTHING, group

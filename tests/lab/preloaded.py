@@ -89,7 +89,7 @@ def _load() -> None:
             import_module(module.name)
 
     from hadoctor.engine.registry import all_rules
-    from hadoctor.logs import catalogue
+    from hadoctor.facts.logs import catalogue
     from hadoctor.syntax.grammar import parser
 
     all_rules()

@@ -8,8 +8,8 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from hadoctor.probe.node import configurations
-from hadoctor.remote.survey import Visit, survey
+from hadoctor.collect.probe.node import configurations
+from hadoctor.collect.remote.survey import Visit, survey
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.gate import Gate
 from hadoctor.repair.health import Accepted

@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from functools import partial
 
-from hadoctor.diagnosis.compare.contrast import anonymous, between_nodes, side
-from hadoctor.diagnosis.snapshots import member
-from hadoctor.inputs import saved
+from hadoctor.collect.inputs import snapshot
+from hadoctor.collect.snapshots import member
+from hadoctor.diagnosis.compare import anonymous, between_nodes, side
 from hadoctor.target import DEFAULTS
 from tests.lab.codes import only_with_all
 from tests.lab.fixtures import lab
@@ -40,7 +40,7 @@ def save(node):
 
 def between(node):
     """All that differs between the saved facts of n1 and n2."""
-    nodes = [saved.load(node.read(f"{GOOD}/{name}.json").encode()) for name in ("n1", "n2")]
+    nodes = [snapshot.load(node.read(f"{GOOD}/{name}.json").encode()) for name in ("n1", "n2")]
     facts = [member(one.name, one, DEFAULTS).facts for one in nodes]
     return between_nodes(*map(side, facts), anonymous(facts))
 

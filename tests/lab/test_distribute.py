@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.util.wire import decode
+from hadoctor.facts.wire import decode
 
 from .codes import EVERYTHING, only_with_all
 from .fixtures import lab  # noqa: F401

@@ -8,7 +8,7 @@ from functools import partial
 
 import pytest
 
-from hadoctor.facts.node.flapping import LEAST
+from hadoctor.facts.node.links import LEAST
 
 from . import pasting
 from .cluster import Cluster

@@ -16,11 +16,11 @@ from typing import Any
 
 import pytest
 
+from hadoctor.collect.inputs.files import subjects
 from hadoctor.generate.files import generate
 from hadoctor.generate.read import read
 from hadoctor.generate.start_from import Start, start_from
 from hadoctor.generate.write_toml import toml
-from hadoctor.inputs.files import subjects
 from hadoctor.target import DEFAULTS
 
 from . import persistent

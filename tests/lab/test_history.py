@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import pytest
 
-from tests.history.test_corpus import seconds
+from tests.diagnosis.history.test_corpus import seconds
 
 from .codes import only_with_all
 from .fixtures import lab

@@ -19,7 +19,7 @@ from .polling import until
 __all__ = ["lab"]
 BEGIN = f"""
 import sys
-from hadoctor.remote.route import Route
+from hadoctor.collect.remote.route import Route
 from hadoctor.repair.sessions import NodeSession
 from hadoctor.repair.step import Access, Repair, SetAccess
 step = SetAccess({KEY!r}, Access(0o644), Access(0o400))
@@ -30,7 +30,7 @@ with NodeSession(Route("n2")) as node:
 """
 ROLL_OUT = f"""
 import os, sys
-from hadoctor.remote.survey import survey
+from hadoctor.collect.remote.survey import survey
 from hadoctor.repair.rollout.actions import Edited, Install, Reload, Rollout
 from hadoctor.repair.step import Disruption
 from hadoctor.repair.health import Accepted

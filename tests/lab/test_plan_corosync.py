@@ -7,13 +7,13 @@ import re
 
 import pytest
 
-from hadoctor.inputs.corosync import subject
+from hadoctor.collect.inputs.corosync import subject
 from hadoctor.model.option import Kind
 from hadoctor.model.reload import Needs
 from hadoctor.model.schema import schema
-from hadoctor.plan.corosync import predict
-from hadoctor.plan.corosync.rollout import Action
-from hadoctor.plan.forecast import Current
+from hadoctor.repair.distribute import rejection
+from hadoctor.scheduler.plan import Current
+from hadoctor.scheduler.plan.corosync import Action, predict
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT
 
@@ -33,7 +33,7 @@ def case(*values, name, always=False):
 
 def predicted(old, new):
     before, after = (subject(Source(CONF, text.encode()), DEFAULT) for text in (old, new))
-    return predict(after, Current(CONF, (before,)))
+    return predict(after, Current(CONF, (before,)), rejection)
 
 
 def setting(text, path, value):

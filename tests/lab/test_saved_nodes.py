@@ -10,15 +10,16 @@ from typing import Any, NamedTuple
 import pytest
 
 from hadoctor.cli.exit import Exit
+from hadoctor.collect.inputs.files import subjects
+from hadoctor.collect.inputs.snapshot import load
+from hadoctor.collect.probe.routes import read_networks
+from hadoctor.engine import Report
 from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import Report, run
+from hadoctor.engine.run import run
 from hadoctor.facts.interfaces import Interfaces, read
-from hadoctor.facts.node.routes import NetworkRoutes
-from hadoctor.inputs.files import subjects
-from hadoctor.inputs.saved import load
+from hadoctor.facts.node.network import NetworkRoutes
+from hadoctor.model.pacemaker.agent_info import addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.vip import addresses
-from hadoctor.probe.routes import read_networks
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse
 from hadoctor.target import DEFAULTS

@@ -9,10 +9,9 @@ from typing import Any
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.crypto import effective
+from hadoctor.model.corosync import Corosync, effective
 from hadoctor.target import TARGETS, Targets
 from tests.daemon.fixtures import CORPUS, pool
 from tests.daemon.pool import Pool

@@ -4,7 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.fstab import BootMount, of_unit, read, same_device, same_directory, without
+from hadoctor.model.host_files import (
+    BootMount,
+    fstab_without,
+    of_unit,
+    read,
+    same_device,
+    same_directory,
+)
 
 TEXT = """\
 # the host
@@ -40,8 +47,8 @@ def test_what_is_mounted_at_boot() -> None:
 def test_noauto(line: int, after: str) -> None:
     lines = TEXT.split("\n")
     lines[line - 1] = after
-    assert without(TEXT, line) == "\n".join(lines)
-    assert line not in [m.line for m in read(without(TEXT, line))]
+    assert fstab_without(TEXT, line) == "\n".join(lines)
+    assert line not in [m.line for m in read(fstab_without(TEXT, line))]
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.network import common
+from hadoctor.model.addresses import common
 
 
 @given(st.lists(st.ip_addresses(v=4), min_size=1, max_size=5))

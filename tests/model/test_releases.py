@@ -3,8 +3,7 @@
 import pytest
 
 import hadoctor
-from hadoctor.facts.node.cluster import Failure
-from hadoctor.facts.node.codes import said
+from hadoctor.facts.node.cluster import Failure, said
 from hadoctor.model.cib.text import render
 from hadoctor.model.crm.load import load
 from hadoctor.model.pacemaker import values

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.service_binds import binds
+from hadoctor.model.host_files import binds
 
 NEEDS = (
     ("haproxy", "bind 10.0.0.100:8080"),

@@ -8,11 +8,10 @@ from typing import Any
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model import address
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.timers import TOKEN_COEFFICIENT, pings, timers
+from hadoctor.model.corosync import TOKEN_COEFFICIENT, Corosync, pings, timers
 from hadoctor.target import TARGETS, Targets
 from tests.daemon.fixtures import CORPUS
 

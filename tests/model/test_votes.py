@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.votes import Votes, tie_breaker_ids, votes
 from hadoctor.target import TARGETS, Targets

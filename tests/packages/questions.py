@@ -4,8 +4,8 @@ import shutil
 from typing import NamedTuple
 
 from hadoctor import __version__
+from tests.scheduler.verdict import available
 from tests.stacks.stack import CHECKOUT
-from tests.verdict import available
 
 INPUTS = {
     "tutorial": "tutorial",

@@ -10,7 +10,7 @@ import pexpect
 import pytest
 
 from hadoctor.cli import COMMANDS
-from hadoctor.cli.guide import GUIDES
+from hadoctor.cli.help import GUIDES
 from tests.extent import only_with_all
 from tests.required import require
 from tests.stacks.stack import CHECKOUT

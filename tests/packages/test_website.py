@@ -5,7 +5,7 @@ import re
 import pytest
 
 from hadoctor.engine.registry import files
-from hadoctor.report.links import page_url
+from hadoctor.report.text import page_url
 from tests.browser import emulate, errors, scrolls_sideways
 
 pytestmark = pytest.mark.real

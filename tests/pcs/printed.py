@@ -7,8 +7,8 @@ from collections import Counter
 from xml.etree import ElementTree
 
 from hadoctor import check_text
-from hadoctor.inputs.pcs_config import from_output
-from hadoctor.model.cib.canonical import canonical
+from hadoctor.collect.inputs.pacemaker import from_output
+from hadoctor.model.cib.text import canonical
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 from tests.pcs.oracle import NAMED

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from hadoctor import check_text
-from hadoctor.inputs.language import recognise
-from hadoctor.util.secret import masked
+from hadoctor.collect.inputs.language import recognise
+from hadoctor.util.secrets import masked
 from tests.extent import every_nth, rounds
 from tests.pcs.printed import findings, model, read, statements
 

@@ -5,8 +5,8 @@ import textwrap
 import pytest
 
 import hadoctor
+from hadoctor.collect.inputs import embedded
 from hadoctor.finding import Severity
-from hadoctor.inputs import embedded
 from hadoctor.model.pcs.load import load
 from hadoctor.source import Source
 

@@ -5,12 +5,12 @@ from functools import cache
 from pathlib import Path
 from xml.etree import ElementTree
 
-from hadoctor.convert import configurations, convert
+from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.engine.examples import NAMES, examples
 from hadoctor.engine.registry import chosen, rule_of
 from hadoctor.engine.run import run
-from hadoctor.examples.blocks import NAMES, examples
 from hadoctor.facts.subject import COROSYNC
-from hadoctor.inputs.files import from_bytes
+from hadoctor.generate.convert import configurations, convert
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS

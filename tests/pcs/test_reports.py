@@ -6,7 +6,7 @@ import pytest
 
 import hadoctor
 from hadoctor.report import FORMATS
-from hadoctor.util.secret import masked
+from hadoctor.util.secrets import masked
 from tests.cli.conftest import cli
 
 __all__ = ["cli"]

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.inputs import embedded
+from hadoctor.collect.inputs import embedded
 from hadoctor.source import Source
 from hadoctor.syntax.pcs import commands
 

@@ -6,7 +6,7 @@ from itertools import takewhile
 import pytest
 
 import hadoctor
-from hadoctor.inputs import embedded
+from hadoctor.collect.inputs import embedded
 from hadoctor.model.pcs.catalogue import handler
 from hadoctor.source import Source
 from hadoctor.syntax.pcs import commands

@@ -8,7 +8,7 @@ from hadoctor.facts import Facts
 from hadoctor.repair.plan import plan_node
 from hadoctor.repair.planners.site import Site
 from hadoctor.repair.rollout.actions import forbidden
-from hadoctor.report.programs import PROGRAM
+from hadoctor.report.text import PROGRAM
 from tests.commands.renamed import check_names, commands_in
 from tests.extent import EVERYTHING
 

@@ -5,27 +5,27 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from hadoctor.inputs.snapshot import (
+from hadoctor.collect.inputs.snapshot import (
     ADDRESSES,
     CIB,
     CONF,
-    DEFAULTS,
     HOSTS,
     SBD,
+    SNAPSHOT_DEFAULTS,
     NodeSnapshot,
     Text,
 )
-from hadoctor.probe.world import World
+from hadoctor.collect.probe.world import World
 from hadoctor.repair.plan import Plan, plan_node
 from hadoctor.repair.step import Argv, Repair, Run
-from hadoctor.report.plan import machine
+from hadoctor.report.repairs import machine
 from hadoctor.target import Targets
 from tests.diagnosis.recorded import alone
 from tests.repair.hostile import check_plan
 
 ORIGINS = {
     CONF: "/etc/corosync/corosync.conf",
-    DEFAULTS: "/etc/default/corosync",
+    SNAPSHOT_DEFAULTS: "/etc/default/corosync",
     CIB: "cibadmin --query",
     HOSTS: "/etc/hosts",
     ADDRESSES: "ip -j addr",
@@ -46,7 +46,7 @@ def planned(
     """Uses all rules that need one of the facts; one fact of each kind."""
     texts = {
         CONF: conf.encode(),
-        DEFAULTS: defaults,
+        SNAPSHOT_DEFAULTS: defaults,
         CIB: cib,
         HOSTS: hosts,
         ADDRESSES: addresses.encode(),

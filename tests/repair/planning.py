@@ -8,13 +8,13 @@ from collections.abc import Callable, Mapping
 from functools import cache
 from pathlib import Path
 
+from hadoctor.collect.inputs.snapshot import installed
+from hadoctor.collect.probe import node
 from hadoctor.diagnosis.run import Diagnosis
-from hadoctor.inputs.installed import installed
-from hadoctor.probe import node
 from hadoctor.repair.plan import Plan, plan_node
 from hadoctor.scheduler.simulate import Scheduler
+from tests.collect.probe.frozen import Frozen
 from tests.diagnosis.recorded import alone
-from tests.probe.frozen import Frozen
 from tests.repair.hostile import check_plan
 
 FOLDER = Path(__file__).parents[2] / "fixtures" / "nodes"

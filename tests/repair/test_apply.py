@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.remote.program import script
+from hadoctor.collect.remote.program import script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.executor import UNATTENDED, recover, undo

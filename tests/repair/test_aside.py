@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hadoctor.facts.node.cluster import ClusterState, NodeState
-from tests.probe.worlds import world
+from tests.collect.probe.worlds import world
 
 from .planned import planned
 

@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.node.boot_firewall import BootFirewall
-from hadoctor.facts.node.boot_mounts import BootMounts
-from hadoctor.facts.node.firewall import Firewall
-from hadoctor.facts.node.firewall_units import FirewallUnit, FirewallUnits
+from hadoctor.collect.probe.world import World
+from hadoctor.facts.node.firewall import BootFirewall, Firewall, FirewallUnit, FirewallUnits
+from hadoctor.facts.node.host import BootMounts
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.restarts import Restarting, Restarts
-from hadoctor.facts.node.routes import Routes
-from hadoctor.model.fstab import FSTAB, of_unit, read
-from hadoctor.probe.world import World
+from hadoctor.facts.node.network import Names, Routes
+from hadoctor.facts.node.services import Restarting, Restarts
+from hadoctor.model.host_files import FSTAB, of_unit, read
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.planners.systemd import RELOAD, disable, framed
 from hadoctor.repair.step import Disruption, MakeFolder, WriteFile
-from tests.probe.test_clock import SYSTEMD
-from tests.probe.worlds import ADDRESSES, CONF, world
+from tests.collect.probe.test_clock import SYSTEMD
+from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import only, planned
 

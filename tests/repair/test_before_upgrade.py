@@ -5,19 +5,19 @@ from functools import partial
 
 import pytest
 
-from hadoctor.cli.target import parse
+from hadoctor.cli.options import parse
+from hadoctor.collect.inputs.snapshot import installed
+from hadoctor.collect.probe import node
+from hadoctor.collect.remote.survey import Visit
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.settings import Settings
 from hadoctor.engine.upgrade import with_upgrade
-from hadoctor.inputs.installed import installed
-from hadoctor.probe import node
-from hadoctor.remote.survey import Visit
 from hadoctor.repair.health import unresolved
 from hadoctor.repair.plan import plan_node
 from hadoctor.repair.step import Disruption
+from tests.collect.probe.frozen import Frozen
 from tests.diagnosis.recorded import alone
 from tests.distributions import Constructed, differences
-from tests.probe.frozen import Frozen
 from tests.repair.planning import CONF, FOLDER, IDLE, settled
 
 SLES_16 = parse(["sles16"])

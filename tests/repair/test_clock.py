@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.clock import Clock, ClockStep, Synchronization, TimeDaemon
+from hadoctor.collect.probe.clock import UNITS
+from hadoctor.facts.node.host import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.stack import Process, Stack
-from hadoctor.probe.clock import UNITS
+from hadoctor.facts.node.services import Process, Stack
 from hadoctor.repair.planners.systemd import disable, enable, start, stop
 from hadoctor.repair.step import Disruption, Run, WriteFile
-from tests.probe.frozen import Frozen
-from tests.probe.test_clock import SYSTEMD
-from tests.probe.worlds import world
+from tests.collect.probe.frozen import Frozen
+from tests.collect.probe.test_clock import SYSTEMD
+from tests.collect.probe.worlds import world
 
 from .planned import commands, only, planned
 

@@ -8,12 +8,12 @@ import pytest
 
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import Process, Stack
+from hadoctor.facts.node.services import Process, Stack
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import Procedure
 from hadoctor.repair.step import Disruption, Repair, Run
-from tests.probe.worlds import ADDRESSES, world
-from tests.probe.worlds import CONF as CONF_TEXT
+from tests.collect.probe.worlds import ADDRESSES, world
+from tests.collect.probe.worlds import CONF as CONF_TEXT
 
 from .planned import planned as of_facts
 from .planning import CONF, planned

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.cli.consent import Consent
+from hadoctor.cli.repair_job import Consent
 from hadoctor.repair.jobs import Job
 from hadoctor.repair.step import Disruption, Repair, Symptom
 

@@ -7,9 +7,9 @@ import pytest
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.identity import Identity
 from hadoctor.repair.plan import Plan
+from tests.collect.probe.worlds import ADDRESSES, CONF, world
+from tests.scheduler.verdict import available
 
-from ..probe.worlds import ADDRESSES, CONF, world
-from ..verdict import available
 from .planned import planned
 from .planning import settled
 

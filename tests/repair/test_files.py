@@ -6,7 +6,7 @@ import pytest
 
 from hadoctor.facts.node.files import ClusterFiles, FileState
 from hadoctor.repair.step import Access, MakeFolder, SetAccess, WriteFile
-from tests.probe.worlds import CONF, world
+from tests.collect.probe.worlds import CONF, world
 
 from .planned import only, planned
 

@@ -7,20 +7,18 @@ from typing import Any
 
 import pytest
 
-from hadoctor.facts.node.firewall import Firewall
-from hadoctor.facts.node.firewall_units import FirewallUnit, FirewallUnits
+from hadoctor.collect.probe.world import World
+from hadoctor.facts.node.firewall import Firewall, FirewallUnit, FirewallUnits
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.routes import Routes
+from hadoctor.facts.node.network import Names, Routes
 from hadoctor.facts.node.services import Service, Services
 from hadoctor.model.firewall.managers import Zone
-from hadoctor.probe.world import World
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.planners.firewall import more_ports
 from hadoctor.repair.step import NftRule, Run, WriteFile
 from hadoctor.thing import port
+from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.model.firewall.recorded import text
-from tests.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import commands, only, planned
 

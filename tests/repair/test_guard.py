@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.engine.outcome import Change, Upgrade
-from hadoctor.engine.run import Report
+from hadoctor.engine import Change, Report, Upgrade
 from hadoctor.facts import Facts
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair import plan as module
@@ -15,7 +14,7 @@ from hadoctor.repair.rollout.actions import CONF
 from hadoctor.repair.step import Access, Run, SetAccess, Step, WriteFile
 from hadoctor.source import Source
 from hadoctor.target import Targets
-from tests.probe.worlds import world
+from tests.collect.probe.worlds import world
 
 MAKERS = tuple(makers())
 OWN = "/etc/default/corosync"

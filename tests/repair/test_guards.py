@@ -6,12 +6,12 @@ import pytest
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
-from hadoctor.facts.node.quorum import QuorumState, Voter
+from hadoctor.facts.node.running import QuorumState, Voter
 from hadoctor.repair import gate
 from hadoctor.repair.prediction import Membership
 from hadoctor.repair.rollout.actions import Need, Require, Start, WhileStopped
 from hadoctor.repair.status import ClusterStatus, NodeAccess, NodeStatus, PacemakerStatus
-from tests.probe.frozen import Frozen
+from tests.collect.probe.frozen import Frozen
 
 UNITS = ("corosync", "pacemaker")
 N1 = WhileStopped(("n1",), UNITS)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
-from hadoctor.inputs.snapshot import Text, pacemaker_of
 from hadoctor.repair.health import Accepted, Health, Loss, LossKind, NodeHealth, Resources, losses
 from hadoctor.repair.step import Disruption
 from hadoctor.target import DEFAULTS

@@ -5,12 +5,11 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.files import ClusterFiles, FileState
+from hadoctor.facts.node.host import Room, Storage, Upgrades
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import LogStorage
-from hadoctor.facts.node.storage import Room, Storage
-from hadoctor.facts.node.upgrades import Upgrades
 from hadoctor.repair.step import Access, Disruption, MakeFolder, SetAccess, WriteFile
-from tests.probe.worlds import CONF, world
+from tests.collect.probe.worlds import CONF, world
 
 from .planned import commands, only, planned
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Answer, Names
+from hadoctor.facts.node.network import Answer, Names
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import WriteFile
-from tests.probe.worlds import ADDRESSES, CONF, world
+from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import only, planned
 

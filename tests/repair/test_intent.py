@@ -8,23 +8,23 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text
+from hadoctor.collect.probe import changes
+from hadoctor.collect.probe.changes import cib, logged
+from hadoctor.collect.probe.machine import Machine
+from hadoctor.collect.probe.node import quietly_set
+from hadoctor.collect.snapshots import Snapshots, member
 from hadoctor.diagnosis.run import diagnose
-from hadoctor.diagnosis.snapshots import Snapshots, member
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.settings import Settings
 from hadoctor.facts import Missing, Unknown, serialize
+from hadoctor.facts.logs.events import events
+from hadoctor.facts.logs.records import Record
 from hadoctor.facts.node.changes import Changes, Origin
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.stack import Process, Stack
-from hadoctor.inputs.snapshot import CIB, NodeSnapshot, Text
-from hadoctor.lead import Kind
-from hadoctor.logs.events import events
-from hadoctor.logs.records import Record
-from hadoctor.probe.changes import cib, logged, origins, run
-from hadoctor.probe.machine import Machine
-from hadoctor.probe.trouble import quietly_set
+from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.finding import Kind
 from hadoctor.repair.plan import intent_of_finding, intent_of_stop
 from hadoctor.target import DEFAULTS
 from tests.diagnosis.recorded import alone
@@ -53,7 +53,7 @@ def stored(folder, *ages, live=None):
         else:
             os.utime(folder / name, (NOW - age, NOW - age))
     node = NodeSnapshot("n1", NOW, {CIB: Text("cibadmin --query", live)}, {})
-    return node._replace(facts={Changes: run.only_origins(Machine(), node)})
+    return node._replace(facts={Changes: changes.only_origins(Machine(), node)})
 
 
 def phrases(node, codes=CODES):
@@ -159,7 +159,7 @@ def from_log(lines, age):
 )
 def test_a_transient_standby_is_never_left_over(values, age, expected):
     lines = [f"pacemaker-attrd:  notice: Setting standby[b]: x -> {value}" for value in values]
-    changes = Changes(now=NOW, origins=tuple(origins.of_attributes(from_log(lines, age), NOW)))
+    changes = Changes(now=NOW, origins=tuple(cib.of_attributes(from_log(lines, age), NOW)))
     cluster = ClusterState("a", nodes=(NodeState("a", True), NodeState("b", True, standby=True)))
     node = NodeSnapshot("a", NOW, {}, {ClusterState: cluster, Changes: changes})
     assert phrases(node, ["RUN064"]) == [expected]
@@ -178,7 +178,7 @@ ORDERLY = "corosync was stopped in an orderly way 2 min ago"
 def stopped(lines, *units, age=120, boot=0.0, processes=()):
     facts = {Stack: Stack(processes), Services: Services(units)}
     node = NodeSnapshot("n1", NOW, {}, facts)
-    dated = tuple(origins.of_stops(node, from_log(lines, age), boot))
+    dated = tuple(cib.of_stops(node, from_log(lines, age), boot))
     return alone(node._replace(facts={**facts, Changes: Changes(now=NOW, origins=dated)}))
 
 

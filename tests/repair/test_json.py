@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from hadoctor.report.plan import machine
+from hadoctor.report.repairs import machine
 
 from .planning import planned
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.service_binds import ServiceBind, ServiceBinds
+from hadoctor.facts.node.applications import ServiceBind, ServiceBinds
+from hadoctor.facts.node.host import Sysctls
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Disruption, MakeFolder, WriteFile
-from tests.probe.worlds import world
+from tests.collect.probe.worlds import world
 
 from .planned import commands, only, planned
 

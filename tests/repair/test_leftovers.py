@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.probe import changes as run
+from hadoctor.collect.probe import node
 from hadoctor.facts.node.changes import Changes, Origin
-from hadoctor.probe import node
-from hadoctor.probe.changes import run
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.step import Disruption, Repair, Run
-from hadoctor.report.plan import document
+from hadoctor.report.repairs import plan_document
+from tests.scheduler.verdict import available
 
-from ..verdict import available
 from .planning import planned
 
 HERE = "<constraints/>"
@@ -78,7 +78,9 @@ def test_an_intended_setting_needs_permission_even_if_nothing_starts() -> None:
 
 
 def test_a_change_of_the_cib_is_shown_as_elements() -> None:
-    said = ["".join(text for _, text in line).strip() for line in document(constraint(ban("n3")))]
+    said = [
+        "".join(text for _, text in line).strip() for line in plan_document(constraint(ban("n3")))
+    ]
     assert any(line.startswith('-<rsc_location id="cli-ban-web-on-n3"') for line in said)
     assert not any(line.startswith("$ cibadmin --patch") for line in said)
 

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
 from hadoctor.facts.node.identity import Identity
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.quorum import QuorumState, Voter
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.inputs.snapshot import NodeSnapshot
+from hadoctor.facts.node.running import QuorumState, RunningMap, Voter
 from hadoctor.repair.plan import Plan
+from tests.collect.probe.worlds import ADDRESSES, CONF, world
 from tests.diagnosis.recorded import alone
-from tests.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import planned
 

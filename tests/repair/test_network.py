@@ -8,11 +8,9 @@ from typing import Any
 import pytest
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Answer, Names
-from hadoctor.facts.node.routes import Route, Routes
-from hadoctor.facts.node.sockets import Sockets, UdpSocket
+from hadoctor.facts.node.network import Answer, Names, Route, Routes, Sockets, UdpSocket
 from hadoctor.repair.procedure import Procedure
-from tests.probe.worlds import ADDRESSES, CONF, world
+from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import planned
 

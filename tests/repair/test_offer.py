@@ -9,7 +9,7 @@ from hadoctor.finding import Applicability, Fix
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.step import Repair
-from hadoctor.report.offer import COMMAND, offer, with_next_step
+from hadoctor.report.board import COMMAND, offer, with_next_step
 
 from .test_urgency import procedure, reported
 

@@ -2,12 +2,12 @@
 
 from hadoctor.repair.cib_patch import outlook
 from hadoctor.repair.step import Disruption
-from hadoctor.scheduler.cib_status import with_standby
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
+from hadoctor.scheduler.status import with_standby
 from tests.repair.drill.test_preview import STAY, cluster
-from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
-from tests.verdict.clusters import DATABASE, FENCED, GROUP, TWO, UNFENCED
+from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
+from tests.scheduler.verdict.clusters import DATABASE, FENCED, GROUP, TWO, UNFENCED
 
 
 def settled(text):

@@ -8,9 +8,9 @@ import subprocess
 
 import pytest
 
-from hadoctor.facts.node.quorum import QuorumState
+from hadoctor.facts.node.running import QuorumState
+from hadoctor.facts.node.services import Stack
 from hadoctor.facts.node.shell import Shell
-from hadoctor.facts.node.stack import Stack
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Needs
 from hadoctor.repair.planners import corosync_conf
@@ -20,8 +20,8 @@ from hadoctor.repair.planners.site import Site
 from hadoctor.repair.procedure import Context, Procedure
 from hadoctor.repair.rollout.actions import Need, Require
 from hadoctor.target import DEFAULT, DEFAULTS, TARGETS
+from tests.collect.probe.frozen import Frozen
 from tests.commands.renamed import check_names
-from tests.probe.frozen import Frozen
 
 from .planning import planned
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.facts.node.files import CONF as SHARED
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.facts.node.proxmox import CONF as SHARED
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import Process, Stack
-from tests.probe.worlds import CONF, world
+from hadoctor.facts.node.services import Process, Stack
+from tests.collect.probe.worlds import CONF, world
 
 from .planned import planned
 from .test_conf import CONF as PATH

@@ -9,7 +9,7 @@ from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.repair.status import unsettled
 from hadoctor.repair.step import Repair
-from tests.probe.frozen import Frozen
+from tests.collect.probe.frozen import Frozen
 
 NODES = {"nodelist.node.0.nodeid": "1", "nodelist.node.1.nodeid": "2"}
 OPENED = Repair("open it", (), (), cuts_off=True)

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.quorum import QuorumState, Voter
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.sbd_disks import SbdDisk, SbdDisks, SbdSlot
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.stack import Process, Stack
-from hadoctor.inputs.cib import subject as cib_subject
+from hadoctor.collect.inputs.pacemaker import subject as cib_subject
+from hadoctor.facts.node.fencing import SbdDisk, SbdDisks, SbdSlot
+from hadoctor.facts.node.running import QuorumState, RunningMap, Voter
+from hadoctor.facts.node.services import Process, Service, Services, Stack
+from hadoctor.model.pacemaker.fencing import read
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.sbd import read
 from hadoctor.model.reload import Needs
 from hadoctor.repair.planners.conf_change import Change
 from hadoctor.repair.planners.fencing import in_stored_cib, levelled
@@ -29,10 +27,10 @@ from hadoctor.repair.rollout.actions import (
     forbidden,
 )
 from hadoctor.repair.step import Disruption
-from hadoctor.report.rollout import steps
+from hadoctor.report.repairs import steps
 from hadoctor.source import Source
 from hadoctor.target import DEFAULT, DEFAULTS
-from tests.probe.worlds import ADDRESSES, CONF, world
+from tests.collect.probe.worlds import ADDRESSES, CONF, world
 
 from .planned import planned
 from .planning import planned as recorded

@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.facts.node.fencing import (
+    PowerKey,
+    SbdDisk,
+    SbdDisks,
+    SbdSlot,
+    Softdog,
+    Watchdog,
+    Watchdogs,
+)
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.power_key import PowerKey
-from hadoctor.facts.node.sbd_disks import SbdDisk, SbdDisks, SbdSlot
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.stack import Process, Stack
-from hadoctor.facts.node.watchdogs import Softdog, Watchdog, Watchdogs
+from hadoctor.facts.node.services import Process, Service, Services, Stack
 from hadoctor.repair.planners.systemd import RELOAD, enable, framed
 from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
-from tests.probe.worlds import CONF, world
+from tests.collect.probe.worlds import CONF, world
 
 from .planned import commands, only, planned
 

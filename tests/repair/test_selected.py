@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from hadoctor.cli.observe import Looker
-from hadoctor.cli.parsed import Options
+from hadoctor.cli.options import Options
 from hadoctor.cli.repair_planner import Planner, Scope
-from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import Stack
-from hadoctor.inputs.snapshot import CONF, NodeSnapshot, Text
+from hadoctor.collect.inputs.snapshot import CONF, NodeSnapshot, Text
+from hadoctor.facts.node.services import Services, Stack
 from tests.diagnosis.recorded import alone
 
 from .test_stack import ALONE, services

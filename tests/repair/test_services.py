@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from hadoctor.facts.node.netsetup import LinkSetup, NetworkSetup
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.units import UnitFiles
+from hadoctor.facts.node.network import LinkSetup, NetworkSetup
+from hadoctor.facts.node.services import Service, Services, UnitFiles
 from hadoctor.repair.planners.systemd import RELOAD, disable, enable, framed
 from hadoctor.repair.step import Disruption, MakeFolder, Run, WriteFile
-from tests.probe.test_clock import SYSTEMD
-from tests.probe.worlds import world
+from tests.collect.probe.test_clock import SYSTEMD
+from tests.collect.probe.worlds import world
 
 from .planned import only, planned
 

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.stack import Process, Stack
+from hadoctor.facts.node.services import Process, Service, Services, Stack
 from hadoctor.repair.planners import conf_change
 from hadoctor.repair.step import Disruption
 from hadoctor.target import DEFAULTS
-from tests.probe.worlds import CONF, world
+from tests.collect.probe.worlds import CONF, world
 
 from .planned import commands, only, planned
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.engine.outcome import Change, Upgrade
+from hadoctor.engine import Change, Upgrade
 from hadoctor.finding import Applicability, Edit, Finding, Fix, Reported, Severity
 from hadoctor.repair import plan as urgency
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import Procedure, Turn, symptoms_of
 from hadoctor.repair.step import Repair
-from hadoctor.report.plan import document
+from hadoctor.report.repairs import plan_document
 from hadoctor.source import Source
 from hadoctor.thing import Thing
 from tests.diagnosis.recorded import with_causes
@@ -33,7 +33,7 @@ def by_urgency(plan, findings, **options):
 
 
 def text(plan: Plan) -> str:
-    return "\n".join("".join(piece for _, piece in line) for line in document(plan))
+    return "\n".join("".join(piece for _, piece in line) for line in plan_document(plan))
 
 
 def test_procedures_have_the_order_of_the_causes() -> None:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.engine import Report
 from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import Report, run
+from hadoctor.engine.run import run
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import status as module
 from hadoctor.repair.health import unresolved

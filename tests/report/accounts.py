@@ -2,8 +2,9 @@
 
 from io import StringIO
 
-from hadoctor.history.incident import History, Incident, Line, Outage, Skew, Step, Trigger
-from hadoctor.report.history import Account, render
+from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage, Skew, Step, Trigger
+from hadoctor.report.history import render_history
+from hadoctor.report.history.words import Account
 
 NIGHT = 1798077600
 """Thursday, 2026-12-24 02:00 UTC."""
@@ -49,5 +50,5 @@ def account(*incidents, nodes=3, **more):
 
 
 def told(name, found, **options):
-    render(name, found, stream := StringIO(), **options)
+    render_history(name, found, stream := StringIO(), **options)
     return stream.getvalue()

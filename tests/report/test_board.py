@@ -10,32 +10,30 @@ from typing import Any
 import pytest
 
 from hadoctor.cli import main
-from hadoctor.cli.parsed import Options
-from hadoctor.cli.run_check import exit_code
+from hadoctor.cli.check import exit_code
+from hadoctor.cli.options import Options
+from hadoctor.collect.inputs.snapshot import CIB, CONF, NodeSnapshot, Text, dump, load, subjects
+from hadoctor.engine import Report, Skipped
 from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import Report, Skipped, run
+from hadoctor.engine.run import run
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import Process, Stack
-from hadoctor.inputs.saved import dump, load
-from hadoctor.inputs.snapshot import CIB, CONF, NodeSnapshot, Text, subjects
+from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.services import Process, Stack
 from hadoctor.repair.plan import Plan
 from hadoctor.repair.procedure import symptoms_of
 from hadoctor.repair.step import Repair
 from hadoctor.report.board import COLUMNS, Node, document
+from hadoctor.report.cluster_board import state, unused
 from hadoctor.report.json import document as machine
-from hadoctor.report.state import state, unused
-from hadoctor.report.terminal import write
+from hadoctor.report.terminal import wrapped, write_terminal
 from hadoctor.report.text import shortened, width
-from hadoctor.report.wrap import wrapped
 from hadoctor.rule import LAYERS
 from hadoctor.target import DEFAULTS
+from tests.collect.probe.test_cluster_worlds import FOUND
+from tests.collect.probe.test_cluster_worlds import report as recorded
 from tests.diagnosis.recorded import with_causes
-from tests.probe.test_cluster_worlds import FOUND
-from tests.probe.test_cluster_worlds import report as recorded
 
 NO_FILE = Unknown("/etc/corosync/corosync.conf does not exist", Missing.NO_FILE)
 DENIED = Unknown("corosync-cmapctl: Error CS_ERR_ACCESS", Missing.NO_PERMISSION)
@@ -77,7 +75,7 @@ def diagnosed(report: Report) -> Report:
 
 def lines(report: Report, shown: Node = N1) -> list[str]:
     stream = io.StringIO()
-    write(document(diagnosed(report), shown, verbose=False), stream, color=False)
+    write_terminal(document(diagnosed(report), shown, verbose=False), stream, color=False)
     return stream.getvalue().splitlines()
 
 

@@ -6,9 +6,8 @@ from importlib import resources
 import jsonschema
 import pytest
 
-from hadoctor.history.incident import Outage
-from hadoctor.report.history.repeats import pattern
-from hadoctor.report.history.words import length
+from hadoctor.diagnosis.history.incident import Outage
+from hadoctor.report.history.words import length, pattern
 from tests.report.accounts import DAY, NIGHT, PAUSE, account, fencing, told
 
 SCHEMA = json.loads(

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hadoctor.defect import Obsolete
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.facts.subject import Input
 from hadoctor.finding import Applicability, Blocks, Edit, Finding, Fix, Note, Reported, Severity
 from hadoctor.model.corosync import Corosync
@@ -219,14 +219,14 @@ def test_escape_sequences_are_shown_not_sent() -> None:
 
 
 def test_the_key_of_the_cluster_is_masked() -> None:
-    from hadoctor.util.secret import masked
+    from hadoctor.util.secrets import masked
 
     assert masked(b"    key: geheim  ") == b"    key: ******  "
     assert masked(b"keyfile: /etc/x") == b"keyfile: /etc/x"
 
 
 def test_passwords_are_masked_in_every_language() -> None:
-    from hadoctor.util.secret import masked
+    from hadoctor.util.secrets import masked
 
     for text in (
         b'primitive f stonith:fence_x params ip=1 passwd="geheim wort" login=x',

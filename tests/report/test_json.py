@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from jsonschema import Draft202012Validator
 
-from hadoctor.report.json import render
+from hadoctor.report.json import render_json
 from tests.daemon.fixtures import CORPUS
 from tests.examples import check
 
@@ -26,13 +26,13 @@ def test_the_schema_is_one() -> None:
 @pytest.mark.parametrize("path", sorted(CORPUS.glob("*.conf"))[::5], ids=lambda p: p.stem)
 def test_reports_follow_the_schema(path: Path) -> None:
     stream = io.StringIO()
-    render(check(path.read_bytes()), stream)
+    render_json(check(path.read_bytes()), stream)
     Draft202012Validator(SCHEMA).validate(json.loads(stream.getvalue()))
 
 
 def test_a_finding_names_what_it_concerns() -> None:
     stream = io.StringIO()
-    render(check((CORPUS.parents[1] / "readme" / "corosync.conf").read_bytes()), stream)
+    render_json(check((CORPUS.parents[1] / "readme" / "corosync.conf").read_bytes()), stream)
     findings = {found["code"]: found for found in json.loads(stream.getvalue())["findings"]}
     assert findings["COR005"]["about"] == [{"kind": "option", "name": "quorum.two_node"}]
     assert all(found.get("about") != [] for found in findings.values())

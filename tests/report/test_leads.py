@@ -6,12 +6,13 @@ import json
 import pytest
 from jsonschema import Draft202012Validator
 
-from hadoctor.lead import Kind, Lead
-from hadoctor.report import diagnosis, html, json_lines
+from hadoctor.finding import Kind, Lead
+from hadoctor.report import diagnosis, html
 from hadoctor.report import json as json_format
+from hadoctor.report import json as json_lines
 from tests.diagnosis.recorded import diagnosed, recorded
+from tests.diagnosis.test_cause import found
 from tests.report.test_json import SCHEMA
-from tests.test_cause import found
 
 DIFF = ("-10.0.0.2 n2", *(f"+10.0.0.{number} n2" for number in range(10, 19)))
 EDIT = Lead(Kind.CHANGE, "/etc/hosts was edited 40 s before", "n2", DIFF, 1700000000.0)
@@ -28,7 +29,7 @@ def with_leads(code, *leads):
 
 def terminal(made, **options):
     stream = io.StringIO()
-    diagnosis.render(made, stream, **options)
+    diagnosis.render_diagnosis(made, stream, **options)
     return stream.getvalue()
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine.run import Report
+from hadoctor.engine import Report
 from hadoctor.report import FORMATS, human, renderer
 from tests.daemon.fixtures import CORPUS
 from tests.examples import check

@@ -8,9 +8,8 @@ import pty
 
 import pytest
 
-from hadoctor.report.frame import HANG
-from hadoctor.report.terminal import ASCII, write
-from hadoctor.report.wrap import wrapped
+from hadoctor.report.terminal import ASCII, wrapped, write_terminal
+from hadoctor.report.text import HANG
 
 
 @pytest.mark.parametrize("columns", [0, 12, 20, 80])
@@ -23,7 +22,9 @@ def test_no_blank_is_lost(columns: int) -> None:
 def test_a_terminal_without_our_characters_gets_ascii() -> None:
     raw = io.BytesIO()
     stream = io.TextIOWrapper(raw, encoding="latin-1")
-    write([[("good", "✓"), ("plain", " time …")], [("gutter", "1 │ "), ("source", "…x")]], stream)
+    write_terminal(
+        [[("good", "✓"), ("plain", " time …")], [("gutter", "1 │ "), ("source", "…x")]], stream
+    )
     stream.flush()
     assert raw.getvalue() == b"+ time ...\n1 | ~x\n"
     assert all(text.isascii() for text in ASCII.values())
@@ -48,7 +49,7 @@ def test_the_locale_c_gets_ascii(
     for name, value in locale.items():
         monkeypatch.setenv(name, value)
     stream = io.StringIO()
-    write([[("gutter", "1 │ "), ("plain", "→")]], stream)
+    write_terminal([[("gutter", "1 │ "), ("plain", "→")]], stream)
     assert stream.getvalue() == shown
 
 
@@ -61,7 +62,7 @@ def test_lines_are_broken_between_words(
     reader, writer = pty.openpty()
     with os.fdopen(writer, "w", encoding="utf-8") as stream:
         message = "'ocf:heartbeat:IPaddr2' is stopped on every node"
-        write([[("error", "✗ "), HANG, ("plain", message)]], stream)
+        write_terminal([[("error", "✗ "), HANG, ("plain", message)]], stream)
         stream.flush()
         data = b""
         while data.count(b"\n") < 2:  # a terminal delivers one line at a time

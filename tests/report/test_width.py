@@ -7,16 +7,14 @@ from pathlib import Path
 import pytest
 
 from hadoctor.cli.observe import run_diagnose
-from hadoctor.cli.parsed import Options
+from hadoctor.cli.options import Options
 from hadoctor.command import sh
+from hadoctor.engine.examples import run_example
 from hadoctor.engine.registry import all_rules, chosen
-from hadoctor.examples.run import run_example
 from hadoctor.report import diagnosis
 from hadoctor.report.board import Node, document
-from hadoctor.report.frame import HANG
-from hadoctor.report.terminal import PAGE, write
-from hadoctor.report.text import width
-from hadoctor.report.wrap import wrapped
+from hadoctor.report.terminal import PAGE, wrapped, write_terminal
+from hadoctor.report.text import HANG, width
 from tests.diagnosis.recorded import FOLDER, diagnosed, recorded, with_causes
 from tests.rules.cases import examples
 
@@ -30,7 +28,7 @@ def usual_width(monkeypatch):
 
 def piped(found, **options):
     stream = io.StringIO()
-    diagnosis.render(found, stream, **options)
+    diagnosis.render_diagnosis(found, stream, **options)
     return stream.getvalue()
 
 
@@ -110,6 +108,8 @@ def test_the_finding_of_each_rule(tmp_path):
         report = run_example(example, chosen((rule.code,)), tmp_path / rule.code)
         stream = io.StringIO()
         for verbose in (False, True):
-            write(document(with_causes(*report.findings), Node("n1"), verbose), stream, piped=PAGE)
+            write_terminal(
+                document(with_causes(*report.findings), Node("n1"), verbose), stream, piped=PAGE
+            )
         wrong += too_long(stream.getvalue())
     assert wrong == []

@@ -5,8 +5,8 @@ from __future__ import annotations
 from functools import partial
 from pathlib import Path
 
-from hadoctor.examples import blocks
-from hadoctor.examples.blocks import Example, base, read
+from hadoctor.engine import examples as blocks
+from hadoctor.engine.examples import Example, base, read
 
 __all__ = ["HERE", "Example", "base", "examples", "read"]
 

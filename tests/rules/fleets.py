@@ -5,9 +5,11 @@ from __future__ import annotations
 import io
 import re
 
+from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.engine import Report
 from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import Report, Settings, run
-from hadoctor.inputs.files import from_bytes
+from hadoctor.engine.run import run
+from hadoctor.engine.settings import Settings
 from hadoctor.report import human
 from hadoctor.target import TARGETS, Targets
 

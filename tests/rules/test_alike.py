@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 import pytest
 
-from hadoctor.engine.apply import apply
+from hadoctor.collect.inputs.files import given
+from hadoctor.engine.judge import apply
 from hadoctor.engine.registry import chosen
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding
-from hadoctor.inputs.files import given
-from hadoctor.model.crm.copying import deep
+from hadoctor.model.crm.objects import deep
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.syntax.element import Element, Value
 from hadoctor.target import DEFAULTS

@@ -2,11 +2,11 @@
 
 import pytest
 
-from hadoctor.diagnosis.ranking import layer_of
+from hadoctor.diagnosis.graph import layer_of
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import LinkDowns, Log, Symptom
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import Process, Stack
+from hadoctor.facts.node.services import Process, Stack
 
 from .test_runtime import RUNNING, WHOLE, found
 

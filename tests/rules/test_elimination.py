@@ -11,12 +11,12 @@ from hypothesis import strategies as st
 
 from hadoctor.engine.registry import rule_of
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.absent import Absent
+from hadoctor.facts.node.membership import Absent
+from hadoctor.facts.node.network import Route
+from hadoctor.facts.node.packet_paths import Trail, Trails
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.routes import Route
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.facts.node.traffic import CLOSED, Flow, Refusal
-from hadoctor.facts.node.trails import Trail, Trails
 from tests.extent import rounds
 
 RULE = rule_of("RUN029")

@@ -11,12 +11,13 @@ import pytest
 from jsonschema import Draft202012Validator
 
 import hadoctor
+from hadoctor.collect.inputs.files import subjects
 from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import Settings, run
-from hadoctor.facts.fleet import Fleet
+from hadoctor.engine.run import run
+from hadoctor.engine.settings import Settings
+from hadoctor.facts.kinds import Fleet
 from hadoctor.facts.subject import COROSYNC, FLEET
 from hadoctor.finding import Severity
-from hadoctor.inputs.files import subjects
 from hadoctor.model.corosync import Corosync
 from hadoctor.report import human
 from hadoctor.report import json as as_json
@@ -234,7 +235,7 @@ def test_the_key_is_never_said() -> None:
     texts = [conf("shop", "10.0.0.1", totem=f"key: geheim{n}") for n in (1, 2)]
     report = report_on(*texts)
     assert found(report, "CLU001")
-    for render in (human.render, as_json.render):
+    for render in (human.render, as_json.render_json):
         stream = io.StringIO()
         render(report, stream)
         assert "geheim" not in stream.getvalue()
@@ -304,7 +305,7 @@ def test_json() -> None:
         ),
     ):
         stream = io.StringIO()
-        as_json.render(report_on(*texts), stream)
+        as_json.render_json(report_on(*texts), stream)
         data = json.loads(stream.getvalue())
         Draft202012Validator(schema).validate(data)
         assert data.get("clusters") == clusters

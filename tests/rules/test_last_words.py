@@ -1,7 +1,6 @@
 """On a node, a message that names a cause only counts while the daemon is down."""
 
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.stack import Process, Stack
+from hadoctor.facts.node.services import Process, Service, Services, Stack
 
 from .test_runtime import WHOLE, found
 

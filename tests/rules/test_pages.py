@@ -6,8 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.engine.page import SECTIONS, parse
-from hadoctor.engine.registry import all_rules
+from hadoctor.engine.registry import SECTIONS, all_rules, parse
 from hadoctor.facts import OF_NODES
 from hadoctor.finding import Severity
 from hadoctor.rule import Rule, When

@@ -9,7 +9,7 @@ from hadoctor.rules.host._path_mtu import narrow
 from hadoctor.facts.interfaces import Interfaces, read
 from hadoctor.facts.node.links import KnetLinks, LinkState
 from hadoctor.facts.node.log import LinkDowns, Log, Symptom
-from hadoctor.facts.node.routes import Route, Routes
+from hadoctor.facts.node.network import Route, Routes
 from hadoctor.facts.node.running import RunningMap
 from hadoctor.source import Source
 

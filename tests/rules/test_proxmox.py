@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.engine.registry import chosen
 from hadoctor.facts import Facts
-from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.facts.node.proxmox import CONF, Proxmox
+from hadoctor.facts.node.files import CONF, ClusterFiles, FileState, Proxmox
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Finding
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.corosync import Corosync
 from hadoctor.target import Targets
+from tests.collect.probe.worlds import CONF as TWO_NODES
 from tests.examples import check, codes
-from tests.probe.worlds import CONF as TWO_NODES
 from tests.rules.cases import base
 
 TEXT = (TWO_NODES + "quorum {\n    provider: corosync_votequorum\n}\n").encode()

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from hadoctor.engine.registry import chosen, files, in_folder, load
-from hadoctor.facts.fleet import Fleet
+from hadoctor.facts.kinds import Fleet
 from hadoctor.facts.peers import Peers
 from hadoctor.facts.subject import FLEET, NODE, PEERS
 

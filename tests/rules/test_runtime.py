@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
+from hadoctor.collect.inputs.pacemaker import subject as of_cib
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import run
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState, FailCount, Failure, NodeState, ResourceState
 from hadoctor.facts.node.fencing import Coverage, FenceDevices, FenceEvent, FenceHistory
-from hadoctor.facts.node.qdevice import QdeviceState
-from hadoctor.facts.node.quorum import QuorumState, Voter
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.stack import Process, Stack
+from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap, Voter
+from hadoctor.facts.node.services import Process, Service, Services, Stack
 from hadoctor.facts.subject import NODE, Input, Subject
 from hadoctor.finding import Reported
-from hadoctor.inputs.cib import subject as of_cib
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS

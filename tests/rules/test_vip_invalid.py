@@ -10,7 +10,7 @@ import pytest
 
 from hadoctor.engine.registry import find
 from hadoctor.finding import Severity
-from hadoctor.model.pacemaker.vip import dotted
+from hadoctor.model.pacemaker.agent_info import dotted
 from tests.examples import check
 
 AGENT = Path("/usr/lib/ocf/resource.d/heartbeat/IPaddr2")

@@ -6,17 +6,17 @@ import sys
 
 import pytest
 
+from hadoctor.diagnosis import pasted, pasted_nodes
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.settings import Settings
-from hadoctor.pasted import run, simulated, sources
 from hadoctor.scheduler import reasons, simulate
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from tests.page.pages import html, parsed, words
-from tests.remote.standin import hadoctor
+from tests.collect.remote.standin import hadoctor
 from tests.repair.drill.test_preview import cluster
-from tests.verdict import available
-from tests.verdict.clusters import DATABASE, judged
+from tests.report.html.pages import html, parsed, words
+from tests.scheduler.verdict import available
+from tests.scheduler.verdict.clusters import DATABASE, judged
 
 BASE = """node 1: alice utilization cpu=2 attributes site=east
 node 2: bob utilization cpu=1 attributes site=west
@@ -30,7 +30,7 @@ OFF = "primitive off Dummy meta target-role=Stopped"
 @pytest.fixture(autouse=True)
 def scheduler(monkeypatch):
     available.require()
-    monkeypatch.setattr(simulated, "_asked", simulated._asked.__wrapped__)
+    monkeypatch.setattr(pasted_nodes, "_asked", pasted_nodes._asked.__wrapped__)
 
 
 def written(statements, properties=""):
@@ -46,7 +46,9 @@ def settled(text, *event):
 def diagnosed(cib):
     """The findings on resources, by their first resource."""
     rules = chosen(["RUN006", "RUN104", "RUN108", "RES022"])
-    found = run.diagnose(sources.read(["-"], cib).parts, (), lambda t: t, rules, Settings()).report
+    found = pasted.diagnose(
+        pasted_nodes.read(["-"], cib).parts, (), lambda t: t, rules, Settings()
+    ).report
     assert not found.broken
     return {(one.code, one.finding.about[0].name): one for one in found.findings}
 
@@ -176,7 +178,7 @@ def test_the_scheduler_is_not_even_loaded_while_all_resources_run():
     code = """import sys
 from hadoctor.engine.registry import chosen
 from hadoctor.engine.run import run
-from hadoctor.inputs.snapshot import CIB, NodeSnapshot, Text, subjects
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, subjects
 from hadoctor.facts.node.cluster import ClusterState, NodeState, ResourceState
 from hadoctor.target import DEFAULTS
 web = ResourceState("web", "", *eval(sys.argv[1]))

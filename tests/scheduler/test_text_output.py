@@ -6,8 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.scheduler.text_output import as_xml
-from hadoctor.scheduler.transition import read
+from hadoctor.scheduler.transition import as_xml, read
 
 RECORDED = Path(__file__).parents[2] / "fixtures" / "pacemaker-2.0"
 """Printed by Pacemaker 2.0.5 of Debian 11 for the loss of alice, which ran a group and a database."""

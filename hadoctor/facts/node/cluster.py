@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from functools import lru_cache
 from typing import Any, NamedTuple
 
-from hadoctor.facts.compared import STATE, VARYING, Field, Nature, compared
+from hadoctor.facts.compared import STATE, VARYING, Field, Nature, compared, varying
+from hadoctor.phrase import listed
 
 RESULTS = {
     0: "ok",
@@ -283,3 +285,200 @@ def plain(name: str) -> str:
     """A resource's ID without the number of an instance."""
     head, colon, number = name.rpartition(":")
     return head if colon and number.isdecimal() else name
+
+
+# What the exit code of an agent's action means.
+
+MEANING = {
+    1: "the service or its agent reported an error",
+    2: "a parameter of the resource is wrong on {node}, or the agent has a shell error",
+    3: "the agent does not support this action",
+    4: "the agent lacks a permission, or a file has the wrong owner or mode",
+    5: "a program or file that the agent needs is missing on {node}, or cannot be used",
+    6: "a parameter of the resource is wrong, on every node",
+    7: "the service had stopped unexpectedly",
+    8: "it is promoted, but should not be",
+    9: "it failed while it was promoted",
+    124: "it did not finish in time",
+    198: "it did not finish in time",
+}
+"""By OCF's exit codes (resource agent API 1.1; Pacemaker Explained, `OCF Return Codes`)."""
+
+
+def said(failure: Failure) -> str:
+    """`monitor on n1: not running (what the agent said)`."""
+    result = failure.meaning.lower() or f"exit code {failure.code}"
+    # Pacemaker 3 says "Done" for an action that ran to its end, and capitalises the result.
+    if failure.status.lower() not in ("", "complete", "done"):
+        result = failure.status.lower()
+    reason = f" ({failure.reason})" if failure.reason else ""
+    return f"{failure.task} on {failure.node}: {result}{reason}"
+
+
+def combined(failures: Iterable[Failure]) -> list[Failure]:
+    """For people: one for each result, whose `node` lists all that it happened on."""
+    alike: dict[str, list[Failure]] = {}
+    for one in failures:
+        alike.setdefault(said(one._replace(node="")), []).append(one)
+    return [
+        next((one for one in some if one.logged), some[0])._replace(
+            node=listed(dict.fromkeys(one.node for one in some))
+        )
+        for some in alike.values()
+    ]
+
+
+def result(failure: Failure) -> int:
+    """The exit code, also if Pacemaker itself could not run the action."""
+    status = failure.status.lower()
+    return 124 if "timed out" in status else 5 if "not installed" in status else failure.code
+
+
+def lacks_agent(failure: Failure) -> bool:
+    """Pacemaker found nothing to run. An agent that misses a program returns the same code."""
+    return failure.status.lower() == "not installed"
+
+
+def meaning(failure: Failure) -> str:
+    """What that means; empty if the code does not tell."""
+    if lacks_agent(failure):
+        return f"its agent or unit is not installed on {failure.node}"
+    if failure.task == "start" and result(failure) == 7:
+        return "the service did not come up"
+    return MEANING.get(result(failure), "").format(node=failure.node)
+
+
+# All instances of each primitive, with their failures.
+
+INFINITY = 1_000_000
+
+
+class FailedOn(NamedTuple):
+    """The data of a finding about a resource: where it has failed or hangs, whichever node reports it."""
+
+    nodes: tuple[str, ...]
+
+
+class Instances(NamedTuple):
+    """The instances of one primitive."""
+
+    id: str
+    instances: tuple[ResourceState, ...]
+    failures: tuple[Failure, ...]
+    counts: tuple[FailCount, ...]
+
+    @property
+    def first(self) -> ResourceState:
+        return self.instances[0]
+
+    @property
+    def is_fencing(self) -> bool:
+        return self.first.agent.startswith("stonith:")
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        """The nodes on which it is active."""
+        return tuple(dict.fromkeys(n for one in self.instances for n in one.nodes))
+
+    @property
+    def unpromoted(self) -> bool:
+        """Whether it is promotable and runs, but only in the lower role."""
+        roles = {one.role for one in self.instances if one.active}
+        return bool(roles) and roles <= {"Unpromoted", "Slave"}
+
+    @property
+    def banned(self) -> tuple[FailCount, ...]:
+        """The nodes on which it may not run any more because it failed there too often."""
+        return tuple(
+            c
+            for c in self.counts
+            if c.failures >= INFINITY or (0 < c.threshold <= c.failures and c.threshold < INFINITY)
+        )
+
+    @property
+    def stopped(self) -> bool:
+        """Whether somebody has stopped it, or its group or clone."""
+        return any(one.target_role.lower() == "stopped" or one.disabled for one in self.instances)
+
+    @property
+    def wanted(self) -> bool:
+        """Whether it should run, according to its own settings."""
+        return not self.stopped and all(one.managed and not one.orphaned for one in self.instances)
+
+
+@lru_cache(maxsize=4)
+def by_resource(cluster: ClusterState) -> tuple[Instances, ...]:
+    """The primitives in crm_mon's order, without the numbers of instances: `ping:1` becomes `ping`."""
+    instances: dict[str, list[ResourceState]] = {}
+    for one in cluster.resources:
+        instances.setdefault(plain(one.id), []).append(one)
+    failures: dict[str, list[Failure]] = {}
+    for failure in cluster.failures:
+        failures.setdefault(plain(failure.resource), []).append(failure)
+    counts: dict[str, list[FailCount]] = {}
+    for count in cluster.fail_counts:
+        counts.setdefault(plain(count.resource), []).append(count)
+    return tuple(
+        Instances(name, tuple(found), tuple(failures.get(name, ())), tuple(counts.get(name, ())))
+        for name, found in instances.items()
+    )
+
+
+Copies = Instances
+"""The name that site rules may use."""
+
+
+# The resources of a cluster that are down, and whether the cluster would act on them.
+
+
+def free_to_start(cluster: ClusterState) -> bool:
+    """Whether the cluster could start resources, and is not already doing so."""
+    able = any(n.online and not (n.standby or n.maintenance or n.pending) for n in cluster.nodes)
+    quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
+    # While a node has to be fenced, the cluster is busy until that has worked.
+    busy = cluster.at_work and not any(n.unclean for n in cluster.nodes)
+    return able and quorate and not (cluster.maintenance or cluster.stopped or busy)
+
+
+def down(cluster: ClusterState) -> dict[str, Instances]:
+    """The primitives that run nowhere, without fence devices. A bundle without a container is listed
+    instead of its parts."""
+    return {one.id: one for one in _wholes(cluster) if not (one.nodes or one.is_fencing)}
+
+
+def _wholes(cluster: ClusterState) -> Iterator[Instances]:
+    bundles: dict[str, list[Instances]] = {}
+    for one in by_resource(cluster):
+        if one.first.around == "bundle" and one.first.parents:
+            bundles.setdefault(one.first.parents[0], []).append(one)
+        else:
+            yield one
+    for name, parts in bundles.items():
+        yield Instances(
+            name,
+            tuple(one._replace(parents=()) for part in parts for one in part.instances),
+            tuple(one for part in parts for one in part.failures),
+            tuple(one for part in parts for one in part.counts),
+        )
+
+
+# Configurations that Pacemaker found unusable at its start, and set aside.
+
+FOLDER = "/var/lib/pacemaker/cib"
+
+
+class DiscardedCib(NamedTuple):
+    path: str
+    modified: float
+    """When it was last written, in seconds since the epoch."""
+    resources: int
+    """The number of its primitives."""
+    complete: bool = True
+    """Whether the XML is complete: a full disk can truncate it."""
+
+
+@varying
+class DiscardedCibs(NamedTuple):
+    """Newest first."""
+
+    files: tuple[DiscardedCib, ...] = ()

@@ -1,10 +1,15 @@
-"""Owners and permissions of the cluster's files and folders."""
+"""The cluster's files on a node with their permissions, also on Proxmox VE."""
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple
 
-from hadoctor.facts.compared import MODE, STATE, VARYING, Field, Topic, compared
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.compared import MODE, STATE, VARYING, Field, Topic, compared, varying
+from hadoctor.model.corosync import Corosync
+
+# Owners and permissions of the cluster's files and folders.
 
 AUTHKEY = "/etc/corosync/authkey"
 REMOTE_KEY = "/etc/pacemaker/authkey"
@@ -98,3 +103,82 @@ class Authkey(NamedTuple):
     """Whether corosync.conf sets its path."""
     beside_git: bool = False
     """Whether /etc is a Git working tree (etckeeper)."""
+
+
+# Proxmox VE, which stores corosync.conf in its own file system and copies it to all nodes.
+
+CONF = "/etc/pve/corosync.conf"
+"""The file to edit, with an increased config_version. pmxcfs then replaces
+/etc/corosync/corosync.conf on all nodes and reloads it."""
+LOCAL = "/etc/corosync/corosync.conf"
+QDEVICE = "pvecm qdevice setup ADDRESS"
+PAUSE_HA = "stop pve-ha-lrm on all nodes, then pve-ha-crm: otherwise the HA watchdog resets nodes"
+WHY_QDEVICE = (
+    "the HA manager of Proxmox VE has no fencing device: with two_node: 1 both nodes keep running after a"
+    " split, and start each other's guests"
+)
+
+
+class Proxmox(NamedTuple):
+    present: bool = False
+    """Whether this is a Proxmox VE node, or its corosync.conf."""
+
+    @staticmethod
+    def derived(facts: Facts) -> Proxmox:
+        conf, files = facts.get(Corosync), facts.get(ClusterFiles)
+        if isinstance(conf, Corosync) and f"/{conf.source.name}".endswith(CONF):
+            return Proxmox(True)
+        if not isinstance(files, Unknown):
+            return Proxmox(files.pmxcfs is not None or files.get(CONF) is not None)
+        return Proxmox(isinstance(conf, Corosync) and _written_by_pvecm(conf))
+
+
+def _written_by_pvecm(conf: Corosync) -> bool:
+    """It sorts the sections and always writes these keys: create_conf() and write_conf() in
+    PVE/Corosync.pm. Neither pcs nor crmsh nor the packaged examples look like that."""
+    sections = [conf.sections(name) for name in ("logging", "nodelist", "quorum", "totem")]
+    starts = [found[0].start for found in sections if found]
+    keys = ("logging.debug", "logging.to_syslog", "totem.ip_version", "totem.secauth")
+    return (
+        len(starts) == len(sections)
+        and starts == sorted(starts)
+        and all(map(conf.entry, keys))
+        and bool(conf.sections("totem.interface"))
+        and any(node.name and "quorum_votes" in node.keys for node in conf.nodes)
+    )
+
+
+def config_version(data: bytes) -> int:
+    """As pmxcfs reads it: the first match, even in a comment; 0 if there is none."""
+    found = re.search(rb"config_version\s*:\s*(\d{1,20})", data)
+    return int(found[1]) if found else 0
+
+
+class HaManager(NamedTuple):
+    """`kind`: master, or lrm for the local resource manager of a node."""
+
+    kind: str
+    node: str
+    state: str
+    """active, idle, maintenance mode, wait_for_agent_lock, `old timestamp - dead?` …"""
+
+    @property
+    def dead(self) -> bool:
+        return self.state.startswith("old timestamp")
+
+
+class HaService(NamedTuple):
+    """`id`: vm:100 or ct:101."""
+
+    id: str
+    node: str
+    state: str
+    """started, stopped, error, fence, recovery, freeze …"""
+
+
+@varying
+class HaStatus(NamedTuple):
+    """`ha-manager status`; empty on other hosts."""
+
+    managers: tuple[HaManager, ...] = ()
+    services: tuple[HaService, ...] = ()

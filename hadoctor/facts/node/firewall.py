@@ -1,12 +1,23 @@
-"""The node's firewall rules, as printed by the tools."""
+"""The firewall rules of a node, now and after a reboot, and the services that load them."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
-from hadoctor.facts.compared import VARYING, Field, Topic, compared
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.compared import AT_BOOT, VARYING, Field, Nature, Topic, compared
+from hadoctor.facts.interfaces import Interfaces
+from hadoctor.facts.node.identity import Here, Identity, preferred
+from hadoctor.facts.node.network import Names, Routes
+from hadoctor.model.address import Literal, Name, parse
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables, nft
+from hadoctor.model.firewall.managers import Zone
+from hadoctor.model.firewall.packets import Host
 from hadoctor.model.firewall.ruleset import RuleSet, Verb, combined
+
+# The node's firewall rules, as printed by the tools.
 
 
 def _rules(firewall: Firewall) -> tuple[str, ...] | None:
@@ -47,3 +58,135 @@ class Firewall(NamedTuple):
             iptables.read(self.legacy6, 6),
             RuleSet(blind=self.blind),
         )
+
+
+# The firewall rules that the host will have after the next reboot.
+
+
+@compared("firewall at boot", Topic.NONE, files="file {}", firewall=Field(nature=Nature.OWN))
+class BootFirewall(NamedTuple):
+    """Unknown if this cannot be determined, e.g. because a tool generates its rules when it starts."""
+
+    unit: str
+    """The service that loads them: nftables, netfilter-persistent, iptables or ip6tables."""
+    files: tuple[str, ...]
+    """The files that it loads."""
+    firewall: Firewall
+    """What the tools would then show."""
+
+
+# The services that load firewall rules, now and at boot.
+
+
+@compared("unit {name}", boots=AT_BOOT, conflicts=VARYING, flushes="deletes all rules")
+class FirewallUnit(NamedTuple):
+    """An installed service that loads rules."""
+
+    name: str
+    """ufw, firewalld, nftables, netfilter-persistent, iptables or ip6tables."""
+    active: bool
+    """According to systemd; for ufw also ENABLED in ufw.conf, without which its service does nothing."""
+    boots: bool | None
+    """Whether it loads rules at boot; None if unknown (static, generated …)."""
+    conflicts: tuple[str, ...] = ()
+    """The units that systemd never runs together with it, e.g. `nftables.service`."""
+    flushes: bool = False
+    """nftables: its file begins by deleting all rules, including those of other programs."""
+    failed: bool = False
+
+
+@compared(
+    topic=Topic.NETWORK | Topic.RESOURCES,
+    zones="active firewalld zone {}",
+    runtime="firewalld",
+    permanent=Field("firewalld at boot", topic=Topic.NONE),
+)
+class FirewallUnits(NamedTuple):
+    units: tuple[FirewallUnit, ...] = ()
+    zones: tuple[str, ...] = ()
+    """firewalld: the zones with an interface or source."""
+    runtime: tuple[Zone, ...] = ()
+    """firewalld: the runtime configuration of all zones, `firewall-cmd --list-all-zones`."""
+    permanent: tuple[Zone, ...] = ()
+    """firewalld: their permanent configuration, `firewall-cmd --permanent --list-all-zones`."""
+
+
+# This host as the cluster's packets see it, and the firewall rules that apply to them.
+
+
+class Crossing(NamedTuple):
+    """The cluster's packets and the firewall of this node."""
+
+    rules: RuleSet
+    host: Host | Unknown
+    """Unknown if corosync uses an address or name here that nothing on this node explains."""
+
+    @staticmethod
+    def derived(facts: Facts) -> Crossing | Unknown:
+        """Shared, because it takes a while to read a large set of rules."""
+        corosync, firewall = facts.get(Corosync), facts.get(Firewall)
+        interfaces, identity = facts.get(Interfaces), facts.get(Identity)
+        names = facts.get(Names)
+        if isinstance(corosync, Unknown):
+            return corosync
+        if isinstance(firewall, Unknown):
+            return firewall
+        if isinstance(interfaces, Unknown):
+            return interfaces
+        if isinstance(identity, Unknown):
+            return identity
+        if isinstance(names, Unknown):
+            return names
+        host = cluster_host(corosync, interfaces, identity, names, facts.get(Routes))
+        return Crossing(firewall.rules(), host)
+
+
+def cluster_host(
+    corosync: Corosync,
+    interfaces: Interfaces,
+    identity: Identity,
+    names: Names,
+    routes: Routes | Unknown,
+) -> Host | Unknown:
+    here = Here(interfaces, identity, names)
+    node = here.node(corosync)
+    if node is None:
+        return Unknown("which node this is")
+    if isinstance(node, Unknown):
+        return node
+    resolved = {}
+    for name in _names(corosync):
+        literals = here.resolved(name.text)
+        found = None if isinstance(literals, Unknown) else preferred(literals, corosync.families)
+        if found is not None:
+            resolved[name.text] = found
+    server = corosync.text("quorum.device.net.host") or ""
+    told = here.resolved(server) if isinstance(parse(server), Name) else ()
+    if not isinstance(told, Unknown) and told:
+        # corosync-qdevice uses the first address of any family.
+        resolved.setdefault(server, told[0])
+    return Host(
+        node,
+        {a.literal: a.interface for a in interfaces.addresses},
+        resolved,
+        {} if isinstance(routes, Unknown) else dict(_returns(routes)),
+    )
+
+
+def nameless(corosync: Corosync, host: Host) -> tuple[str, ...]:
+    """The names in the nodelist with unknown addresses: packets to them are not checked."""
+    return tuple(dict.fromkeys(e.text for e in _names(corosync) if e.text not in host.names))
+
+
+def _names(corosync: Corosync) -> Iterator[Name]:
+    for link in corosync.links:
+        for member in link.members:
+            if isinstance(member.address, Name):
+                yield member.address
+
+
+def _returns(routes: Routes) -> Iterator[tuple[tuple[Literal, Literal], str]]:
+    for route in routes.routes:
+        own, peer = parse(route.own), parse(route.peer)
+        if route.interface and isinstance(own, Literal) and isinstance(peer, Literal):
+            yield (own, peer), route.interface

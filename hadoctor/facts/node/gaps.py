@@ -1,12 +1,21 @@
-"""What the probes could not find out, although they gave a fact or ran out of time."""
+"""What the probes could not find out, and which of that keeps a cluster from being called healthy."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from typing import NamedTuple
+from collections.abc import Iterable, Iterator, Mapping
+from enum import Enum
+from typing import NamedTuple, TypeGuard
 
-from hadoctor.facts import Missing, Unknown
+from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.compared import varying
+from hadoctor.facts.node.cluster import ClusterState, DiscardedCibs
+from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.services import Stack
+from hadoctor.model.corosync import CorosyncFile
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+# What the probes could not find out, although they gave a fact or ran out of time.
 
 
 @varying
@@ -22,3 +31,113 @@ class Gaps(NamedTuple):
 
 def timed_out(fact: object) -> bool:
     return isinstance(fact, Unknown) and fact.kind is Missing.NO_ANSWER
+
+
+# Missing facts without which nobody can call a cluster healthy.
+
+
+class Part(Enum):
+    """The parts of a cluster's state, in the order in which they depend on each other."""
+
+    CONFIGURATION = "corosync.conf"
+    MEMBERSHIP = "membership"
+    QUORUM = "quorum"
+    CIB = "Pacemaker's configuration"
+    RESOURCES = "nodes and resources"
+    FENCING = "fencing"
+    OTHER = "parts of the host"
+    """Whatever else did not answer in time."""
+
+
+class Unseen(NamedTuple):
+    part: Part
+    why: Unknown
+    node: str = ""
+    """The input with the facts of the node."""
+
+
+OF_COROSYNC: tuple[tuple[Part, type], ...] = (
+    (Part.MEMBERSHIP, RunningMap),
+    (Part.QUORUM, QuorumState),
+)
+OF_PACEMAKER: tuple[tuple[Part, type], ...] = (
+    (Part.CIB, Pacemaker),
+    (Part.RESOURCES, ClusterState),
+    (Part.FENCING, FenceHistory),
+)
+DOWN = Unknown("corosync is not running", Missing.NOT_RUNNING)
+PACEMAKER_DOWN = Unknown("Pacemaker is not running", Missing.NOT_RUNNING)
+STARTING = Unknown("Pacemaker is still starting; try again in a minute", Missing.NO_ANSWER)
+AT_WORK = Unknown("the cluster is still starting or moving them", Missing.NO_ANSWER)
+
+
+def unseen(node: str, facts: Facts) -> Iterator[Unseen]:
+    """`node`: the path of the input."""
+    found = list(_unseen(facts)) or _late(facts)
+    return (one._replace(node=node) for one in found)
+
+
+def _late(facts: Facts) -> list[Unseen]:
+    gaps = facts.get(Gaps)
+    whys = () if isinstance(gaps, Unknown) else dict.fromkeys(gaps.by_fact.values())
+    return [Unseen(Part.OTHER, why) for why in whys if timed_out(why)]
+
+
+def clustered(facts: Facts) -> bool:
+    """Whether the node is in a cluster, or should be."""
+    conf = facts.get(CorosyncFile)
+    gone = isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
+    return not gone or _corosync_runs(facts) or _remote(facts)
+
+
+def uses_pacemaker(facts: Facts) -> bool:
+    """Pacemaker is optional. A node with a stored CIB has used it."""
+    stack = facts.get(Stack)
+    if isinstance(stack, Unknown) or _remote(facts):
+        return True
+    return stack.pacemaker is not None or stack.pacemaker_used
+
+
+def _corosync_runs(facts: Facts) -> bool:
+    stack = facts.get(Stack)
+    return isinstance(stack, Unknown) or stack.corosync is not None
+
+
+def _remote(facts: Facts) -> bool:
+    """A Pacemaker Remote node has no corosync, but the cluster still answers there."""
+    return isinstance(facts.get(ClusterState), ClusterState) and not _corosync_runs(facts)
+
+
+def _unseen(facts: Facts) -> Iterator[Unseen]:
+    conf, remote, runs = facts.get(CorosyncFile), _remote(facts), _corosync_runs(facts)
+    if not remote:
+        if isinstance(conf, Unknown):
+            yield Unseen(Part.CONFIGURATION, conf)
+        if not clustered(facts):
+            return
+        for part, kind in OF_COROSYNC:
+            yield from _missing(part, facts.get(kind), None if runs else DOWN)
+    if uses_pacemaker(facts):
+        stack = facts.get(Stack)
+        alive = isinstance(stack, Unknown) or stack.pacemaker is not None or remote
+        down = None if alive else PACEMAKER_DOWN
+        for part, kind in OF_PACEMAKER:
+            yield from _missing(part, facts.get(kind), down if runs or remote else DOWN)
+        cluster = facts.get(ClusterState)
+        if isinstance(cluster, ClusterState):
+            if cluster.starting or cluster.at_work:
+                yield Unseen(Part.RESOURCES, STARTING if cluster.starting else AT_WORK)
+            discarded = facts.get(DiscardedCibs)
+            # An empty configuration may be the rest of a discarded one.
+            if not cluster.resources and _denied(discarded):
+                yield Unseen(Part.CIB, discarded)
+
+
+def _denied(fact: object) -> TypeGuard[Unknown]:
+    return isinstance(fact, Unknown) and fact.kind is Missing.NO_PERMISSION
+
+
+def _missing(part: Part, fact: object, down: Unknown | None) -> Iterator[Unseen]:
+    """`down`: why nothing can answer, if that is known."""
+    if isinstance(fact, Unknown):
+        yield Unseen(part, down or fact)

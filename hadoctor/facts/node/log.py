@@ -9,16 +9,15 @@ from itertools import groupby, pairwise
 from typing import NamedTuple
 
 from hadoctor.facts.compared import VARYING, compared, varying
-from hadoctor.logs.catalogue import kinds, known
-from hadoctor.logs.complaints import Complaint
-from hadoctor.logs.events import STARTS_AND_EXITS, Event
+from hadoctor.facts.logs.catalogue import kinds, known
+from hadoctor.facts.logs.events import STARTS_AND_EXITS, Complaint, Event
 
 ECHO = 5.0
 """Seconds within which all daemons have noticed the same thing."""
 
 
 class Symptom(NamedTuple):
-    """`kind`: a name from hadoctor/logs/messages.txt."""
+    """`kind`: a name from hadoctor/facts/logs/messages.txt."""
 
     kind: str
     times: int

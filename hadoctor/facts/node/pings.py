@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hadoctor.facts.node.arp import ArpAnswer
-
 LOSSY = 0.08
 """The share of lost pings from which a path counts as lossy."""
 
@@ -85,3 +83,16 @@ class Pings(NamedTuple):
     def to(self, peer: str) -> Ping | None:
         """By the address, as in `Route.peer`."""
         return next((one for one in self.pings if one.peer == peer), None)
+
+
+# Who else answers for this node's addresses. Only measured with --probe, --all or --on.
+
+
+class ArpAnswer(NamedTuple):
+    address: str
+    interface: str
+    mac: str
+
+
+class ArpAnswers(NamedTuple):
+    answers: tuple[ArpAnswer, ...] = ()

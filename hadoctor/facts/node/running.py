@@ -1,17 +1,32 @@
-"""The running configuration of corosync: its map of keys (cmap), by `corosync-cmapctl`."""
+"""What the running corosync says about its settings and quorum, and how it differs from its file."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from hadoctor.facts.compared import Field, Topic, compared
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.compared import STATE, VARYING, Field, Nature, Topic, compared
+from hadoctor.facts.interfaces import Interface, Interfaces
+from hadoctor.facts.node.network import Sockets
+from hadoctor.model.address import parse
+from hadoctor.model.clusters import derived
+from hadoctor.model.cmap import Entry
+from hadoctor.model.cmap_edits import as_text
+from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import DEFAULT_PORT
+from hadoctor.model.option import Option
+from hadoctor.model.reload import NODE, Needs, edits
+from hadoctor.source import Source
+from hadoctor.syntax.corosync import parse as parse_conf
+
+# The running configuration of corosync: its map of keys (cmap), by `corosync-cmapctl`.
 
 # Corosync 2 stores them under the name of its ring protocol.
 _MEMBER = re.compile(r"runtime\.(?:totem\.pg\.mrp\.srp\.)?members\.(\d+)\.(\w+)")
 _IP = re.compile(r"r\((\d{1,2})\) ip\(([^)\s]+)\)")
-_NODE = re.compile(r"nodelist\.node\.(\d+)\.(\w+)")
+_RUNNING_NODE = re.compile(r"nodelist\.node\.(\d+)\.(\w+)")
 
 FAULTY = "runtime.totem.pg.mrp.rrp.{}.faulty"
 _RING = re.compile(r"nodelist\.node\.(\d+)\.ring(\d)_addr")
@@ -85,7 +100,7 @@ class RunningMap(NamedTuple):
     @property
     def nodes(self) -> tuple[RunningNode, ...]:
         """The running nodelist."""
-        positions = {int(match[1]) for key in self.keys if (match := _NODE.fullmatch(key))}
+        positions = {int(match[1]) for key in self.keys if (match := _RUNNING_NODE.fullmatch(key))}
         return tuple(map(self._node, sorted(positions)))
 
     @property
@@ -93,7 +108,9 @@ class RunningMap(NamedTuple):
         """This node."""
         position = self.keys.get("nodelist.local_node_pos", "")
         start = f"nodelist.node.{position}."
-        match = next((_NODE.fullmatch(key) for key in self.keys if key.startswith(start)), None)
+        match = next(
+            (_RUNNING_NODE.fullmatch(key) for key in self.keys if key.startswith(start)), None
+        )
         return self._node(int(match[1])) if match else None
 
     def _node(self, position: int) -> RunningNode:
@@ -183,3 +200,300 @@ class RunningMap(NamedTuple):
 def number(text: str | None) -> int:
     """0 for anything that is not a number."""
     return int(text) if text and text.isdecimal() and len(text) < 20 else 0
+
+
+# The interfaces of corosync's links on this node.
+
+
+def own_interfaces(running: RunningMap, interfaces: Interfaces) -> dict[int, Interface]:
+    """By link: the interface with corosync's address on that link."""
+    member = running.member(running.own_id)
+    by_name = {one.name: one for one in interfaces.interfaces}
+    found = {}
+    for link, text in member.addresses.items() if member is not None else ():
+        local = interfaces.own(parse(text))
+        if local is not None and local.interface in by_name:
+            found[link] = by_name[local.interface]
+    return found
+
+
+# The state of votequorum: `corosync-quorumtool -s -i`.
+
+
+class Voter(NamedTuple):
+    """A member. `nodeid` 0 is the quorum device."""
+
+    nodeid: int
+    votes: int
+    device: str = ""
+    """Its state of the quorum device: A (alive), V (voting), NMW (not master wins) and their
+    opposites NA, NV, MW; NR if none is registered. Empty without a quorum device."""
+
+    @property
+    def cut_off(self) -> bool:
+        """Whether the quorum device's daemon on a node is missing or does not answer."""
+        return self.nodeid != 0 and bool({"NR", "NA"} & set(self.device.split(",")))
+
+
+@compared(
+    "quorum",
+    whole=VARYING,
+    provider="provider",
+    quorate=STATE,
+    expected=Field("expected votes", Nature.STATE),
+    total=Field("votes", Nature.STATE),
+)
+class QuorumState(NamedTuple):
+    """All numbers are votes."""
+
+    quorate: bool
+    provider: str = "corosync_votequorum"
+    nodeid: int = 0
+    """Of this node."""
+    ring: str = ""
+    """The ring ID, e.g. 1.2f: its leader and a number that increases."""
+    expected: int = 0
+    highest: int = 0
+    """The highest number of votes that was ever expected."""
+    total: int = 0
+    quorum: int = 0
+    """The number of votes needed."""
+    blocked: bool = False
+    """Whether activity is blocked."""
+    flags: tuple[str, ...] = ()
+    """2Node, Quorate, WaitForAll, LastManStanding, AutoTieBreaker, AllowDownscale, Qdevice."""
+    voters: tuple[Voter, ...] = ()
+
+    @property
+    def lacking(self) -> int:
+        """The missing votes, unless they may all be those of a quorum device that is known to exist."""
+        missing = max(0, self.expected - self.total)
+        device = "Qdevice" in self.flags or any(one.nodeid == 0 for one in self.voters)
+        if not device or any(one.nodeid == 0 and one.votes for one in self.voters):
+            return missing
+        # The device has one vote, or one less than the nodes; without members, it may be voting.
+        nodes = sum(one.votes for one in self.voters)
+        return missing - 1 if nodes and missing > max(1, nodes - 1) else 0
+
+
+class Voters(NamedTuple):
+    """The members, which `pvecm nodes` shows without the state of quorum."""
+
+    voters: tuple[Voter, ...]
+
+    @staticmethod
+    def derived(facts: Facts) -> Voters | Unknown:
+        state = facts.get(QuorumState)
+        return state if isinstance(state, Unknown) else Voters(state.voters)
+
+
+# The state of the quorum device's daemon: `corosync-qdevice-tool -s`.
+
+
+@compared("quorum device", Topic.NETWORK, state=STATE)
+class QdeviceState(NamedTuple):
+    model: str
+    """Net, or empty."""
+    state: str
+    """Connected, Connecting, Disconnected …"""
+    host: str = ""
+    """The server with its port."""
+    algorithm: str = ""
+
+    @property
+    def out_of_reach(self) -> bool:
+        """Whether its server cannot be reached. A connected server may have good reasons not to vote."""
+        return bool(self.state) and self.state.lower() != "connected"
+
+
+class QdeviceHealth(NamedTuple):
+    """What tells whether the quorum device votes: its daemon, or the list of members."""
+
+    device: QdeviceState | None
+    voters: tuple[Voter, ...]
+
+    @staticmethod
+    def derived(facts: Facts) -> QdeviceHealth | Unknown:
+        device, voters = facts.get(QdeviceState), facts.get(Voters)
+        if isinstance(voters, Unknown):
+            return voters if isinstance(device, Unknown) else QdeviceHealth(device, ())
+        return QdeviceHealth(None if isinstance(device, Unknown) else device, voters.voters)
+
+
+# Differences between the running corosync and its file.
+#
+# The keys of the running map are compared with those that the daemon would store from the file. Keys that it
+# writes itself are left out: the address of each link, generated node ids, its own position in the list. Tested
+# with corosync 3.1.7. A reload leaves most keys that it cannot change as they were, but it stores a link's new
+# port and keeps using the old one: only the sockets show that.
+
+COMPARED = ("totem.", "nodelist.", "quorum.", "logging.", "system.", "nozzle.")
+RUNNING = "the running corosync"
+"""The name of a text that was made from the running map."""
+SECRETS = ("totem.key",)
+_MADE = re.compile(
+    r"totem\.interface\.\d+\.member\..*|totem\.(?:nodeid|config_path)|nodelist\.local_node_pos"
+    r"|nodelist\.node\.\d+\.nodeid|quorum\.cancel_wait_for_all"
+)
+"""Keys that the daemon or a command writes, without one in the file."""
+_BIND = re.compile(r"totem\.interface\.\d+\.bindnetaddr|totem\.nodeid")
+_CHOSEN = re.compile(r"totem\.interface\.(\d+)\.(mcastport|mcastaddr)")
+_DRIFT_NODE = re.compile(r"nodelist\.node\.(\d+)\.(.+)")
+
+
+class Difference(NamedTuple):
+    """`running` or `written` is None if the key is only in the other."""
+
+    key: str
+    running: str | None
+    written: str | None
+    entry: Entry | None
+    """Its place in the file."""
+    option: Option | None
+    """None: an unknown key."""
+    needs: Needs = Needs.RELOAD
+    """What makes the daemon use the value in the file."""
+
+    @property
+    def reloadable(self) -> bool:
+        return self.needs <= Needs.RELOAD
+
+    def __str__(self) -> str:
+        if self.running is None:
+            return f"{self.key} '{self.written}' is only in the file"
+        if self.written is None:
+            return f"{self.key} '{self.running}' is no longer in the file"
+        return f"{self.key} is '{self.running}', but '{self.written}' in the file"
+
+
+def differences(
+    corosync: Corosync, running: RunningMap, sockets: Sockets | Unknown | None = None
+) -> tuple[Difference, ...]:
+    found = _compared(corosync, running, sockets)
+    if not found:
+        return ()
+    needs: dict[str, Needs] = {}
+    for edit in edits(_running(corosync, found), corosync):
+        # Nodes may have changed their positions, so they count as one.
+        key = NODE if edit.node else edit.key
+        needs[key] = max(
+            Needs.RELOAD if edit.by_name else edit.needs, needs.get(key, Needs.NOTHING)
+        )
+
+    def judged(one: Difference) -> Difference:
+        need = needs.get(NODE if _DRIFT_NODE.fullmatch(one.key) else one.key)
+        if not need and one.option and not one.option.reloadable:
+            # It has no effect, but a reload may keep the old value in the map.
+            device = one.key.startswith("quorum.device.")
+            need = Needs.DEVICE_RESTART if device else Needs.ROLLING_RESTART
+        return one._replace(needs=need or Needs.RELOAD)
+
+    return tuple(map(judged, found))
+
+
+def in_use(
+    corosync: Corosync,
+    running: RunningMap,
+    sockets: Sockets | Unknown,
+    quorum: QuorumState | Unknown,
+) -> Corosync:
+    """The configuration that the daemon runs with. `corosync` is its file, which supplies
+    the values that the daemon does not show."""
+    found = _compared(corosync, running, sockets)
+    stored = _running(corosync, found) if found else corosync
+    if isinstance(quorum, Unknown) or not quorum.flags or not stored.votes.counted:
+        return stored
+    # A reload stores these options without using them.
+    votes = stored.votes
+    flags = (
+        ("wait_for_all", "WaitForAll", votes.wait_for_all),
+        ("last_man_standing", "LastManStanding", votes.last_man_standing),
+        ("auto_tie_breaker", "AutoTieBreaker", votes.tie_breaking),
+        ("allow_downscale", "AllowDownscale", votes.allow_downscale),
+    )
+    unused = tuple(
+        Difference(f"quorum.{key}", str(int(not on)), None, None, None)
+        for key, flag, on in flags
+        if on != (flag in quorum.flags)
+    )
+    return _running(stored, unused) if unused else stored
+
+
+def _running(corosync: Corosync, found: tuple[Difference, ...]) -> Corosync:
+    keys: dict[str, str | None] = {k: _text(e) for k, e in corosync.cmap.entries.items()}
+    keys.update((one.key, one.running) for one in found)
+    text = as_text({k: v for k, v in keys.items() if v is not None}, corosync.target)
+    return Corosync(parse_conf(Source(RUNNING, text), corosync.target), corosync.target)
+
+
+def _compared(
+    corosync: Corosync, running: RunningMap, sockets: Sockets | Unknown | None
+) -> tuple[Difference, ...]:
+    keys = running.keys
+    if isinstance(sockets, Sockets):
+        keys = {**keys, **dict(_ports(corosync, running, sockets))}
+    written = {k: e for k, e in corosync.cmap.entries.items() if k.startswith(COMPARED)}
+    spoiled = corosync.cmap.spoiled
+    same_nodes = _nodes(running.keys) == _nodes({k: _text(e) for k, e in written.items()})
+    found: list[Difference] = []
+    for key in sorted(written.keys() | keys.keys()):
+        if not key.startswith(COMPARED) or key in SECRETS or _BIND.fullmatch(key):
+            continue
+        if same_nodes and _DRIFT_NODE.fullmatch(key):
+            continue
+        entry, value = written.get(key), keys.get(key)
+        if entry is None and (_MADE.fullmatch(key) or key in spoiled):
+            continue
+        text = None if entry is None else _text(entry)
+        if text != value and not _implied(corosync, key, value):
+            section, _, name = re.sub(r"\.\d+(?=\.)", "", key).rpartition(".")
+            option = entry.option if entry else corosync.schema.option(section, name)
+            found.append(Difference(key, value, text, entry, option))
+    return tuple(found)
+
+
+def _ports(corosync: Corosync, running: RunningMap, sockets: Sockets) -> Iterator[tuple[str, str]]:
+    """The port on which the daemon listens for each link, as a key with its value."""
+    own = running.member(running.own_id)
+    addresses = own.addresses if own is not None else {}
+    for link in corosync.links:
+        address = addresses.get(link.number, "")
+        ports = {s.port for s in sockets.udp if s.process == "corosync" and s.address == address}
+        # Links may share an address. udp also uses the port below, udpu random ones for sending.
+        if ports and link.port and list(addresses.values()).count(address) == 1:
+            usual = max(ports) if corosync.transport == "udp" else min(ports)
+            port = link.port if link.port in ports else usual
+            yield f"totem.interface.{link.number}.mcastport", str(port)
+
+
+def _implied(corosync: Corosync, key: str, value: str | None) -> bool:
+    """Whether the daemon would choose this value for a link itself. Some releases store it."""
+    match = _CHOSEN.fullmatch(key)
+    link = next((one for one in corosync.links if match and str(one.number) == match[1]), None)
+    if match is None or link is None:
+        return False
+    if match[2] == "mcastport":
+        return value == str(link.port or DEFAULT_PORT + link.number)
+    if link.mcastaddr or value is None:
+        return False
+    group = derived(
+        corosync.text("totem.cluster_name") or "", link.number, 6 if ":" in value else 4
+    )
+    return corosync.transport != "udp" or bool(link.broadcast) or group in (None, parse(value))
+
+
+def _text(entry: Entry) -> str:
+    """The value as corosync-cmapctl prints it."""
+    if isinstance(entry.value, int):
+        return str(entry.value)
+    return entry.value.encode("latin-1", "replace").decode("utf-8", "replace")
+
+
+def _nodes(keys: Mapping[str, str]) -> list[tuple[tuple[str, str], ...]]:
+    """The nodes without their order."""
+    nodes: dict[str, dict[str, str]] = {}
+    for key, value in keys.items():
+        match = _DRIFT_NODE.fullmatch(key)
+        if match:
+            nodes.setdefault(match[1], {})[match[2]] = value
+    return sorted(tuple(sorted(node.items())) for node in nodes.values())

@@ -1,12 +1,15 @@
-"""The services of a cluster according to the service manager: `systemctl show`, or the links of old
-init scripts in /etc/rc?.d."""
+"""The daemons and systemd units of a node."""
 
 from __future__ import annotations
 
 from typing import NamedTuple
 
 from hadoctor.command import sh
-from hadoctor.facts.compared import VARYING, Field, Nature, Topic, compared
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.compared import STATE, VARYING, Field, Nature, Topic, compared, varying
+
+# The services of a cluster according to the service manager: `systemctl show`, or the links of old
+# init scripts in /etc/rc?.d.
 
 
 @compared("line '{line}' in {path}")
@@ -118,3 +121,185 @@ class Services(NamedTuple):
 
     def get(self, name: str) -> Service | None:
         return next((s for s in self.services if s.name == name), None)
+
+
+# The running daemons of the cluster, according to the processes themselves, as a service manager only
+# knows what it has started. Processes in containers and other process namespaces do not count.
+
+
+@compared("process {name}", whole=STATE, pid=VARYING, state=VARYING)
+class Process(NamedTuple):
+    """`name`: the kernel's name, truncated to 15 characters (`pacemaker-contr`)."""
+
+    name: str
+    pid: int
+    configuration: str = ""
+    """The corosync.conf from its arguments or environment; empty for the default one."""
+    state: str = ""
+    """The kernel's process state, proc_pid_status(5): S (sleeping), R, D (waiting for a disk), T
+    (stopped by a signal)."""
+
+    @property
+    def stopped(self) -> bool:
+        """Whether a signal has suspended it: it exists, but does nothing."""
+        return self.state == "T"
+
+    @property
+    def full_name(self) -> str:
+        return DAEMONS.get(self.name) or CUT.get(self.name, self.name)
+
+
+@compared(topic=Topic.DAEMONS, whole=VARYING, processes=STATE)
+class Stack(NamedTuple):
+    """The daemons of this cluster, and those of others that do the same work."""
+
+    processes: tuple[Process, ...] = ()
+    configured: bool = True
+    """Whether /etc/corosync/corosync.conf exists, or may exist."""
+    pacemaker_installed: bool = True
+    pacemaker_used: bool = True
+    """Whether Pacemaker has stored a CIB, and so has run here before."""
+    device_certified: bool = True
+    """Whether there are certificates for the connection to the quorum device's server."""
+
+    def process(self, *names: str) -> Process | None:
+        """The first process with one of these names."""
+        return next((p for p in self.processes if p.name in names), None)
+
+    @property
+    def corosync(self) -> Process | None:
+        return self.process("corosync")
+
+    @property
+    def pacemaker(self) -> Process | None:
+        """The parent of Pacemaker's daemons (2.x: pacemakerd)."""
+        return self.process("pacemakerd")
+
+    @property
+    def sbd(self) -> Process | None:
+        return self.process("sbd")
+
+    @property
+    def missing(self) -> tuple[str, ...]:
+        """The daemons that pacemakerd should have started but that are missing. Only for Pacemaker
+        2 and later, as those of 1.1 have other names."""
+        here = {p.name for p in self.processes}
+        if self.pacemaker is None or not here & set(DAEMONS):
+            return ()
+        return tuple(full for name, full in DAEMONS.items() if name not in here)
+
+
+CONF = "/etc/corosync/corosync.conf"
+NSSDB = "/etc/corosync/qdevice/net/nssdb"
+"""The folder with corosync-qdevice's certificates."""
+DAEMONS = {
+    "pacemaker-based": "pacemaker-based",
+    "pacemaker-fence": "pacemaker-fenced",
+    "pacemaker-execd": "pacemaker-execd",
+    "pacemaker-attrd": "pacemaker-attrd",
+    "pacemaker-sched": "pacemaker-schedulerd",
+    "pacemaker-contr": "pacemaker-controld",
+}
+"""The kernel's names of pacemakerd's daemons, and their full names."""
+CUT = {"corosync-qdevic": "corosync-qdevice"}
+OTHERS = {
+    "heartbeat": "Heartbeat",
+    "keepalived": "keepalived",
+    "ucarp": "ucarp",
+    "rgmanager": "rgmanager",
+    "cman": "cman",
+}
+"""Other programs that move addresses between hosts or form a cluster."""
+
+
+# Which daemons are down, also where the processes are unknown.
+
+
+class Unreachable(NamedTuple):
+    """A tool could not connect to the daemon of this unit."""
+
+    unit: str
+    command: str
+    line: str
+
+
+class Daemons(NamedTuple):
+    """Unlike `Services`, it says nothing about the units that it leaves out."""
+
+    stack: Stack | None = None
+    units: tuple[Service, ...] = ()
+    unreachable: tuple[Unreachable, ...] = ()
+
+    @staticmethod
+    def derived(facts: Facts) -> Daemons | Unknown:
+        stack, services = facts.get(Stack), facts.get(Services)
+        if isinstance(stack, Unknown):
+            return stack
+        return Daemons(stack, () if isinstance(services, Unknown) else services.services)
+
+    def merged(self, later: Daemons) -> Daemons:
+        units = {one.name: one for one in (*self.units, *later.units)}
+        tools = {one.unit: one for one in (*self.unreachable, *later.unreachable)}
+        return Daemons(None, tuple(units.values()), tuple(tools.values()))
+
+    @property
+    def services(self) -> Services:
+        return Services(self.units)
+
+    def complaint(self, name: str) -> Unreachable | None:
+        return next((one for one in self.unreachable if one.unit == name), None)
+
+    def failed(self, name: str) -> bool:
+        """Whether it should run, but does not. systemd knows that better than a tool."""
+        unit = self.services.get(name)
+        if unit is None:
+            return self.complaint(name) is not None
+        return unit.active == "failed" or unit.sub == "auto-restart"
+
+    def stopped(self, name: str) -> bool:
+        """Whether it has failed, or was not started."""
+        unit = self.services.get(name)
+        return self.failed(name) or (unit is not None and unit.active == "inactive")
+
+
+# The units that start at boot: `systemctl list-unit-files`.
+
+KINDS = ("service", "socket", "timer", "path")
+"""Kinds of units that start a service: the service itself, or another unit with its name."""
+
+
+@compared(topic=Topic.RESOURCES, states=Field("unit {}, at boot", partial=True), active=VARYING)
+class UnitFiles(NamedTuple):
+    """Services, sockets, timers and paths that may belong to a resource, with their states in
+    systemd: enabled, disabled, static, masked, alias, generated …"""
+
+    states: dict[str, str]
+    active: tuple[str, ...] = ()
+    """The services that the CIB names and that are active now."""
+
+    def at_boot(self, unit: str) -> tuple[str, ...]:
+        """The enabled units that start this one: itself, or the socket, timer or path with its name."""
+        stem = unit.removesuffix(".service")
+        names = [f"{stem}.{kind}" for kind in KINDS]
+        return tuple(n for n in names if self.states.get(n) in ("enabled", "enabled-runtime"))
+
+
+# The running units of clustered services, and whether systemd restarts them automatically.
+
+
+class Restarting(NamedTuple):
+    unit: str
+    """Including `.service`."""
+    restart: str
+    """Restart=: always, on-failure …; never `no`."""
+    path: str = ""
+    """The unit's own file."""
+
+
+@varying
+class Restarts(NamedTuple):
+    units: tuple[Restarting, ...] = ()
+    """The running ones."""
+
+    def get(self, unit: str) -> Restarting | None:
+        return next((one for one in self.units if one.unit == unit), None)

@@ -1,8 +1,11 @@
-"""Helpers for wording."""
+"""Helpers for the words and places of findings about a node."""
 
 from __future__ import annotations
 
 from hadoctor.phrase import listed as listed
+from hadoctor.source import Evidence, Span
+
+# Helpers for wording.
 
 
 def amount(number: float) -> str:
@@ -23,3 +26,17 @@ def ago(seconds: float) -> str:
     if minutes >= 180:
         return f"{round(minutes / 60)} h ago"
     return "less than a minute ago" if minutes == 0 else f"{minutes} min ago"
+
+
+# Places in the output of commands.
+
+
+def evidence(name: str, text: str = "") -> Span:
+    """A place for a finding about the node: `name` is the command line or path that it comes from,
+    `text` the relevant line."""
+    source = Evidence(name, text.encode("utf-8", "replace"))
+    return Span(source, 0, len(source.data))
+
+
+said = evidence
+"""The name that site rules may use."""

@@ -3,3 +3,98 @@
 A module reads its `section` of the description and returns a `Workload`, or None after an error that
 leaves nothing to build on. `read_workload` lists them.
 """
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+from hadoctor.generate.description import (
+    INFINITY,
+    Clone,
+    Colocation,
+    Description,
+    Element,
+    Floating,
+    Group,
+    Order,
+    Primitive,
+    roles,
+)
+from hadoctor.generate.read_nodes import AddressReader
+from hadoctor.generate.values import Form, Path, Values, named, shown
+from hadoctor.model.pacemaker.agents import agent as known_agent
+
+# The table of a workload in the description.
+
+
+class Section(NamedTuple):
+    values: Values
+    table: dict[str, Any]
+    path: Path
+    addresses: AddressReader
+
+    def allow(self, *keys: str) -> None:
+        self.values.keys(self.table, self.path, keys)
+
+    def inner(self, key: str) -> Section:
+        path = (*self.path, key)
+        return self._replace(table=self.values.table(self.table.get(key, {}), path), path=path)
+
+    def required(self, key: str, form: Form) -> str:
+        """Empty after an error."""
+        if self.table.get(key, "") == "":
+            self.values.bad_key(self.path, f"[{named(self.path)}] needs '{key}': {form.words}")
+        return self.values.text(self.table, (*self.path, key), form, "")
+
+    def port(self, key: str, default: int) -> int:
+        return self.values.number(self.table, (*self.path, key), 1, 65535, default) or default
+
+    def address(self, name: str) -> Floating | None:
+        return self.addresses.read(self.table, self.path, name)
+
+    def parameters(self, agent: str, fixed: dict[str, str], **defaults: str) -> dict[str, str]:
+        """The parameters of an OCF agent. The key `parameters` adds others, and overrides `defaults`."""
+        path = (*self.path, "parameters")
+        given = dict(self.values.parameters(self.table.get("parameters", {}), path))
+        known = known_agent(*agent.split(":"))
+        assert known is not None, "workloads use known agents"
+        self.values.keys(given, path, tuple(known.parameters))
+        for name in given.keys() & fixed.keys():
+            self.values.bad_key((*path, name), f"remove {name}: it follows from the other keys")
+        return {**fixed, **defaults, **given}
+
+    def require_nodes(self, cluster: Description, *, fits: bool, words: str) -> None:
+        if cluster.nodes and not fits:
+            message = f"[{named(self.path)}] needs {words}, not {len(cluster.nodes)}"
+            self.values.bad_key(self.path, message)
+
+    def require_distribution(self, cluster: Description, names: tuple[str, ...]) -> None:
+        if cluster.distribution not in names:
+            self.values.bad_key(
+                ("host", "distribution") if cluster.distribution else self.path,
+                f"[{named(self.path)}] needs [host] distribution = {' or '.join(map(shown, names))}",
+            )
+
+
+# Resources that run next to the promoted instance of a clone.
+
+
+def promotable(resource: Primitive, cluster: Description, **meta: str) -> Clone:
+    """An instance on each node, one of them promoted."""
+    counts = {"promoted-max": "1", "clone-max": str(len(cluster.nodes)), "clone-node-max": "1"}
+    return Clone(resource.id, {"promotable": "true", **counts, "interleave": "true", **meta})
+
+
+def with_promoted(
+    clone: Clone, resources: Sequence[Primitive], cluster: Description, score: str = INFINITY
+) -> Iterator[Element]:
+    """If the colocation is mandatory, the resources also wait for the promotion."""
+    yield from resources
+    name = resources[0].id
+    if len(resources) > 1:
+        name = f"{clone.resource}-group"
+        yield Group(name, tuple(one.id for one in resources))
+    yield Colocation(f"{name}-with-primary", score, name, clone.id, roles(cluster.targets)[0])
+    if score == INFINITY:
+        yield Order(f"{name}-after-promote", "Mandatory", (clone.id, "promote"), (name, "start"))

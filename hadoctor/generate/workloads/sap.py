@@ -1,12 +1,31 @@
-"""What SAP HANA and the central services of S/4HANA have in common."""
+"""The workloads SAP HANA and SAP S/4HANA."""
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
+from typing import NamedTuple
 
-from hadoctor.generate.description import Description
+from hadoctor.generate.configuration import address_resources
+from hadoctor.generate.description import (
+    Clone,
+    Colocation,
+    Description,
+    Element,
+    Floating,
+    Group,
+    Order,
+    Primitive,
+    Workload,
+    monitor,
+    role_monitors,
+    timeouts,
+)
+from hadoctor.generate.read_nodes import ADDRESS_KEYS
 from hadoctor.generate.values import Form
-from hadoctor.generate.workloads.section import Section
+from hadoctor.generate.workloads import Section, promotable, with_promoted
+
+# What SAP HANA and the central services of S/4HANA have in common.
 
 SID = Form(
     re.compile(r"[A-Z][A-Z0-9]{2}").fullmatch,
@@ -18,7 +37,7 @@ PROPERTIES = {"fencing-timeout": "150s", "start-failure-is-fatal": "true"}
 OPERATION_DEFAULTS = {"timeout": "600s", "record-pending": "true"}
 
 
-def provider(section: Section, cluster: Description) -> str:
+def sap_provider(section: Section, cluster: Description) -> str:
     """Red Hat ships SUSE's agents under another provider."""
     section.require_distribution(cluster, ("suse", "rhel"))
     return "ocf:heartbeat" if cluster.distribution == "rhel" else "ocf:suse"
@@ -30,3 +49,248 @@ def defaults(*, stickiness: int, threshold: int) -> dict[str, str]:
         "migration-threshold": str(threshold),
         "failure-timeout": "24h",
     }
+
+
+# SAP HANA scale-up with system replication, with the classic agents or those of SAPHanaSR-angi.
+
+_AGENTS = Form(
+    ("angi", "classic").__contains__, '"angi" (SAPHanaController) or "classic" (SAPHana)'
+)
+_EVERYWHERE = {"clone-node-max": "1", "interleave": "true"}
+_SCORE = 2000
+"""For each resource of the address. With INFINITY, its stickiness would prevent the takeover."""
+
+
+def hana(section: Section, cluster: Description) -> Workload | None:
+    section.allow("sid", "instance", "agents", *ADDRESS_KEYS, "parameters")
+    section.require_nodes(cluster, fits=len(cluster.nodes) == 2, words="2 nodes")
+    provider = sap_provider(section, cluster)
+    sid, number = section.required("sid", SID), section.required("instance", INSTANCE)
+    angi = section.required("agents", _AGENTS) != "classic"
+    if not angi and cluster.distribution == "suse" and not cluster.corosync_2:
+        section.values.bad(
+            (*section.path, "agents"),
+            'SLES 16 no longer has the classic agents: use "angi", or [host] distribution = "sles15"',
+        )
+    instance = {"SID": sid, "InstanceNumber": number}
+    agent = f"{provider}:{'SAPHanaController' if angi else 'SAPHana'}"
+    parameters = section.parameters(
+        agent,
+        instance,
+        PREFER_SITE_TAKEOVER="true",
+        DUPLICATE_PRIMARY_TIMEOUT="7200",
+        AUTOMATED_REGISTER="false",
+    )
+    address = section.address("hana-ip")
+    if address is None or not number:
+        return None
+    operations = (
+        *role_monitors(cluster.targets, 60, 700),
+        *timeouts(
+            start=3600, stop=600 if angi else 3600, promote=900 if angi else 3600, demote=320
+        ),
+    )
+    database = Primitive("hana", agent, parameters, operations, {"priority": "100"})
+    clone = promotable(database, cluster)
+    front = address_resources(cluster, address)
+    return Workload(
+        elements=(
+            database,
+            clone,
+            *_helpers(provider, instance, clone, cluster, angi=angi),
+            *with_promoted(clone, front, cluster, str(_SCORE * len(front))),
+        ),
+        addresses=(address,),
+        defaults=defaults(stickiness=1000, threshold=5000),
+        operation_defaults=OPERATION_DEFAULTS,
+        properties=PROPERTIES,
+        ports=tuple((int(f"{first}{number}00"), int(f"{first}{number}99")) for first in (3, 4)),
+        preparations=tuple(_hana_preparations(sid, number, angi=angi)),
+        healthy="hana promoted on the primary, hana-ip on the same node",
+        takeover="Before each test, wait until `SAPHanaSR-showAttr` shows SOK for the secondary: there"
+        " is no takeover without it. Unless AUTOMATED_REGISTER is true, register the former primary"
+        " after a takeover (`hdbnsutil -sr_register`), then run `crm_resource --cleanup --resource hana`.",
+        token=TOKEN,
+    )
+
+
+def _helpers(
+    provider: str, instance: dict[str, str], database: Clone, cluster: Description, *, angi: bool
+) -> Iterator[Element]:
+    """The agents that watch HANA on each node."""
+    operations = (monitor(50 if angi else 10, 600), *timeouts(start=600, stop=300))
+    topology = Clone("hana-topology", _EVERYWHERE)
+    yield Primitive(topology.resource, f"{provider}:SAPHanaTopology", instance, operations)
+    yield topology
+    order = Order("hana-topology-first", "Optional", (topology.id, "start"), (database.id, "start"))
+    if cluster.distribution == "rhel":
+        order = order._replace(kind="Mandatory", options={"symmetrical": "false"})
+    yield order
+    # All that this agent can do about a failure is to have the node fenced.
+    if angi and cluster.fenced:
+        operations = (monitor(120, 120), *timeouts(start=10, stop=20))
+        yield Primitive("hana-filesystem", f"{provider}:SAPHanaFilesystem", instance, operations)
+        yield Clone("hana-filesystem", _EVERYWHERE)
+
+
+def _hana_preparations(sid: str, number: str, *, angi: bool) -> Iterator[str]:
+    user = f"{sid.lower()}adm"
+    yield (
+        f"Install SAP HANA as {sid}, instance {number}, and the SAP Host Agent on both nodes. Leave"
+        f" instance number {int(number) + 1:02} unused. HANA must not start at boot (`Autostart = 0`)."
+    )
+    yield (
+        f"Back up the database and set up synchronous system replication, as {user}:"
+        " `hdbnsutil -sr_enable` on the primary, `hdbnsutil -sr_register` on the secondary."
+        " Check: `HDBSettings.sh systemReplicationStatus.py` on the primary prints ACTIVE."
+    )
+    packages = (
+        "SAPHanaSR-angi on SUSE, sap-hana-ha on RHEL"
+        if angi
+        else "SAPHanaSR on SUSE, resource-agents-sap-hana on RHEL"
+    )
+    yield f"Install the agents on both nodes: {packages}."
+    yield (
+        "Enable that package's hook for srConnectionChanged in global.ini on both nodes, and allow"
+        f" {user} to run `/usr/sbin/crm_attribute -n hana_{sid.lower()}_site_srHook_*` with sudo."
+        " Without the hook, the cluster can promote a secondary that is out of sync."
+        " `hadoctor diagnose` checks both once the cluster has the resources."
+    )
+
+
+# The central services of SAP S/4HANA (ASCS) and their enqueue replicator (ERS): ENSA2, with file
+# systems that all nodes mount at boot ("simple mount").
+
+_HOSTNAME = Form(
+    re.compile(r"[A-Za-z][A-Za-z0-9-]{0,12}").fullmatch,
+    "the virtual host name without a domain, at most 13 characters",
+)
+_AGENT = "ocf:heartbeat:SAPInstance"
+_PORTS = ("32{}", "36{}", "39{}", "5{}13", "5{}14", "5{}16")
+"""Enqueue server, message server, sapstartsrv and replication, by instance number."""
+
+
+class _Instance(NamedTuple):
+    id: str
+    number: str
+    hostname: str
+    address: Floating
+    parameters: dict[str, str]
+
+
+def s4hana(section: Section, cluster: Description) -> Workload | None:
+    section.allow("sid", "ascs", "ers")
+    section.require_nodes(cluster, fits=len(cluster.nodes) >= 2, words="at least 2 nodes")
+    provider = sap_provider(section, cluster)
+    sid = section.required("sid", SID)
+    ascs, ers = (_instance(section.inner(key), key, sid, cluster) for key in ("ascs", "ers"))
+    if ascs is None or ers is None:
+        return None
+    for key, same in (
+        ("instance", ascs.number == ers.number),
+        ("hostname", ascs.hostname.lower() == ers.hostname.lower()),
+    ):
+        if same:
+            section.values.bad((*section.path, "ers", key), f"ASCS and ERS have the same {key}")
+    ports = [int(port.format(one.number)) for one in (ascs, ers) for port in _PORTS]
+    return Workload(
+        elements=(
+            *_group(ascs, provider, cluster),
+            *_group(ers, provider, cluster),
+            # Finite, because ASCS must be able to start next to the ERS when its own node is lost.
+            Colocation("ers-avoids-ascs", "-5000", "ers-group", "ascs-group"),
+            Order(
+                "ascs-before-ers-stops",
+                "Optional",
+                ("ascs", "start"),
+                ("ers", "stop"),
+                {"symmetrical": "false"},
+            ),
+        ),
+        addresses=(ascs.address, ers.address),
+        defaults=defaults(stickiness=1, threshold=3),
+        operation_defaults=OPERATION_DEFAULTS,
+        properties=PROPERTIES,
+        ports=tuple((port, port) for port in sorted(ports)),
+        preparations=tuple(_s4hana_preparations(sid, ascs, ers)),
+        healthy="ascs-group and ers-group started on different nodes",
+        takeover="Hold a lock while ASCS moves, and check in transaction SM12 that it survives. If ASCS"
+        " starts on the node of the ERS, the ERS moves away as soon as another node is online.",
+        token=TOKEN,
+    )
+
+
+def _instance(section: Section, key: str, sid: str, cluster: Description) -> _Instance | None:
+    section.allow("instance", "hostname", *ADDRESS_KEYS, "parameters")
+    number = section.required("instance", INSTANCE)
+    hostname = section.required("hostname", _HOSTNAME)
+    if hostname.lower() in (node.name.partition(".")[0].lower() for node in cluster.nodes):
+        section.values.bad(
+            (*section.path, "hostname"), f"'{hostname}' is a node: use the name of the floating IP"
+        )
+    name = f"{sid}_{key.upper()}{number}_{hostname}"
+    parameters = section.parameters(
+        _AGENT,
+        {"InstanceName": name, **({"IS_ERS": "true"} if key == "ers" else {})},
+        START_PROFILE=f"/sapmnt/{sid}/profile/{name}",
+        AUTOMATIC_RECOVER="false",
+        MINIMAL_PROBE="true",
+    )
+    address = section.address(f"{key}-ip")
+    if address is None or not number or not hostname:
+        return None
+    return _Instance(key, number, hostname, address, parameters)
+
+
+def _group(one: _Instance, provider: str, cluster: Description) -> Iterator[Element]:
+    central = one.id == "ascs"
+    start, stop = (600, 600) if cluster.distribution == "rhel" else (180, 240)
+    members = (
+        *address_resources(cluster, one.address),
+        # No monitor: recovering sapstartsrv would also restart the instance, which loses its locks.
+        Primitive(
+            f"{one.id}-sapstartsrv",
+            f"{provider}:SAPStartSrv",
+            {"InstanceName": one.parameters["InstanceName"]},
+            timeouts(start=60, stop=60),
+        ),
+        Primitive(
+            one.id,
+            _AGENT,
+            one.parameters,
+            (monitor(20, 60), *timeouts(start=start, stop=stop)),
+            {"resource-stickiness": "5000", "priority": "100"} if central else {},
+        ),
+    )
+    yield from members
+    meta = {"resource-stickiness": "3000"} if central else {}
+    yield Group(f"{one.id}-group", tuple(member.id for member in members), meta)
+
+
+def _s4hana_preparations(sid: str, *instances: _Instance) -> Iterator[str]:
+    yield (
+        f"Mount /sapmnt/{sid} and /usr/sap/{sid} from highly available NFS on all nodes, at boot. The"
+        " cluster doesn't manage these file systems."
+    )
+    for one in instances:
+        yield (
+            f"Make {one.hostname} resolve to {one.address.address} everywhere, and install"
+            f" {one.id.upper()}{one.number} under that name, with Standalone Enqueue Server 2."
+            f" Check: {one.parameters['START_PROFILE']} exists on all nodes."
+        )
+    yield (
+        f"Create {sid.lower()}adm with the same ids on all nodes, and register both instances in"
+        " /usr/sap/sapservices there. Neither may start at boot."
+    )
+    yield (
+        "In both profiles, start the enqueue server and the replicator with `Start_Program`, not"
+        " `Restart_Program`: a local restart of the enqueue server loses the locks."
+    )
+    yield (
+        "Install the agent SAPStartSrv (sapstartsrv-resource-agents on SUSE, resource-agents-sap on"
+        " RHEL), and run `systemctl enable sapping sappong` on all nodes."
+    )
+    yield (
+        "Set up your distribution's SAP cluster connector. Without it, the cluster treats a stop with"
+        " sapcontrol as a failure."
+    )

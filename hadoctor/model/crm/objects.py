@@ -1,11 +1,115 @@
-"""The objects of a configuration under construction, looked up by name."""
+"""The kinds of objects in the crm shell, and the objects of a configuration under construction."""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
+from functools import lru_cache
+from typing import NamedTuple
 
-from hadoctor.model.crm.kinds import KINDS
+from hadoctor.source import suggest
 from hadoctor.syntax.element import Element
+from hadoctor.target import CRMSHS, Target
+
+# The kinds of objects in the shell: statement, element, section, order of creation.
+
+
+class Kind(NamedTuple):
+    """One kind of statement. `rank`: objects are created in this order, whatever their order in the
+    file."""
+
+    tag: str
+    keyword: str
+    section: str
+    """The section that contains the objects; empty for the configuration itself."""
+    rank: int
+    default_id: str = ""
+
+    @property
+    def spoken(self) -> str:
+        """The name with its article, for messages."""
+        vowel = self.keyword.startswith(("a", "o", "ms", "rsc"))
+        return f"{'an' if vowel else 'a'} {self.keyword}"
+
+
+KINDS = {
+    kind.tag: kind
+    for kind in (
+        Kind("node", "node", "nodes", 0),
+        Kind("template", "rsc_template", "resources", 1),
+        Kind("primitive", "primitive", "resources", 2),
+        Kind("bundle", "bundle", "resources", 3),
+        Kind("group", "group", "resources", 4),
+        Kind("master", "ms", "resources", 5),
+        Kind("clone", "clone", "resources", 6),
+        Kind("op", "monitor", "operations", 7),
+        Kind("tag", "tag", "tags", 8),
+        Kind("rsc_location", "location", "constraints", 9),
+        Kind("rsc_colocation", "colocation", "constraints", 9),
+        Kind("rsc_order", "order", "constraints", 9),
+        Kind("rsc_ticket", "rsc_ticket", "constraints", 10),
+        Kind("fencing-topology", "fencing_topology", "", 10),
+        Kind("cluster_property_set", "property", "crm_config", 11, "cib-bootstrap-options"),
+        Kind("rsc_defaults", "rsc_defaults", "rsc_defaults", 12, "rsc-options"),
+        Kind("op_defaults", "op_defaults", "op_defaults", 13, "op-options"),
+        Kind("acl_role", "role", "acls", 14),
+        Kind("acl_target", "acl_target", "acls", 15),
+        Kind("acl_group", "acl_group", "acls", 15),
+        Kind("acl_user", "user", "acls", 15),
+        Kind("alert", "alert", "alerts", 16),
+    )
+}
+
+SECTIONS = ("crm_config", "nodes", "resources", "constraints")
+"""The sections of an empty CIB; others are created when needed."""
+
+RESOURCES = frozenset(kind.tag for kind in KINDS.values() if kind.section == "resources")
+CONTAINERS = frozenset({"group", "clone", "master", "bundle"})
+MEMBERS = frozenset({"primitive", "group"})
+"""The possible members of a container; a group accepts only primitives."""
+CONSTRAINTS = frozenset({"rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"})
+DEFAULTS = frozenset({"rsc_defaults", "op_defaults"})
+SETTINGS = DEFAULTS | {"cluster_property_set"}
+"""Kinds whose statements are lists of options; their pairs are merged into the set by name."""
+NVSETS = frozenset({"instance_attributes", "meta_attributes", "utilization"})
+
+FENCING_ID = "fencing_topology"
+"""The shell's name for the fencing topology, which has no id."""
+
+
+# The names in a text, for "did you mean" suggestions.
+
+_COMPARISONS = 50_000
+"""Maximum comparisons in one run; after that, nothing is suggested."""
+
+
+class Names:
+    """The ids that statements define, with their kinds.
+
+    `unread`: ids of statements that could not be read; references to them are not reported.
+    """
+
+    def __init__(self, kinds: Mapping[str, str], unread: Collection[str]) -> None:
+        self._kinds = kinds
+        self._unread = frozenset(unread)
+        self._left = _COMPARISONS
+
+    def unread(self, name: str) -> bool:
+        return name in self._unread
+
+    def tag(self, name: str) -> str:
+        """The kind of the object with that id; empty if there is none."""
+        return self._kinds.get(name, "")
+
+    def near(self, name: str) -> str | None:
+        """The id of a resource that `name` is probably a misspelling of."""
+        self._left -= len(self._kinds)
+        if self._left < 0:
+            return None
+        resources = [n for n, tag in self._kinds.items() if tag in RESOURCES]
+        return suggest(name, resources)
+
+
+# The objects of a configuration under construction, looked up by name.
 
 _GLOB = frozenset("*?[")
 _LOOKS = 1_000_000
@@ -131,3 +235,140 @@ def _names(found: Object) -> tuple[str, ...]:
     if not found.is_node:
         return (found.id,)
     return tuple(filter(None, (found.id, found.element.get("uname"))))
+
+
+# Copies of elements.
+
+
+def bare(element: Element) -> Element:
+    """A copy with attributes and comments but without children."""
+    # Bypasses __init__, which would only create containers to be replaced.
+    copy = Element.__new__(Element)
+    copy.tag = element.tag
+    copy.source = element.source
+    copy.start = element.start
+    copy.end = element.end
+    copy.head_end = element.head_end
+    copy.attributes = element.attributes.copy()
+    copy.children = []
+    copy.comments = element.comments[:]
+    return copy
+
+
+def deep(element: Element) -> Element:
+    """A deep copy. Not recursive, so any depth is safe."""
+    top = bare(element)
+    todo = [(element, top)]
+    while todo:
+        written, copy = todo.pop()
+        copy.children = [bare(child) for child in written.children]
+        todo.extend(zip(written.children, copy.children, strict=True))
+    return top
+
+
+# Everything besides the text itself that affects how crm text is read.
+
+_ROLES = ("Stopped", "Started", "Promoted", "Unpromoted", "Master", "Slave")
+_OPERATION = (
+    "id",
+    "name",
+    "interval",
+    "description",
+    "start-delay",
+    "interval-origin",
+    "timeout",
+    "enabled",
+    "record-pending",
+    "role",
+    "on-fail",
+)
+
+
+class Lists(NamedTuple):
+    """Lists that the shell takes from the schema of the CIB; the defaults are those of 3.7 and
+    later."""
+
+    roles: tuple[str, ...] = _ROLES
+    actions: tuple[str, ...] = ("start", "promote", "demote", "stop")
+    kinds: tuple[str, ...] = ("Optional", "Mandatory", "Serialize")
+    expression_types: tuple[str, ...] = ("string", "integer", "number", "version")
+    operation: frozenset[str] = frozenset(_OPERATION)
+    """Names that are attributes of an operation; any other name is a parameter."""
+    promoted: bool = True
+    """The schema knows the roles Promoted and Unpromoted."""
+    permissions: bool = True
+    """Roles have `acl_permission` elements instead of `read`, `write` and `deny`."""
+
+
+def lists_of(schema: str) -> Lists:
+    """The lists for a schema, given its version, e.g. `3.9`."""
+    major, _, minor = schema.partition(".")
+    if not (major.isdigit() and minor.isdigit()):
+        return Lists()
+    version = (int(major), int(minor))
+    lists = Lists(permissions=version >= (2, 0))
+    if version < (3, 7):
+        roles = tuple(role for role in _ROLES if not role.lower().endswith("promoted"))
+        lists = lists._replace(roles=roles, promoted=False)
+    if version < (3, 5):
+        lists = lists._replace(expression_types=("string", "number", "version"))
+    if version < (3, 0):
+        lists = lists._replace(operation=lists.operation | {"requires"})
+    return lists
+
+
+_NEWER = {"Master": "Promoted", "Slave": "Unpromoted"}
+_OLDER = {"Promoted": "Master", "Unpromoted": "Slave"}
+
+
+def container_types(crmsh: Target) -> tuple[str, ...]:
+    """The kinds of containers that the shell knows."""
+    if crmsh.since("5"):
+        return ("docker", "podman")
+    return ("docker", "podman", "rkt") if crmsh.since("4.6.1") else ("docker", "rkt")
+
+
+def node_types(crmsh: Target) -> tuple[str, ...]:
+    """The types of nodes that the shell knows, its default first."""
+    if crmsh.since("5"):
+        return ("member", "remote")
+    return (
+        ("member", "ping", "remote")
+        if crmsh.since("4.6.2")
+        else ("normal", "member", "ping", "remote")
+    )
+
+
+class Dialect(NamedTuple):
+    crmsh: Target = CRMSHS["4.4"]
+    nodes: tuple[str, ...] = ()
+    """Names of the nodes in the CIB when the statement is read."""
+    session: bool = False
+    """The statement was typed or is in a script, rather than in a file to load."""
+    lists: Lists = Lists()
+    keeps_roles: bool = False
+    """crmsh 5 keeps Master and Slave when it reads back its own output to compare it."""
+
+    @property
+    def five(self) -> bool:
+        return self.crmsh.since("5")
+
+    def role(self, text: str, name: str = "role") -> str:
+        """A role as the shell stores it: with the names that the schema knows, and in crmsh 5 with
+        those that it prefers. `name` is the attribute; values other than roles stay as they are."""
+        if name not in ("role", "target-role"):
+            return text
+        if not self.lists.promoted:
+            return _OLDER.get(text, text)
+        return _NEWER.get(text, text) if self.five and not self.keeps_roles else text
+
+
+@lru_cache(maxsize=256)
+def provider(type: str) -> str:
+    """The provider that the shell uses for an OCF agent written without one."""
+    from hadoctor.model.pacemaker.agents import ocf_providers
+
+    found = ocf_providers(type)
+    if not found or "heartbeat" in found:
+        return "heartbeat"
+    return "pacemaker" if "pacemaker" in found else found[0]

@@ -5,7 +5,7 @@
     crm configure <<EOF … EOF                                   standard input
     property … / commit                                         a batch for `crm configure < FILE`
 
-`inputs/embedded/script.py` brings scripts and pasted text into this form, without anything else of the
+`collect/inputs/embedded/script.py` brings scripts and pasted text into this form, without anything else of the
 POSIX shell than its quotes.
 
 `crm configure load` does not accept such a text, but the statements in it are read all the same.
@@ -20,7 +20,7 @@ from collections.abc import Iterator
 from copy import copy
 from typing import NamedTuple
 
-from hadoctor.model.crm.kinds import KINDS
+from hadoctor.model.crm.objects import KINDS
 from hadoctor.model.refusal import Refusal, Stage
 from hadoctor.source import Source, Span, suggest
 from hadoctor.syntax.derived import origin

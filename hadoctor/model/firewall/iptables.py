@@ -4,9 +4,26 @@ legacy)."""
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Sequence
 
-from hadoctor.model.firewall.iptables_rule import rule
-from hadoctor.model.firewall.ruleset import Chain, Rule, RuleSet, Table, Verb
+from hadoctor.model.firewall import ruleset
+from hadoctor.model.firewall.nft import TARGETS_ON
+from hadoctor.model.firewall.ruleset import (
+    Action,
+    Chain,
+    Condition,
+    Doubt,
+    Field,
+    Numbers,
+    Rule,
+    RuleSet,
+    Span,
+    Table,
+    Test,
+    Verb,
+    Words,
+    pool,
+)
 
 _PRIORITY = {"raw": -300, "mangle": -150, "nat": 100, "filter": 0, "security": 50}
 _DESTINATION = -100
@@ -80,3 +97,351 @@ class _Table:
         kind = "nat" if self._name == "nat" else "filter"
         verb = Verb.DROP if policy == "DROP" else Verb.ACCEPT
         return Chain(name, rules, name.lower(), priority, verb, kind)
+
+
+# The matches of iptables as conditions.
+
+NEVER = Condition((Field.FAMILY,), Numbers((), ()))
+"""Matches no packet."""
+BARE = frozenset(("socket", "unclean", "quota2"))
+"""Modules that restrict packets even without an option."""
+_TYPES6 = {
+    "local": ("local",),
+    "unicast": ("local", "unicast"),
+    "multicast": ("multicast",),
+}
+_STATES = {"NEW", "ESTABLISHED", "RELATED", "INVALID", "UNTRACKED"}
+_DOUBTS = {
+    "limit": "it limits the packet rate",
+    "hashlimit": "it limits the packet rate",
+    "connlimit": "it limits the number of connections",
+    "recent": "it depends on earlier packets",
+    "mark": "only the kernel knows the marks",
+    "connmark": "only the kernel knows the marks",
+    "owner": "it depends on the sending process",
+    "quota": "it has a quota",
+    "statistic": "it matches at random",
+    "time": "it depends on the time",
+}
+_NOT_KNOWN = Doubt("hadoctor cannot evaluate the value")
+
+
+def why(module: str, option: str) -> str:
+    """Why a match is uncertain."""
+    name = f"{module} {option}".strip()
+    return _DOUBTS.get(module, f"hadoctor cannot evaluate '{name}'")
+
+
+def _condition(field: Field, spans: Sequence[Span | None], negated: bool) -> Test:
+    known = [span for span in spans if span is not None]
+    if len(known) < len(spans):
+        return _NOT_KNOWN
+    return Condition((field,), pool([(span,) for span in known]), negated)
+
+
+def _address(field: Field, text: str, family: int, negated: bool) -> Test:
+    spans = [ruleset.cidr(one, family) for one in text.split(",")]
+    return _condition(field, spans, negated)
+
+
+def source(text: str, family: int, negated: bool) -> Test:
+    return _address(Field.SADDR, text, family, negated)
+
+
+def destination(text: str, family: int, negated: bool) -> Test:
+    return _address(Field.DADDR, text, family, negated)
+
+
+def _range(field: Field, text: str, family: int, negated: bool) -> Test:
+    first, _, last = text.partition("-")
+    low, high = ruleset.address(first, family), ruleset.address(last or first, family)
+    span = (low, high) if low is not None and high is not None else None
+    return _condition(field, [span], negated)
+
+
+def source_range(text: str, family: int, negated: bool) -> Test:
+    return _range(Field.SADDR, text, family, negated)
+
+
+def destination_range(text: str, family: int, negated: bool) -> Test:
+    return _range(Field.DADDR, text, family, negated)
+
+
+def protocol(text: str, family: int, negated: bool) -> Test:
+    if text in ("all", "0"):
+        return Condition((Field.PROTOCOL,), Numbers((0,), (255,)), negated)
+    number = ruleset.protocol(text)
+    return _condition(Field.PROTOCOL, [None if number is None else (number, number)], negated)
+
+
+def _ports(field: Field, text: str, negated: bool) -> Test:
+    spans: list[Span | None] = []
+    for one in text.split(","):
+        first, colon, last = one.partition(":")
+        low = ruleset.port(first or "0")
+        high = ruleset.port(last or "65535") if colon else low
+        spans.append((low, high) if low is not None and high is not None else None)
+    return _condition(field, spans, negated)
+
+
+def source_port(text: str, family: int, negated: bool) -> Test:
+    return _ports(Field.SPORT, text, negated)
+
+
+def destination_port(text: str, family: int, negated: bool) -> Test:
+    return _ports(Field.DPORT, text, negated)
+
+
+def _names(field: Field, names: list[str], negated: bool) -> Condition:
+    return Condition((field,), pool([(name,) for name in names]), negated)
+
+
+def input_interface(text: str, family: int, negated: bool) -> Test:
+    return _names(Field.IIF, [_wild(text)], negated)
+
+
+def output_interface(text: str, family: int, negated: bool) -> Test:
+    return _names(Field.OIF, [_wild(text)], negated)
+
+
+def _wild(text: str) -> str:
+    """A trailing plus is iptables' wildcard. A star is an ordinary character, but nobody uses it in
+    names."""
+    return f"{text[:-1]}*" if text.endswith("+") else text
+
+
+def state(text: str, family: int, negated: bool) -> Test:
+    given = set(text.split(","))
+    states = given - {"DNAT", "SNAT"}
+    if not states:
+        return _names(Field.STATUS, [name.lower() for name in sorted(given)], negated)
+    # Any word may match, and the packets that we follow are not rewritten: the states decide.
+    if states <= _STATES:
+        return _names(Field.STATE, [name.lower() for name in sorted(states)], negated)
+    return Doubt("it names an unknown connection state")
+
+
+def message(text: str, family: int, negated: bool) -> Test:
+    """iptables-save writes numbers. A type followed by a code is uncertain."""
+    number = ruleset.message(text)
+    return _condition(Field.MESSAGE, [None if number is None else (number, number)], negated)
+
+
+def way(text: str, family: int, negated: bool) -> Test:
+    return _names(Field.WAY, [text.lower()], negated)
+
+
+def source_type(text: str, family: int, negated: bool) -> Test:
+    return _type(Field.SOURCE_TYPE, text, family, negated)
+
+
+def destination_type(text: str, family: int, negated: bool) -> Test:
+    return _type(Field.DESTINATION_TYPE, text, family, negated)
+
+
+def _type(field: Field, text: str, family: int, negated: bool) -> Test:
+    """In IPv6, the node's own addresses are also unicast, and an address must have all of the given
+    types (xt_addrtype: the same option, but another function)."""
+    given = text.lower().split(",")
+    if family == 4:
+        return _names(field, given, negated)
+    if not set(given) <= _TYPES6.keys():
+        return _NOT_KNOWN
+    fitting = set.intersection(*(set(_TYPES6[one]) for one in given))
+    return _names(field, sorted(fitting), negated)
+
+
+def cast(text: str, family: int, negated: bool) -> Test:
+    return _names(Field.CAST, ["host" if text == "unicast" else text], negated)
+
+
+def returns(inverted: bool, given: Sequence[str]) -> Test:
+    """rpfilter. With `--loose` any return route is enough, and whether one exists is unknown
+    here."""
+    if "--loose" in given:
+        return Doubt("the routing table is unknown")
+    return Condition((Field.RETURN,), Words(frozenset({"found"}), ()), inverted)
+
+
+# A rule of iptables: `-A CHAIN`, matches, a target (iptables(8), iptables-extensions(8)).
+
+_WORD = re.compile(r'"((?:[^"\\]|\\.)*)"?|([^\s"]+)')
+_NEXT = Action(Verb.NEXT)
+_FINAL = {
+    "ACCEPT": Verb.ACCEPT,
+    "DROP": Verb.DROP,
+    "REJECT": Verb.DROP,
+    "TARPIT": Verb.DROP,
+    "RETURN": Verb.RETURN,
+}
+_UNKNOWN = {
+    "QUEUE": "it leaves the decision to a program",
+    "NFQUEUE": "it leaves the decision to a program",
+    "DNAT": "its destination is rewritten",
+    "REDIRECT": "its destination is rewritten",
+    "SNAT": "its source is rewritten",
+    "MASQUERADE": "its source is rewritten",
+    "NETMAP": "its addresses are rewritten",
+    "TPROXY": "it is redirected to a local port",
+    "SYNPROXY": "a proxy answers it",
+}
+# How many arguments follow options that make no difference here, or that belong to one that does.
+_ARGUMENTS = {
+    "--comment": 1,
+    "--limit-burst": 1,
+    "--name": 1,
+    "--seconds": 1,
+    "--hitcount": 1,
+    "--mask": 1,
+    "--rsource": 0,
+    "--rdest": 0,
+    "--rttl": 0,
+    "--validmark": 0,
+    "--loose": 0,
+    "--accept-local": 0,
+    "--limit-iface-in": 0,
+    "--limit-iface-out": 0,
+    "--return-nomatch": 0,
+}
+# Options without a value, and those with one. All others make the rule uncertain.
+_ONE: dict[str, Callable[[str, int, bool], Test]] = {
+    "-s": source,
+    "-d": destination,
+    "-p": protocol,
+    "-i": input_interface,
+    "-o": output_interface,
+    "--sport": source_port,
+    "--source-port": source_port,
+    "--dport": destination_port,
+    "--destination-port": destination_port,
+    "--sports": source_port,
+    "--source-ports": source_port,
+    "--dports": destination_port,
+    "--destination-ports": destination_port,
+    "--icmpv6-type": message,
+    "--ctstate": state,
+    "--state": state,
+    "--ctdir": way,
+    "--src-type": source_type,
+    "--dst-type": destination_type,
+    "--src-range": source_range,
+    "--dst-range": destination_range,
+    "--pkt-type": cast,
+}
+_LONG = {
+    "--protocol": "-p",
+    "--source": "-s",
+    "--src": "-s",
+    "--destination": "-d",
+    "--dst": "-d",
+    "--in-interface": "-i",
+    "--out-interface": "-o",
+    "--jump": "-j",
+    "--goto": "-g",
+    "--match": "-m",
+}
+# Modules that match nothing in a cluster's traffic.
+_NEVER = frozenset("rt frag hbh dst mh ah esp icmp igmp".split())
+
+
+def words(line: str) -> list[str]:
+    """The words of a line; a quoted part is one word."""
+    if '"' not in line:
+        return line.split()
+    return [
+        re.sub(r"\\(.)", r"\1", quoted) if plain == "" else plain
+        for quoted, plain in _WORD.findall(line)
+    ]
+
+
+def rule(line: str, family: int, table: str, number: int) -> Rule | None:
+    given = words(line)
+    if len(given) < 2 or given[0] != "-A":
+        return None
+    reader = _Reader(given[2:], family)
+    action, untrack = reader.read()
+    return Rule(line, tuple(reader.tests), action, table, given[1], number, reader.comment, untrack)
+
+
+class _Reader:
+    def __init__(self, given: list[str], family: int) -> None:
+        self._words, self._at = given, 0
+        self._family = family
+        self._module = ""
+        self.tests: list[Test] = []
+        self.comment = ""
+
+    def read(self) -> tuple[Action, bool]:
+        negated = False
+        while self._at < len(self._words):
+            word = self._take()
+            option = _LONG.get(word, word)
+            if option == "!":
+                negated = True
+                continue
+            if option in ("-j", "-g"):
+                return self._target(self._take(), goto=option == "-g")
+            self._match(option, negated)
+            negated = False
+        return _NEXT, False
+
+    def _take(self) -> str:
+        self._at += 1
+        return self._words[self._at - 1] if self._at <= len(self._words) else ""
+
+    def _match(self, option: str, negated: bool) -> None:
+        if option == "-m":
+            self._enter(self._take())
+        elif option in _ONE:
+            value = self._take()
+            if value == "!":
+                # The notation before iptables 1.4.3.
+                negated, value = True, self._take()
+            self.tests.append(_ONE[option](value, self._family, negated))
+        elif option == "--ports":
+            self.tests.append(Doubt("it matches either port"))
+            self._take()
+        elif option == "--match-set":
+            self.tests.append(Doubt("the ipsets are unknown"))
+            self._at += 2
+        elif option == "--set" and self._module == "recent":
+            # Adds the address to a list; always matches.
+            pass
+        elif option == "--comment":
+            self.comment = self._take()
+        elif option in _ARGUMENTS:
+            self._at += _ARGUMENTS[option]
+        elif option == "-c":
+            self._at += 2
+        elif self._module in _NEVER:
+            self._skip()
+        else:
+            self.tests.append(Doubt(why(self._module, option)))
+            self._skip()
+
+    def _enter(self, module: str) -> None:
+        self._module = module
+        if module in _NEVER:
+            self.tests.append(NEVER)
+        elif module == "rpfilter":
+            self.tests.append(returns("--invert" in self._words, self._words))
+        elif module in BARE:
+            self.tests.append(Doubt(why(module, "")))
+
+    def _skip(self) -> None:
+        """Skips the values of an option whose number of values is unknown."""
+        while self._at < len(self._words) and not self._words[self._at].startswith(("-", "!")):
+            self._at += 1
+
+    def _target(self, name: str, *, goto: bool) -> tuple[Action, bool]:
+        if goto:
+            return Action(Verb.GOTO, name), False
+        if name in _FINAL:
+            return Action(_FINAL[name]), False
+        if name in ("NOTRACK", "CT"):
+            return _NEXT, name == "NOTRACK" or "--notrack" in self._words[self._at :]
+        if name in TARGETS_ON or not name:
+            return _NEXT, False
+        if name in _UNKNOWN:
+            return Action(Verb.UNKNOWN, _UNKNOWN[name]), False
+        return Action(Verb.JUMP, name), False

@@ -1,15 +1,20 @@
-"""Which tool manages the rules of a node, according to firewalld itself and to traces in the
-rules."""
+"""The tools that manage a firewall, and the commands and files with which each accepts packets."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.model.address import Literal
-from hadoctor.model.firewall import words
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.firewall import ruleset
+from hadoctor.model.firewall.evaluate import Blocked, walked
+from hadoctor.model.firewall.packets import SERVICES, Direction, Packet, State
 from hadoctor.model.firewall.ruleset import Action, Rule, RuleSet, Table
+
+# Which tool manages the rules of a node, according to firewalld itself and to traces in the
+# rules.
 
 _DISPATCH = ("INPUT_ZONES", "INPUT_POLICIES", "INPUT_dispatch")
 """The chain in which firewalld chooses the zone, in releases 1.3, 2.3 and 2.5."""
@@ -67,7 +72,7 @@ def keeper(table: Table, rule: Rule) -> Keeper:
             "firewalld", hopeless="firewalld blocks everything (panic mode, or still starting)"
         )
     if table.name == "firewalld" or any(name in table.chains for name in _DISPATCH):
-        found = _firewalld(table, rule)
+        found = _managers_firewalld(table, rule)
         if found:
             return found
     if any(name.startswith(_UFW) for name in table.chains):
@@ -80,7 +85,7 @@ def keeper(table: Table, rule: Rule) -> Keeper:
     return Keeper(table.tool, first=True)
 
 
-def _firewalld(table: Table, rule: Rule) -> Keeper | None:
+def _managers_firewalld(table: Table, rule: Rule) -> Keeper | None:
     """None if the rule is not firewalld's: with its iptables backend, the same tables may contain
     others' rules."""
     found = _SCOPE.fullmatch(rule.chain)
@@ -177,7 +182,7 @@ def zone_of(known: Sequence[Zone], interface: str, source: Literal) -> Zone | No
     """
     for zone in known:
         for text in zone.sources:
-            spans = {family: words.cidr(text, family) for family in (4, 6)}
+            spans = {family: ruleset.cidr(text, family) for family in (4, 6)}
             span = spans[source.family]
             if spans[4] is None and spans[6] is None:
                 return None
@@ -185,3 +190,325 @@ def zone_of(known: Sequence[Zone], interface: str, source: Literal) -> Zone | No
                 return zone
     by_interface = next((z for z in known if interface in z.interfaces), None)
     return by_interface or next((z for z in known if z.default), None)
+
+
+# Differences between firewalld's runtime and permanent configuration that matter to a cluster.
+#
+# Only what a cluster needs is compared: there may be many temporary rules, for good reasons (e.g.
+# from fail2ban).
+
+SERVICE = "high-availability"
+"""firewalld's service for the ports of a cluster."""
+HELPERS = frozenset(service.port for service in SERVICES)
+_PORTS = re.compile(r"(?<![\d.])(\d{2,5})(?:-(\d{2,5}))?(?![\d.])")
+
+
+class Passing(NamedTuple):
+    zone: str
+    what: str
+    """`service high-availability`, `port 5405/udp`, or a rich rule."""
+    now: bool
+    """True if it is only in the runtime configuration, False if only in the permanent one."""
+
+    def option(self, verb: str) -> str:
+        """The option of firewall-cmd to `add`, `remove` or `query` it."""
+        kind, _, rest = self.what.partition(" ")
+        return f"--{verb}-rich-rule={self.what}" if kind == "rule" else f"--{verb}-{kind}={rest}"
+
+
+def ports_of(corosync: Corosync) -> set[int]:
+    """The ports that the links may use."""
+    return {port for link in corosync.links for port in (link.port, link.port - 1)} or {5405}
+
+
+def passing(
+    runtime: Sequence[Zone], permanent: Sequence[Zone], ports: Collection[int]
+) -> Iterator[Passing]:
+    """`ports`: the ports of corosync's links."""
+    wanted = HELPERS | set(ports)
+    lasting = {zone.name: zone for zone in permanent}
+    for zone in runtime:
+        other = lasting.get(zone.name)
+        if other is None:
+            continue
+        now, then = set(_entries(zone, wanted)), set(_entries(other, wanted))
+        for what in sorted(now ^ then):
+            yield Passing(zone.name, what, what in now)
+
+
+def _entries(zone: Zone, wanted: Collection[int]) -> Iterator[str]:
+    if SERVICE in zone.services:
+        yield f"service {SERVICE}"
+    for port in zone.ports:
+        if _about(port, wanted):
+            yield f"port {port}"
+    for rich in zone.rich:
+        if SERVICE in rich or _about(rich, wanted):
+            yield rich
+
+
+def _about(text: str, wanted: Collection[int]) -> bool:
+    spans = ((int(low), int(high or low)) for low, high in _PORTS.findall(text))
+    return any(low <= port <= high for low, high in spans for port in wanted)
+
+
+# Whether a service loads a certain file of firewall rules at boot.
+
+
+def names(text: str, path: str) -> bool:
+    """Whether a text, such as the ExecStart of a service, contains exactly this path and not just a
+    longer one."""
+    return re.search(rf"(?<![\w./-]){re.escape(path)}(?![\w./-])", text) is not None
+
+
+# Commands that accept packets from peers, and that revert this, for the tool that manages the
+# rules.
+#
+# Commands are lists of words; nothing is run here. They only add rules, and only for peers, never for
+# everybody.
+
+Argv = tuple[str, ...]
+TAG = "hadoctor"
+"""The prefix of the comments on our own rules."""
+
+
+class Gate(NamedTuple):
+    """Packets of one peer on one interface, with consecutive ports."""
+
+    direction: Direction
+    protocol: str
+    peer: Literal
+    """The sender of incoming packets, or the receiver of outgoing ones."""
+    interface: str
+    low: int
+    high: int
+    """The destination ports."""
+
+    def ports(self, dash: str) -> str:
+        return f"{self.low}" if self.low == self.high else f"{self.low}{dash}{self.high}"
+
+
+class Place(NamedTuple):
+    """Where packets are blocked."""
+
+    keeper: Keeper
+    table: str
+    chain: str
+    """The base chain; a rule at its head takes precedence."""
+
+
+class Opening(NamedTuple):
+    """A rule that accepts packets. nft deletes rules by a handle that it assigns itself, so there
+    is no `undo` for it; `tag`, the rule's comment, identifies the rule."""
+
+    place: Place
+    rule: Argv
+    """The words of the rule, without its comment if that is `tag`."""
+    tag: str
+    do: Argv = ()
+    undo: Argv = ()
+    done: Argv = ()
+    """A command that exits with 0 if the rule exists; empty if the tool has no such command."""
+    lasts: bool = False
+    """Whether the rule survives a reboot."""
+    scope: str = ""
+    """firewalld: the zone or policy with the rule, `--zone=public` or `--policy=NAME`."""
+
+
+def obstacles(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[Place, Rule]]:
+    """Every base chain that blocks a packet, with the blocking rule: each has to be opened. A
+    packet that can be a reply must also be accepted as one."""
+    states = (State.NEW, State.ESTABLISHED) if packet.replies else (packet.state,)
+    for state in states:
+        for stop, verdict in walked(ruleset, packet._replace(state=state)):
+            if isinstance(verdict, Blocked):
+                found = keeper(stop.table, verdict.rule)
+                yield Place(found, stop.table.label, stop.chain.name), verdict.rule
+
+
+def gates(packets: Iterable[Packet]) -> tuple[Gate, ...]:
+    """The packets by peer and interface, with consecutive ports combined."""
+    ports: dict[tuple[Direction, str, Literal, str], set[int]] = {}
+    for packet in packets:
+        key = packet.direction, packet.protocol, packet.other, packet.interface
+        to = packet.destination_port
+        ports.setdefault(key, set()).update(range(to.low, to.high + 1))
+    found = []
+    for (direction, protocol, peer, interface), numbers in ports.items():
+        for low, high in _runs(sorted(numbers)):
+            found.append(Gate(direction, protocol, peer, interface, low, high))
+    return tuple(found)
+
+
+def _runs(numbers: list[int]) -> Iterator[tuple[int, int]]:
+    start = 0
+    for at in range(1, len(numbers) + 1):
+        if at == len(numbers) or numbers[at] != numbers[at - 1] + 1:
+            yield numbers[start], numbers[at - 1]
+            start = at
+
+
+def opening(place: Place, gate: Gate, *, zone: str = "", tag: str = TAG) -> tuple[Opening, ...]:
+    """The rules that accept a gate's packets there. Empty if no rule of that tool can do it, or if
+    firewalld's zone is unknown. `zone`: the zone that applies to the packets, for blocking rules
+    that do not tell their zone or policy."""
+    tool = place.keeper.tool
+    if place.keeper.hopeless:
+        return ()
+    if tool == "ufw":
+        return (_ufw(gate, place, tag),)
+    if tool == "firewalld":
+        scope = place.keeper.scope or (f"--zone={zone}" if zone else "")
+        return tuple(_opening_firewalld(gate, place, scope, tag)) if scope else ()
+    if tool == "nft":
+        rule = _nft(gate)
+        do = ("nft", "insert", "rule", *place.table.split(" ", 1), place.chain, *rule)
+        return (Opening(place, rule, tag, (*do, "comment", f'"{tag}"')),)
+    return (_iptables(gate, place, tag),) if tool else ()
+
+
+def _ufw(gate: Gate, place: Place, tag: str) -> Opening:
+    incoming = gate.direction is Direction.IN
+    on = ("on", gate.interface) if gate.interface else ()
+    ends = (
+        ("from", str(gate.peer), "to", "any") if incoming else ("from", "any", "to", str(gate.peer))
+    )
+    rule: Argv = ("allow", gate.direction.value, *on, "proto", gate.protocol)
+    rule = (*rule, *ends, "port", gate.ports(":"))
+    before = ("prepend",) if place.keeper.first else ()
+    do = ("ufw", *before, *rule, "comment", tag)
+    return Opening(place, rule, tag, do, ("ufw", "delete", *rule), lasts=True)
+
+
+def _opening_firewalld(gate: Gate, place: Place, scope: str, tag: str) -> Iterator[Opening]:
+    """The rule for the runtime and for the permanent configuration, because a reload would drop
+    temporary rules of other services. Outgoing packets need policies; zones are for incoming ones.
+    """
+    incoming = gate.direction is Direction.IN
+    if not incoming and scope.startswith("--zone"):
+        return
+    priority = f' priority="{place.keeper.priority}"' if place.keeper.priority else ""
+    rule = (
+        f'rule{priority} family="ipv{gate.peer.family}"'
+        f' {"source" if incoming else "destination"} address="{gate.peer}"'
+        f' port port="{gate.ports("-")}" protocol="{gate.protocol}" accept'
+    )
+    for when in (("--permanent",), ()):
+        command = ("firewall-cmd", *when, scope)
+        add, remove, ask = (
+            (*command, f"--{verb}-rich-rule={rule}") for verb in ("add", "remove", "query")
+        )
+        yield Opening(place, (rule,), tag, add, remove, ask, bool(when), scope)
+
+
+def _nft(gate: Gate) -> Argv:
+    incoming = gate.direction is Direction.IN
+    words: list[str] = []
+    if gate.interface:
+        words += ["iifname" if incoming else "oifname", f'"{gate.interface}"']
+    words += ["ip" if gate.peer.family == 4 else "ip6", "saddr" if incoming else "daddr"]
+    return (*words, str(gate.peer), gate.protocol, "dport", gate.ports("-"), "accept")
+
+
+def plain(gate: Gate) -> Argv:
+    """The match for a gate's packets in iptables syntax, in the order in which iptables prints it."""
+    incoming = gate.direction is Direction.IN
+    on = (("-i" if incoming else "-o"), gate.interface) if gate.interface else ()
+    to = ("-p", gate.protocol, "-m", gate.protocol, "--dport", gate.ports(":"))
+    return ("-s" if incoming else "-d", str(gate.peer), *on, *to)
+
+
+def _iptables(gate: Gate, place: Place, tag: str) -> Opening:
+    command = (place.keeper.tool, "-w", "-t", place.table.partition(" ")[2])
+    rule = (*plain(gate), "-m", "comment", "--comment", tag, "-j", "ACCEPT")
+    do, undo, done = ((*command, verb, place.chain, *rule) for verb in ("-I", "-D", "-C"))
+    return Opening(place, rule, tag, do, undo, done)
+
+
+# The files with the firewall rules for the next boot, and how to add rules to them.
+
+_WORDLESS = re.compile(r'"[^"\n]*"|#[^\n]*')
+_INCLUDE = re.compile(r'^\s*include\s+"([^"\n]+)"', re.MULTILINE)
+
+
+def includes(text: str) -> list[str]:
+    """The files, or file patterns, that an nft rules file includes."""
+    return _INCLUDE.findall(text)
+
+
+def makes(text: str, table: str, chain: str) -> bool:
+    """Whether an nft rules file creates a chain. `table`: with its family."""
+    family, _, name = table.partition(" ")
+    text = _WORDLESS.sub("", text)
+    kind = rf"(?:{family}\s+)?" if family == "ip" else rf"{family}\s+"
+    for found in re.finditer(rf"\btable\s+{kind}{re.escape(name)}\s*\{{", text):
+        if re.search(rf"\bchain\s+{re.escape(chain)}\s*\{{", _block(text, found.end())):
+            return True
+    return bool(re.search(rf"\badd\s+chain\s+{kind}{re.escape(name)}\s+{re.escape(chain)}\b", text))
+
+
+def _block(text: str, start: int) -> str:
+    depth = 1
+    for brace in re.finditer(r"[{}]", text[start:]):
+        depth += 1 if brace[0] == "{" else -1
+        if depth == 0:
+            return text[start : start + brace.start()]
+    return text[start:]
+
+
+def with_nft(text: str, opened: Iterable[Opening]) -> str:
+    """Appends rules to an nft rules file: each goes to the head of its chain, after all chains are
+    created."""
+    lines = []
+    for one in opened:
+        words = ("insert", "rule", one.place.table, one.place.chain, *one.rule)
+        line = f'{" ".join(words)} comment "{one.tag}"'
+        if line not in text.split("\n"):
+            lines.append(line)
+    joint = "" if not text or text.endswith("\n") else "\n"
+    return text + joint + "".join(f"{line}\n" for line in lines) if lines else text
+
+
+def with_iptables(text: str, opened: Iterable[Opening]) -> str:
+    """Adds rules to a file for iptables-restore: at the head of their chain, after the table's
+    other content."""
+    lines = text.split("\n")
+    for one in opened:
+        table = one.place.table.partition(" ")[2]
+        head = next((n for n, line in enumerate(lines) if line.strip() == f"*{table}"), None)
+        if head is None:
+            continue
+        end = next((n for n in range(head, len(lines)) if lines[n].strip() == "COMMIT"), None)
+        line = " ".join(("-I", one.place.chain, *map(_quoted, one.rule)))
+        if end is not None and line not in lines[head:end]:
+            lines.insert(end, line)
+    return "\n".join(lines)
+
+
+def _quoted(word: str) -> str:
+    return f'"{word}"' if " " in word else word
+
+
+# The rules of ufw, from the files in which it stores them.
+#
+# Source: ufw/common.py, match. For ufw, rules that differ only in action and comment are the same. It
+# then does not add a new one, and deleting that would remove the old one.
+
+FILES = ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")
+_MARK = "### tuple ### "
+
+
+def known(texts: list[str], gate: Gate) -> bool:
+    """Whether ufw already has a rule for a gate, whatever its action."""
+    lines = (line for text in texts for line in text.splitlines() if line.startswith(_MARK))
+    return any(line.removeprefix(_MARK).split()[1:7] == _words(gate) for line in lines)
+
+
+def _words(gate: Gate) -> list[str]:
+    """Protocol, port and address to, port and address from, direction and interface."""
+    anywhere = "0.0.0.0/0" if gate.peer.family == 4 else "::/0"
+    way = gate.direction.value + (f"_{gate.interface}" if gate.interface else "")
+    ends = (
+        (anywhere, str(gate.peer)) if gate.direction is Direction.IN else (str(gate.peer), anywhere)
+    )
+    return [gate.protocol, gate.ports(":"), ends[0], "any", ends[1], way]

@@ -7,11 +7,15 @@ mark, a length …) is a Doubt with the reason, and so is anything that the read
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+import socket
+from bisect import bisect_right
+from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum, auto
+from functools import lru_cache
 from typing import NamedTuple
 
-from hadoctor.model.firewall.pool import Element, Pool, Rows, inside
+from hadoctor.model.addresses import BITS
 
 
 class Field(Enum):
@@ -197,3 +201,222 @@ def combined(*parts: RuleSet) -> RuleSet:
     whole = {table.label for table in tables if table.tool == "nft"}
     unseen = tuple(label for part in parts for label in part.unseen if label not in whole)
     return RuleSet(tables, tuple(why for part in parts for why in part.blind), unseen)
+
+
+# Sets of values, and membership tests. `None` means 'uncertain' throughout this package.
+
+Span = tuple[int, int]
+"""An inclusive range of numbers."""
+Component = Span | str
+"""One value of an element: numbers or a name. A name that ends in `*` matches any with that prefix."""
+Element = tuple[Component, ...]
+"""One value per field; most sets have one field."""
+
+
+class Numbers(NamedTuple):
+    """Sorted ranges that neither overlap nor touch."""
+
+    lows: Sequence[int]
+    highs: Sequence[int]
+
+    def holds(self, value: Component | None) -> bool | None:
+        if not self.lows:
+            return False
+        if not isinstance(value, tuple):
+            return None
+        low, high = value
+        at = bisect_right(self.lows, high) - 1
+        if at < 0 or self.highs[at] < low:
+            return False
+        return True if self.lows[at] <= low and high <= self.highs[at] else None
+
+
+class Words(NamedTuple):
+    exact: frozenset[str]
+    prefixes: tuple[str, ...]
+
+    def holds(self, value: Component | None) -> bool | None:
+        if not self.exact and not self.prefixes:
+            return False
+        if not isinstance(value, str):
+            return True if "" in self.prefixes else None
+        return value in self.exact or value.startswith(self.prefixes)
+
+
+class Rows(NamedTuple):
+    """Elements with several fields."""
+
+    rows: tuple[Element, ...]
+
+    def holds(self, values: Sequence[Component | None]) -> bool | None:
+        perhaps = False
+        for row in self.rows:
+            found = inside(values, row)
+            if found:
+                return True
+            perhaps = perhaps or found is None
+        return None if perhaps else False
+
+
+Pool = Numbers | Words | Rows
+
+
+def pool(elements: Iterable[Element]) -> Pool:
+    """The elements in the form that is fastest to search."""
+    rows = tuple(elements)
+    if any(len(row) != 1 for row in rows):
+        return Rows(rows)
+    spans = [row[0] for row in rows if isinstance(row[0], tuple)]
+    if len(spans) == len(rows):
+        return _numbers(spans)
+    names = [row[0] for row in rows if isinstance(row[0], str)]
+    if len(names) < len(rows):
+        return Rows(rows)
+    prefixes = tuple(name[:-1] for name in names if name.endswith("*"))
+    return Words(frozenset(name for name in names if not name.endswith("*")), prefixes)
+
+
+def _numbers(spans: list[Span]) -> Numbers:
+    lows: list[int] = []
+    highs: list[int] = []
+    for low, high in sorted(spans):
+        if highs and low <= highs[-1] + 1:
+            highs[-1] = max(highs[-1], high)
+        else:
+            lows.append(low)
+            highs.append(high)
+    return Numbers(lows, highs)
+
+
+def inside(values: Sequence[Component | None], row: Element) -> bool | None:
+    """Whether the values match one element."""
+    if len(values) != len(row):
+        return None
+    perhaps = False
+    for value, component in zip(values, row, strict=True):
+        found = _in(value, component)
+        if found is False:
+            return False
+        perhaps = perhaps or found is None
+    return None if perhaps else True
+
+
+def _in(value: Component | None, component: Component) -> bool | None:
+    if isinstance(component, tuple):
+        if not isinstance(value, tuple):
+            return None
+        if value[1] < component[0] or component[1] < value[0]:
+            return False
+        return True if component[0] <= value[0] and value[1] <= component[1] else None
+    if component == "*":
+        return True
+    if not isinstance(value, str):
+        return None
+    return value.startswith(component[:-1]) if component.endswith("*") else value == component
+
+
+# The values in rules: addresses, networks, protocols, ports.
+
+PROTOCOLS = {
+    "icmp": 1,
+    "igmp": 2,
+    "ipencap": 4,
+    "tcp": 6,
+    "udp": 17,
+    "dccp": 33,
+    "gre": 47,
+    "esp": 50,
+    "ah": 51,
+    "icmpv6": 58,
+    "ipv6-icmp": 58,
+    "ospf": 89,
+    "comp": 108,
+    "vrrp": 112,
+    "sctp": 132,
+    "udplite": 136,
+}
+"""The names that nft and iptables use (/etc/protocols); other protocols are numbers here."""
+SERVICES = {"ssh": 22, "domain": 53, "http": 80, "ntp": 123, "https": 443}
+"""Names of ports; the tools print numbers by default."""
+MESSAGES = {
+    "destination-unreachable": 1,
+    "packet-too-big": 2,
+    "time-exceeded": 3,
+    "parameter-problem": 4,
+    "echo-request": 128,
+    "echo-reply": 129,
+    "mld-listener-query": 130,
+    "mld-listener-report": 131,
+    "mld-listener-done": 132,
+    "mld-listener-reduction": 132,
+    "nd-router-solicit": 133,
+    "nd-router-advert": 134,
+    "nd-neighbor-solicit": 135,
+    "nd-neighbor-advert": 136,
+    "nd-redirect": 137,
+    "router-renumbering": 138,
+    "ind-neighbor-solicit": 141,
+    "ind-neighbor-advert": 142,
+    "mld2-listener-report": 143,
+}
+"""The types of ICMPv6 messages, with nft's names."""
+_NUMBER = re.compile(r"[0-9]{1,10}")
+
+
+def number(text: object) -> int | None:
+    """A number as JSON or as decimal digits."""
+    if isinstance(text, int) and not isinstance(text, bool):
+        return text
+    return int(text) if isinstance(text, str) and _NUMBER.fullmatch(text) else None
+
+
+def protocol(text: object) -> int | None:
+    return PROTOCOLS.get(text) if isinstance(text, str) and text in PROTOCOLS else number(text)
+
+
+def message(text: object) -> int | None:
+    return MESSAGES.get(text) if isinstance(text, str) and text in MESSAGES else number(text)
+
+
+def port(text: object) -> int | None:
+    found = SERVICES.get(text) if isinstance(text, str) and text in SERVICES else number(text)
+    return found if found is not None and 0 <= found <= 65535 else None
+
+
+def address(text: object, family: int) -> int | None:
+    """An address as a number; accepts only the notation that the tools print."""
+    if not isinstance(text, str):
+        return None
+    try:
+        packed = socket.inet_pton(socket.AF_INET if family == 4 else socket.AF_INET6, text)
+    except (OSError, ValueError):
+        return None
+    return int.from_bytes(packed, "big")
+
+
+def network(text: object, length: object, family: int) -> Span | None:
+    """The first and last address of a network. `length` may be a mask."""
+    first = address(text, family)
+    hosts = _hosts(length, family) if isinstance(length, (int, str)) else None
+    if first is None or hosts is None:
+        return None
+    return first & ~hosts, first | hosts
+
+
+def cidr(text: str, family: int) -> Span | None:
+    """`10.0.0.0/24`, or a single address."""
+    first, _, length = text.partition("/")
+    return network(first, length or BITS[family], family)
+
+
+@lru_cache(typed=True)
+def _hosts(length: int | str, family: int) -> int | None:
+    """The last host in a network that begins at 0. Cached, as a blocklist has many networks with
+    few different lengths."""
+    bits = number(length)
+    if bits is None:
+        from netaddr import IPAddress
+
+        mask = IPAddress(str(length)) if address(length, family) is not None else None
+        bits = mask.netmask_bits() if mask is not None and mask.is_netmask() else -1
+    return (1 << (BITS[family] - bits)) - 1 if 0 <= bits <= BITS[family] else None

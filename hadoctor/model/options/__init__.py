@@ -4,30 +4,18 @@ that releases treat differently has several rows."""
 from __future__ import annotations
 
 from hadoctor.model.option import Option
-from hadoctor.model.options import (
-    crypto,
-    device,
-    interface,
-    knet,
-    logging,
-    nodelist,
-    quorum,
-    retired,
-    system,
-    timers,
-    totem,
-)
+from hadoctor.model.options import links, logging, nodes, system, timers, totem
 
 OPTIONS: tuple[Option, ...] = (
     *totem.OPTIONS,
-    *crypto.OPTIONS,
+    *totem.OPTIONS,
     *timers.OPTIONS,
-    *knet.OPTIONS,
-    *interface.OPTIONS,
-    *nodelist.OPTIONS,
-    *quorum.OPTIONS,
-    *device.OPTIONS,
+    *links.OPTIONS,
+    *links.OPTIONS,
+    *nodes.OPTIONS,
+    *nodes.OPTIONS,
+    *nodes.OPTIONS,
     *logging.OPTIONS,
     *system.OPTIONS,
-    *retired.OPTIONS,
+    *system.OPTIONS,
 )

@@ -1,11 +1,27 @@
-"""`totem`: the name of the cluster, its transport and related settings. Timers, encryption and knet
-settings have files of their own."""
+"""The options of the `totem` section: the name of the cluster, its transport and encryption."""
 
 from __future__ import annotations
 
 from hadoctor.model.option import Kind, Option
 
+# `totem`: the name of the cluster, its transport and related settings. Timers, encryption and knet
+# settings have files of their own.
+
 MANUAL = "corosync.conf(5)"
+
+
+# `totem`: encryption of the traffic between the nodes, and its key. 2.x encrypts every transport
+# by default; 3.x encrypts only knet, and only if enabled; the release after that always encrypts.
+
+CIPHERS = ("aes256", "aes192", "aes128")
+KNET_CIPHERS = tuple(
+    form.format(bits)
+    for form in ("aes-{}-cbc", "aes-{}-ctr", "aes{}-ctr")
+    for bits in (256, 192, 128)
+)
+"""After 3.1.10 corosync asks libknet, which may also list these: libknet/crypto.c of its main branch."""
+HASHES = ("md5", "sha1", "sha256", "sha384", "sha512")
+
 
 OPTIONS: tuple[Option, ...] = (
     Option(
@@ -213,6 +229,233 @@ OPTIONS: tuple[Option, ...] = (
         "id of this node in earlier releases",
         since="3.1.5",
         dead="corosync uses the nodeid from the nodelist, or a generated one, and logs a warning",
+        source="daemon",
+    ),
+    # No release rejects a word here: anything except the one word that counts means the opposite.
+    Option(
+        "totem.secauth",
+        Kind.WORD,
+        "encrypt and authenticate all traffic; only exactly off turns it off",
+        default="on",
+        words=("on", "off"),
+        until="3.0",
+        source="daemon",
+    ),
+    Option(
+        "totem.secauth",
+        Kind.WORD,
+        "short for cipher aes256 and hash sha256; only exactly on turns it on",
+        default="off",
+        words=("on", "off"),
+        since="3.0.2",
+        until="3.1",
+        transports="knet",
+        source=MANUAL,
+    ),
+    Option(
+        "totem.secauth",
+        Kind.WORD,
+        "short for cipher aes256 and hash sha256; only exactly on turns it on",
+        default="off",
+        words=("on", "off"),
+        since="3.1",
+        until="3.1.11",
+        transports="knet",
+        reloadable=True,
+        source=MANUAL,
+    ),
+    Option(
+        "totem.secauth",
+        Kind.WORD,
+        "short for cipher aes256 and hash sha256; anything but on requires both to be set",
+        default="on",
+        words=("on", "off"),
+        since="3.1.11",
+        transports="knet",
+        reloadable=True,
+        source="daemon",
+    ),
+    Option(
+        "totem.crypto_cipher",
+        Kind.WORD,
+        "cipher of the traffic between the nodes",
+        default="aes256",
+        words=("none", *CIPHERS, "3des"),
+        refused_at="load",
+        until="3.0",
+        source=MANUAL,
+    ),
+    Option(
+        "totem.crypto_cipher",
+        Kind.WORD,
+        "cipher for cluster traffic; requires crypto_hash",
+        default="none",
+        words=("none", *CIPHERS),
+        refused_at="load",
+        since="3.0",
+        until="3.1",
+        transports="knet",
+        source=MANUAL,
+    ),
+    Option(
+        "totem.crypto_cipher",
+        Kind.WORD,
+        "cipher for cluster traffic; requires crypto_hash",
+        default="none",
+        words=("none", *CIPHERS),
+        refused_at="load",
+        since="3.1",
+        until="3.1.11",
+        transports="knet",
+        reloadable=True,
+        source=MANUAL,
+    ),
+    Option(
+        "totem.crypto_cipher",
+        Kind.WORD,
+        "cipher of the traffic between the nodes",
+        default="aes256",
+        words=(*CIPHERS, *KNET_CIPHERS),
+        refused_at="load",
+        since="3.1.11",
+        transports="knet",
+        reloadable=True,
+        source="daemon",
+    ),
+    Option(
+        "totem.crypto_hash",
+        Kind.WORD,
+        "hash that authenticates the traffic between the nodes",
+        default="sha1",
+        words=("none", *HASHES),
+        refused_at="load",
+        until="3.0",
+        source=MANUAL,
+    ),
+    Option(
+        "totem.crypto_hash",
+        Kind.WORD,
+        "hash that authenticates the traffic between the nodes",
+        default="none",
+        words=("none", *HASHES),
+        refused_at="load",
+        since="3.0",
+        until="3.1",
+        transports="knet",
+        source=MANUAL,
+    ),
+    Option(
+        "totem.crypto_hash",
+        Kind.WORD,
+        "hash that authenticates the traffic between the nodes",
+        default="none",
+        words=("none", *HASHES),
+        refused_at="load",
+        since="3.1",
+        until="3.1.11",
+        transports="knet",
+        reloadable=True,
+        source=MANUAL,
+    ),
+    Option(
+        "totem.crypto_hash",
+        Kind.WORD,
+        "hash that authenticates the traffic between the nodes",
+        default="sha256",
+        words=HASHES,
+        refused_at="load",
+        since="3.1.11",
+        transports="knet",
+        reloadable=True,
+        source="daemon",
+    ),
+    # 2.x only has NSS, and ignores its crypto_type after validating the word.
+    Option(
+        "totem.crypto_type",
+        Kind.WORD,
+        "cryptographic library or cipher in earlier releases",
+        words=("nss", *CIPHERS, "3des"),
+        refused_at="load",
+        until="3.0",
+        dead="corosync checks the value but uses crypto_cipher and crypto_hash",
+        source="daemon",
+    ),
+    Option(
+        "totem.crypto_model",
+        Kind.WORD,
+        "cryptographic library that knet uses",
+        default="nss",
+        words=("nss", "openssl"),
+        refused_at="load",
+        since="3.0",
+        until="3.1",
+        transports="knet",
+        source=MANUAL,
+    ),
+    # The daemon gets the list from libknet; current libraries know these two.
+    Option(
+        "totem.crypto_model",
+        Kind.WORD,
+        "cryptographic library that knet uses; knet must be built with it",
+        default="nss",
+        words=("nss", "openssl"),
+        refused_at="load",
+        since="3.1",
+        transports="knet",
+        reloadable=True,
+        source=MANUAL,
+    ),
+    Option(
+        "totem.keyfile",
+        Kind.PATH,
+        "file with the key that all nodes share; read only when cipher or hash is in use",
+        default="/etc/corosync/authkey",
+        until="3.0",
+        source=MANUAL,
+    ),
+    Option(
+        "totem.keyfile",
+        Kind.PATH,
+        "file with the key that all nodes share; read only when cipher or hash is in use",
+        default="/etc/corosync/authkey",
+        since="3.0",
+        until="3.1",
+        transports="knet",
+        source=MANUAL,
+    ),
+    Option(
+        "totem.keyfile",
+        Kind.PATH,
+        "file with the key that all nodes share; read only when cipher or hash is in use",
+        default="/etc/corosync/authkey",
+        since="3.1",
+        transports="knet",
+        reloadable=True,
+        source=MANUAL,
+    ),
+    Option(
+        "totem.key",
+        Kind.TEXT,
+        "the shared key itself, at most 127 characters; used only without keyfile",
+        until="3.0",
+        source="daemon",
+    ),
+    Option(
+        "totem.key",
+        Kind.TEXT,
+        "the shared key itself, at least 127 characters; used only without keyfile",
+        since="3.0",
+        until="3.1",
+        transports="knet",
+        source="daemon",
+    ),
+    Option(
+        "totem.key",
+        Kind.TEXT,
+        "the shared key itself, at least 127 characters; used only without keyfile",
+        since="3.1",
+        transports="knet",
+        reloadable=True,
         source="daemon",
     ),
 )

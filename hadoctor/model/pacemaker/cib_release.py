@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from hadoctor.model.cib.schemas import NAMES, first_with_features, first_with_schema
+from hadoctor.model.cib.load import NAMES, first_with_features, first_with_schema
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.syntax.element import Element
 from hadoctor.target import (

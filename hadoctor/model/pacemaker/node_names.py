@@ -6,11 +6,14 @@ The scheduler ignores case (lib/pengine of 2.1.5 and 3.0.2).
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
+from hadoctor.model import address, links
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.membership import corosync_names
+from hadoctor.model.links import Node
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import Node as NodesNode
 
 REMOTE = "ocf:pacemaker:remote"
 _WORD = re.compile(r"[^\W\d_]+")
@@ -97,3 +100,82 @@ def remote_name(resource: Resource) -> str | None:
         return resource.id
     setting = resource.own_meta.get("remote-node")
     return setting.value if setting is not None else None
+
+
+# The nodes of corosync as Pacemaker names them.
+#
+# Pacemaker uses the `name` in the nodelist, otherwise ring0_addr if it is not an IP address, otherwise the
+# node's own host name (lib/cluster/corosync.c of 2.1.5 and 3.0.2). It ignores case.
+
+
+def corosync_names(corosync: Corosync) -> tuple[dict[str, Node], list[Node]]:
+    """The nodes by name in lower case, and those whose name only the node itself knows."""
+    named: dict[str, Node] = {}
+    unnamed: list[Node] = []
+    for node in corosync.nodes:
+        entry = node.name
+        if entry is None or not entry.text:
+            entry = node.addresses.get(0)
+            if entry is None or not isinstance(address.parse(entry.text), address.Name):
+                unnamed.append(node)
+                continue
+        named.setdefault(entry.text.lower(), node)
+    return named, unnamed
+
+
+# The nodes of the CIB next to those of corosync.conf.
+
+
+class Lists(NamedTuple):
+    """The nodes of both files by name, in lower case."""
+
+    cib: dict[str, NodesNode]
+    corosync: dict[str, links.Node]
+    nameless: list[links.Node]
+    """Nodes in corosync.conf whose name only the node itself knows, and whose ID is not in the CIB."""
+
+    def renamed(self, name: str) -> links.Node | None:
+        """The node in corosync.conf with the ID of this node in the CIB, but another name."""
+        wanted = nodeid(self.cib[name])
+        if name in self.corosync or wanted is None:
+            return None
+        for other, node in self.corosync.items():
+            if node.nodeid == wanted:
+                return None if other in self.cib else node
+        return None
+
+    @property
+    def forgotten(self) -> list[NodesNode]:
+        """The nodes of the CIB that are certainly not in corosync.conf."""
+        return [
+            node
+            for name, node in self.cib.items()
+            if not self.nameless and name not in self.corosync and self.renamed(name) is None
+        ]
+
+
+def lists(corosync: Corosync, pacemaker: Pacemaker) -> Lists | None:
+    """None if one of the files has no list of nodes."""
+    cib: dict[str, NodesNode] = {}
+    for node in pacemaker.members:
+        if node.name:
+            cib.setdefault(node.name.lower(), node)
+    if not cib or not corosync.nodelist_read:
+        return None
+    named, unnamed = corosync_names(corosync)
+    # The CIB has the name that such a node has told the others.
+    by_id = {nodeid(node): name for name, node in cib.items() if name not in named}
+    nameless = []
+    for one in unnamed:
+        if one.nodeid is not None and one.nodeid in by_id:
+            named[by_id[one.nodeid]] = one
+        else:
+            nameless.append(one)
+    return Lists(cib, named, nameless)
+
+
+def nodeid(node: NodesNode) -> int | None:
+    """The ID in the CIB, if it is a number; older clusters have UUIDs."""
+    value = node.element.attributes.get("id")
+    text = value.text if value is not None and value.written else ""
+    return int(text) if text.isascii() and text.isdigit() and len(text) < 12 else None

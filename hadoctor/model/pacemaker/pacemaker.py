@@ -7,10 +7,11 @@ Rules that depend on something being absent ask `partial` first.
 from __future__ import annotations
 
 import builtins  # The class has a method called property.
-from collections.abc import Callable, Iterator
+from bisect import bisect_right
+from collections.abc import Callable, Iterable, Iterator
 from enum import Flag, auto
 from functools import cached_property
-from typing import Any, TypeVar
+from typing import Annotated, Any, TypeVar
 
 from hadoctor import thing
 from hadoctor.model.pacemaker.constraints import (
@@ -21,10 +22,8 @@ from hadoctor.model.pacemaker.constraints import (
     Order,
     Ticket,
 )
-from hadoctor.model.pacemaker.nodes import Node
-from hadoctor.model.pacemaker.places import Places
 from hadoctor.model.pacemaker.resources import KINDS, Resource
-from hadoctor.model.pacemaker.settings import Setting, Settings
+from hadoctor.model.pacemaker.settings import Node, Setting, Settings
 from hadoctor.source import Source, Span
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
@@ -276,3 +275,112 @@ class Pacemaker:
 
 _REFERENCES = ("resource_ref", "obj_ref", "crmsh-ref", "role")
 """Elements whose `id` names another element."""
+
+
+# Which resources a place in a configuration belongs to.
+
+
+class Places:
+    """Elements with the resources that they define or name. An element may contain others."""
+
+    def __init__(self, elements: Iterable[tuple[Element, tuple[str, ...]]]) -> None:
+        found = [(one.start, -one.end, names) for one, names in elements if one.start >= 0]
+        found.sort(key=lambda entry: entry[:2])
+        self._starts = [start for start, _, _ in found]
+        self._ends = [-end for _, end, _ in found]
+        self._names = [names for _, _, names in found]
+        self._around: list[int] = []
+        """For each element the number of the one that contains it; -1 without one."""
+        for number, start in enumerate(self._starts):
+            around = number - 1
+            while around >= 0 and self._ends[around] < start:
+                around = self._around[around]
+            self._around.append(around)
+
+    def at(self, span: Span) -> tuple[str, ...]:
+        """The resources of the innermost element around a place."""
+        number = bisect_right(self._starts, span.start) - 1
+        while number >= 0 and self._ends[number] <= span.start:
+            number = self._around[number]
+        return self._names[number] if number >= 0 else ()
+
+
+# Large configurations have many resources that differ only in their ids and the values of parameters. A rule
+# that looks at each resource for itself can begin with the first of each kind.
+
+
+class Sample(Pacemaker):
+    """A configuration with only the first of the resources that are alike. Constraints may name others."""
+
+    def __init__(self, whole: Pacemaker, configuration: Element) -> None:
+        super().__init__(
+            configuration,
+            whole.target,
+            notation=whole.notation,
+            partial=whole.partial,
+            sure=whole.sure,
+            translated=whole.translated,
+            hidden=whole.hidden,
+        )
+        self._whole = whole
+
+    def find(self, id_: str) -> Element | None:
+        return self._whole.find(id_)
+
+
+def sample(pacemaker: Pacemaker) -> Pacemaker:
+    """The configuration itself if no resources are alike."""
+    return pacemaker.once(_first_of_alike)
+
+
+EachResource = Annotated[Pacemaker, sample]
+"""For a rule that judges each resource by its agent, the names of its parameters, its meta attributes and its
+operations, and by nothing that other resources or constraints say. Such a rule is asked about the sample
+first. If it finds nothing there, it has nothing to say about the rest."""
+
+
+def _first_of_alike(pacemaker: Pacemaker) -> Pacemaker:
+    configuration = _without_children(pacemaker.configuration)
+    left_out = False
+    for section in pacemaker.configuration.children:
+        if section.tag == "resources":
+            firsts: dict[object, Element] = {}
+            for resource in section.children:
+                firsts.setdefault(_likeness(resource), resource)
+            left_out = left_out or len(firsts) < len(section.children)
+            section = _without_children(section)
+            section.children = list(firsts.values())
+        configuration.children.append(section)
+    return Sample(pacemaker, configuration) if left_out else pacemaker
+
+
+def _without_children(element: Element) -> Element:
+    copy = Element(element.tag, element.source, element.start, element.end, element.head_end)
+    copy.attributes = element.attributes
+    return copy
+
+
+def _likeness(resource: Element) -> object:
+    """Equal for resources that are alike. Groups, clones and bundles, and resources with rules or references,
+    are like no other."""
+    if resource.tag != "primitive":
+        return id(resource)
+    found = _without_id(resource)
+    for part in resource.children:
+        if "id-ref" in part.attributes:
+            return id(resource)
+        found.append(part.tag)
+        found += _without_id(part)
+        for one in part.children:
+            attributes = one.attributes
+            if one.children or "id-ref" in attributes:
+                return id(resource)
+            if part.tag == "instance_attributes" and "name" in attributes:
+                found.append((attributes["name"].text, "value" in attributes))
+            else:
+                found += _without_id(one)
+    return tuple(found)
+
+
+def _without_id(element: Element) -> list[object]:
+    return [(name, value.text) for name, value in element.attributes.items() if name != "id"]

@@ -12,9 +12,8 @@ from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
-from hadoctor.model.pacemaker.agent_traits import Traits, traits
-from hadoctor.model.pacemaker.operations import Operation
-from hadoctor.model.pacemaker.settings import NONE, Find, Setting, Settings
+from hadoctor.model.pacemaker.agents import Traits, traits
+from hadoctor.model.pacemaker.settings import NONE, Find, Operation, Setting, Settings
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
 

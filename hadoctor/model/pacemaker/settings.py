@@ -1,10 +1,4 @@
-"""Sets of names and values, and the value that applies.
-
-In Pacemaker 2.1 and 3.0, a set with a higher score has priority. Of sets with equal scores, the **last**
-one has priority; within a set, the first pair with a name. For cluster properties, the set
-`cib-bootstrap-options` has priority over all others. A set with a rule applies only while the rule is
-true.
-"""
+"""Sets of names and values, and the nodes and operations that have them."""
 
 from __future__ import annotations
 
@@ -14,6 +8,13 @@ from typing import NamedTuple
 from hadoctor.model.pacemaker import values
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
+
+# Sets of names and values, and the value that applies.
+#
+# In Pacemaker 2.1 and 3.0, a set with a higher score has priority. Of sets with equal scores, the **last**
+# one has priority; within a set, the first pair with a name. For cluster properties, the set
+# `cib-bootstrap-options` has priority over all others. A set with a rule applies only while the rule is
+# true.
 
 BOOTSTRAP = "cib-bootstrap-options"
 Find = Callable[[str], Element | None]
@@ -47,7 +48,7 @@ class Setting(NamedTuple):
     @property
     def secret(self) -> bool:
         """Whether the value is a secret such as a password, in plain text."""
-        from hadoctor.util.secret import is_secret
+        from hadoctor.util.secrets import is_secret
 
         return is_secret(self.name, self.value or "")
 
@@ -141,3 +142,90 @@ def _in_order(sets: tuple[Element, ...]) -> list[Element]:
 
 NONE = Settings((), lambda _: None)
 """The settings of an owner without any set."""
+
+
+# Nodes of the cluster in the CIB.
+
+
+class Node:
+    """One `<node>`."""
+
+    def __init__(self, element: Element, find: Find) -> None:
+        self.element = element
+        self.attributes = Settings(element.all("instance_attributes"), find)
+        self.utilization = Settings(element.all("utilization"), find)
+
+    def __repr__(self) -> str:
+        return f"Node({self.name})"
+
+    @property
+    def id(self) -> str:
+        return self.element.id
+
+    @property
+    def name(self) -> str:
+        return self.element.get("uname") or ""
+
+    @property
+    def name_at(self) -> Span:
+        return self.element.place("uname")
+
+    @property
+    def type(self) -> str:
+        """member, remote or ping; member by default."""
+        return self.element.get("type") or "member"
+
+    @property
+    def is_member(self) -> bool:
+        """Whether it runs corosync, or should."""
+        return self.type in ("member", "normal")
+
+    @property
+    def span(self) -> Span:
+        return self.element.span
+
+
+# Operations of a primitive, with their intervals and timeouts.
+
+
+class Operation:
+    """An `op` element. Its attributes have priority over meta attributes of the same name."""
+
+    __slots__ = ("element", "enabled", "interval", "meta", "name", "params", "role")
+
+    def __init__(self, element: Element, meta: Settings, params: Settings) -> None:
+        self.element = element
+        self.meta = meta
+        self.params = params
+        self.name = element.get("name") or ""
+        self.interval = self.get("interval") or "0"
+        """As written; "0", which means once, if it is not set."""
+        self.role = self.get("role")
+        enabled = self.get("enabled")
+        self.enabled = enabled is None or values.boolean(enabled or "true") is not False
+
+    @property
+    def span(self) -> Span:
+        return self.element.span
+
+    @property
+    def added(self) -> bool:
+        """Whether the shell took it from the agent: it has no words of its own."""
+        return self.element.end <= self.element.start
+
+    def get(self, name: str) -> str | None:
+        """The value of an attribute: on the operation itself, or in its meta attributes."""
+        own = self.element.attributes.get(name)
+        if own is not None:
+            return own.text
+        if self.meta is NONE:
+            return None
+        setting = self.meta.get(name)
+        return None if setting is None else setting.value
+
+    def place(self, name: str) -> Span:
+        """The place of an attribute; that of the operation if it is not set."""
+        setting = self.meta.get(name)
+        if setting is not None and self.element.get(name) is None:
+            return setting.at
+        return self.element.place(name)

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
 from hadoctor.model.pacemaker import agents, values
 from hadoctor.model.pacemaker.agent_info import known
-from hadoctor.model.pacemaker.operations import Operation
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import complete
 from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
-from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.model.pacemaker.settings import Operation, Setting
+from hadoctor.phrase import quoted
 from hadoctor.source import Span
 from hadoctor.target import Target
 
@@ -204,3 +205,115 @@ def seconds(milliseconds: int) -> str:
     if size >= 7200 and size % 3600 == 0:
         return f"{size // 3600}h"
     return f"{size}s"
+
+
+# Timeouts below the time that an agent needs, grouped by where they are set.
+
+
+class Short(NamedTuple):
+    """A timeout, and the milliseconds that are needed."""
+
+    allowed: Allowed
+    need: int
+    unit: bool = False
+    """Whether systemd sets the time that is needed, not the agent."""
+
+
+def too_short(found: Sequence[Short], worst: Short, pacemaker: Pacemaker) -> str:
+    """`'db' and 'fs': stop timeout is '10s', the agent recommends 120s`, for a group of timeouts"""
+    one = worst.allowed
+    ids = [*dict.fromkeys(short.allowed.resource.id for short in (worst, *found))]
+    who = "systemd allows" if worst.unit else "the agent recommends"
+    wanted = f"{who} {seconds(worst.need)}"
+    if one.written is None:
+        return f"{without(ids, one.action, pacemaker)}, {wanted}"
+    where = " (op_defaults)" if one.source == "op_defaults" else ""
+    return f"{quoted(ids)}: {one.action} timeout is '{one.written}'{where}, {wanted}"
+
+
+def without(ids: Sequence[str], action: str, pacemaker: Pacemaker) -> str:
+    """`'db' has no stop timeout: the default is 20s`"""
+    have = "have" if len(ids) > 1 else "has"
+    unless = "" if complete(pacemaker) else " unless the cluster has op_defaults"
+    return f"{quoted(ids)} {have} no {action} timeout: the default is {seconds(STANDARD)}{unless}"
+
+
+def by_place(found: Iterable[Short]) -> list[list[Short]]:
+    """Groups of timeouts: those set for one resource, those that come from one value in op_defaults, and
+    those that are not set."""
+    groups: dict[object, list[Short]] = {}
+    for short in found:
+        one = short.allowed
+        key = one.resource.id if one.source == "op" else one.at if one.written else one.source
+        groups.setdefault(key, []).append(short)
+    return list(groups.values())
+
+
+# The number of failures after which a resource leaves its node, and the time after which failures expire.
+
+LEAST = 120_000
+"""Milliseconds; after a shorter time a cluster may not have recovered a resource yet."""
+FEW = 100
+"""Thresholds from here on have no practical effect. Guides for SAP set 5000."""
+
+
+class Expiry(NamedTuple):
+    """A `failure-timeout` above 0 and the resources that it applies to."""
+
+    setting: Setting
+    milliseconds: int
+    resources: tuple[Resource, ...]
+
+
+class Threshold(NamedTuple):
+    """An effective `migration-threshold` and the resources that it applies to."""
+
+    setting: Setting
+    failures: int
+    resources: tuple[Resource, ...]
+
+
+def failure_timeout(pacemaker: Pacemaker, resource: Resource) -> int | None:
+    """Milliseconds, 0 for never; None if a rule decides."""
+    if resource.meta_depends("failure-timeout"):
+        return None
+    setting = resource.meta("failure-timeout")
+    return (interval((setting.value if setting else "") or "0", pacemaker.target)) or 0
+
+
+def expiries(pacemaker: Pacemaker) -> Iterator[Expiry]:
+    for setting, resources in _settings(pacemaker, "failure-timeout"):
+        size = interval(setting.value or "", pacemaker.target)
+        if size:
+            yield Expiry(setting, size, resources)
+
+
+def thresholds(pacemaker: Pacemaker) -> Iterator[Threshold]:
+    for setting, resources in _settings(pacemaker, "migration-threshold"):
+        size = values.score(setting.value or "", pacemaker.target)
+        if size is not None and 0 < size < FEW:
+            yield Threshold(setting, size, resources)
+
+
+def _settings(pacemaker: Pacemaker, name: str) -> Iterator[tuple[Setting, tuple[Resource, ...]]]:
+    """The values of a meta attribute and the primitives that they apply to. Without any primitive, the
+    default."""
+    found: dict[int, tuple[Setting, list[Resource]]] = {}
+    default = pacemaker.rsc_defaults.get(name)
+    if default is not None and not pacemaker.rsc_defaults.depends(name):
+        found[id(default.pair)] = (default, [])
+    for resource in pacemaker.services:
+        setting = resource.meta(name)
+        if setting is not None and not resource.meta_depends(name):
+            found.setdefault(id(setting.pair), (setting, []))[1].append(resource)
+    for setting, resources in found.values():
+        if resources or not pacemaker.services:
+            yield setting, tuple(resources)
+
+
+def longest(pacemaker: Pacemaker) -> Allowed | None:
+    """The action with the longest timeout."""
+    every = (
+        a for r in pacemaker.services for a in allowed(pacemaker, r) if a.action != "meta-data"
+    )
+    return max(every, key=lambda a: a.milliseconds, default=None)

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple, get_args
 
-from hadoctor.finding import Unchecked
-from hadoctor.model.pcs.arguments import MADE_UP
-from hadoctor.model.pcs.conf import Confs
+from hadoctor.finding import Note, Unchecked
+from hadoctor.model.pcs.arguments import MADE_UP, Confs, NotUnderstoodError
 from hadoctor.model.refusal import Refusal, Stage, Topic
 from hadoctor.source import Source, Span, TooLargeError, suggest
 from hadoctor.syntax.element import Budget, Element, Value
-from hadoctor.syntax.pcs import Pair, Word
-from hadoctor.target import Targets
+from hadoctor.syntax.pcs import Expression, Pair, RuleError, Word, expression
+from hadoctor.target import PACEMAKERS, PCSS, Origin, Target, Targets, release
 
 REFERENCES = ("resource_ref", "obj_ref", "role")
 """Elements whose `id` names another element."""
@@ -292,3 +291,168 @@ class Cib:
             at, id_ = self.source.span(start, start), self.new_id(f"{owner.id}-{tag}")
             around = self.add(owner, tag, at, {"id": id_}, head_end=end, index=0 if first else None)
         self.set_pairs(around, pairs, empty=empty)
+
+
+# Names of things that other commands have to create first.
+
+
+def constrained(cib: Cib, name: Word) -> Word:
+    """A resource or tag in a constraint. If the text does not define it, that is noted."""
+    if cib.find(name.text, "tag", *RESOURCES) is None:
+        cib.missing(name, "resource", ("tag", *RESOURCES), Topic.CONSTRAINT)
+    return name
+
+
+def defined(cib: Cib, name: Word, what: str, *tags: str) -> Element | None:
+    """The element that a command changes. If the text does not define it, that is noted."""
+    found = cib.find(name.text, *tags)
+    if found is None:
+        cib.missing(name, what, tags, Topic.REFERENCE)
+    return found
+
+
+def remove_named(cib: Cib, names: Iterable[Word], *tags: str) -> None:
+    """Scripts often delete what an earlier run may have left, so an unknown name is not an error."""
+    for name in names:
+        if (found := cib.find(name.text, *tags)) is not None:
+            cib.remove(found)
+
+
+def with_later_definitions(cib: Cib, refusals: Iterable[Refusal]) -> Iterator[Refusal]:
+    """Says so if a missing name is only used too early."""
+    for one in refusals:
+        later = cib.find(one.at.text.strip("'\""), "tag", *RESOURCES) if one.missing else None
+        if later is None or later.start < one.at.start:
+            yield one
+        else:
+            message = f"'{later.id}' is used before the command that creates it"
+            yield one._replace(
+                message=message, near="", notes=(Note(later.place("id"), "created here"),)
+            )
+
+
+# The names of roles, which changed with Pacemaker 2.1.
+
+_NEW = {"Master": "Promoted", "Slave": "Unpromoted"}
+_OLD = {new: old for old, new in _NEW.items()}
+ROLES = ("Started", "Stopped", *_NEW, *_OLD)
+
+
+def stored_role(cib: Cib, word: Word) -> Word:
+    """The role as pcs writes it into the CIB."""
+    name = word.text.capitalize()
+    if name not in ROLES:
+        return word
+    if name in _NEW and word.name_start != MADE_UP:
+        new = _NEW[name].lower() if word.text.islower() else _NEW[name]
+        value = word.value
+        at = word.at._replace(start=value.start, end=value.end)
+        cib.notices.old_forms.append(OldForm(at, f"the role '{word.text}'", "0.12", new, new))
+    modern = cib.targets.pcs.since("0.11") and cib.targets.pacemaker.since("2.1")
+    return word.with_text((_NEW if modern else _OLD).get(name, name))
+
+
+# The releases of pcs and Pacemaker that commands are read for.
+
+_PACEMAKER_OF = {"0.9": "2.0", "0.10": "2.1", "0.11": "2.1", "0.12": "3.0"}
+"""What distributions ship together. pcs 0.9 is for Pacemaker 1.1, which is treated as 2.0."""
+_PCS_OF = {"2.0": "0.10", "2.1": "0.11", "3.0": "0.12"}
+
+
+def paired(targets: Targets) -> Targets:
+    """If more is known about one of the two programs, the other follows it."""
+    pcs, pacemaker = targets.pcs, targets.pacemaker
+    rank = get_args(Origin).index
+    if pcs.assumed and rank(pacemaker.origin) < rank(pcs.origin):
+        return targets._replace(pcs=PCSS[_PCS_OF[pacemaker.name]]._replace(origin="default"))
+    if pacemaker.assumed and rank(pcs.origin) < rank(pacemaker.origin):
+        series = PACEMAKERS[_PACEMAKER_OF[pcs.name]]
+        return targets._replace(pacemaker=series._replace(origin="default"))
+    return targets
+
+
+def rejected(forms: Iterable[OldForm], pcs: Target) -> tuple[OldForm, ...]:
+    return tuple(dict.fromkeys(one for one in forms if pcs.since(one.gone)))
+
+
+def as_written(forms: Sequence[OldForm], targets: Targets) -> Targets | None:
+    """The newest pcs that accepts these forms, unless the chosen releases rule it out."""
+    if not forms or not targets.pcs.assumed:
+        return None
+    gone = min(release(one.gone) for one in forms)
+    pcs = [one for one in PCSS.values() if one.series < gone][-1]
+    if not targets.pacemaker.assumed and targets.pacemaker.name > _PACEMAKER_OF[pcs.name]:
+        return None
+    return paired(targets._replace(pcs=pcs._replace(origin="file")))
+
+
+# The `<rule>` elements that pcs makes from an expression.
+
+_SUFFIXES = {"rule": "rule", "date_spec": "datespec", "duration": "duration"}
+
+
+def parsed(words: Sequence[Word]) -> Expression:
+    try:
+        return expression(words)
+    except RuleError as error:
+        raise NotUnderstoodError(error.why, error.at) from None
+
+
+def add_rule(
+    cib: Cib, parent: Element, found: Expression, attributes: Attributes, index: int | None = None
+) -> Element:
+    """Before 0.12, pcs has a parser of its own for locations, whose rules are flatter."""
+    flat = parent.tag == "rsc_location" and cib.targets.pcs.before("0.12")
+    if found.tag != "rule":
+        found = Expression("rule", {} if flat else {"boolean-op": "and"}, found.at, (found,))
+    return add_expression(cib, parent, _flat(found) if flat else found, attributes, index)
+
+
+def add_expression(
+    cib: Cib, parent: Element, found: Expression, attributes: Attributes, index: int | None = None
+) -> Element:
+    """`attributes` are added to its own. pcs makes up an id unless they have one."""
+    made: dict[str, Word | str | None] = {"id": None, **found.attributes}
+    if found.tag == "rule" and parent.tag == "rule" and needs_scores(cib):
+        made["score"] = "0"
+    if _text(found, "type") == "integer" and cib.targets.pacemaker.before("2.0.5"):
+        made["type"] = "number"
+    made.update(attributes)
+    made["id"] = made["id"] or cib.new_id(f"{parent.id}-{_suffix(found)}")
+    element = cib.add(parent, found.tag, found.at, made, index=index)
+    for one in found.inside:
+        add_expression(cib, element, one, {})
+    return element
+
+
+def needs_scores(cib: Cib) -> bool:
+    """Whether pcs gives a score to rules in which it has no meaning, as older schemas require."""
+    return cib.targets.pcs.before("0.12") or cib.targets.pacemaker.before("2.1.5")
+
+
+def _flat(found: Expression) -> Expression:
+    """`a and (b and c)` as `a and b and c`."""
+
+    def operands(rule: Expression) -> Iterator[Expression]:
+        for one in rule.inside:
+            if one.tag != "rule":
+                yield one
+            elif _text(one, "boolean-op") == _text(found, "boolean-op"):
+                yield from operands(one)
+            else:
+                yield _flat(one)
+
+    return found._replace(inside=tuple(operands(found)))
+
+
+def _suffix(found: Expression) -> str:
+    if found.tag == "op_expression":
+        return f"op-{_text(found, 'name')}"
+    if found.tag == "rsc_expression":
+        return "rsc-" + "-".join(_text(found, name) for name in found.attributes)
+    return _SUFFIXES.get(found.tag, "expr")
+
+
+def _text(found: Expression, name: str) -> str:
+    value = found.attributes.get(name, "")
+    return value if isinstance(value, str) else value.text

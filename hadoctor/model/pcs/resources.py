@@ -3,23 +3,23 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 from typing import NamedTuple
 
 from hadoctor.finding import Unchecked
 from hadoctor.model.pacemaker import agents
-from hadoctor.model.pcs import operations
 from hadoctor.model.pcs.arguments import (
+    MADE_UP,
     NotUnderstoodError,
     implied,
     in_order,
     name_of,
     pairs,
     sections,
+    spanning,
 )
-from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm
-from hadoctor.model.pcs.operations import CHECK_LEVEL, Operation
+from hadoctor.model.pcs.cib import RESOURCES, Attributes, Cib, OldForm, stored_role
 from hadoctor.model.refusal import Topic
 from hadoctor.source import Span
 from hadoctor.syntax.element import Element
@@ -48,7 +48,7 @@ def settings(words: Sequence[Word]) -> Settings:
     found = Settings([], [], [])
     for keyword, rest in sections(words, "op", "meta"):
         if keyword is not None and keyword.text == "op":
-            found.operations.extend(operations.written(keyword, rest))
+            found.operations.extend(written(keyword, rest))
         else:
             (found.parameters if keyword is None else found.meta).extend(pairs(rest))
     return found
@@ -114,10 +114,10 @@ def new_primitive(
         _refuse_contradictions(cib, values)
         cib.set_list(made, tag, in_order(values), empty=True)
     names = {one.name.text for one in wanted.operations}
-    added = operations.from_agent(cib, made, head, only_monitor="--no-default-ops" in given.options)
+    added = from_agent(cib, made, head, only_monitor="--no-default-ops" in given.options)
     every = [*wanted.operations, *(one for one in added if one.name.text not in names)]
     for one in sorted(every, key=lambda one: one.name.text):
-        op = operations.add(cib, made, one)
+        op = add(cib, made, one)
         for key in one.settings.keys() & _LOWER_CASE:
             value = one.settings[key].value
             cib.update(op, {key: value.with_text(value.text.lower()) if value.text else None})
@@ -258,3 +258,171 @@ def is_remote_node(resource: Element) -> bool:
 def setting(resource: Element, tag: str, name: str) -> str | None:
     every = (pair for found in resource.all(tag) for pair in found.children)
     return next((pair.get("value") for pair in every if pair.get("name") == name), None)
+
+
+# The operations of a primitive: those that a command gives, and those that pcs takes from the agent.
+
+CHECK_LEVEL = "OCF_CHECK_LEVEL"
+_NEVER_ADDED = ("meta-data", "status", "validate-all")
+_UNITS = {"": 1, "s": 1, "sec": 1, "m": 60, "min": 60, "h": 3600, "hr": 3600}
+_SERVICES = ("systemd", "service", "lsb")
+
+
+class Operation(NamedTuple):
+    name: Word
+    settings: dict[str, Pair]
+    at: Span
+
+    def get(self, name: str) -> str:
+        return self.settings[name].value.text if name in self.settings else ""
+
+    @property
+    def interval(self) -> str:
+        return self.get("interval") or ("60s" if self.name.text == "monitor" else "0s")
+
+
+def written(keyword: Word | None, words: Sequence[Word]) -> list[Operation]:
+    """The operations after one `op`: each word without `=` begins another."""
+    found: list[tuple[Word, list[Word]]] = []
+    for word in words:
+        if "=" not in word.text:
+            found.append((word, []))
+        elif not found:
+            raise NotUnderstoodError("the name of the operation is missing", word.at)
+        else:
+            found[-1][1].append(word)
+    return [
+        Operation(
+            name,
+            {one.name.text: one for one in pairs(rest)},
+            spanning(keyword if keyword and name is words[0] else name, rest or [name]),
+        )
+        for name, rest in found
+    ]
+
+
+def seconds(interval: str) -> int | None:
+    found = re.fullmatch(r"([0-9]{1,12})([a-z]*)", interval)
+    return int(found[1]) * _UNITS[found[2]] if found and found[2] in _UNITS else None
+
+
+def from_agent(
+    cib: Cib, primitive: Element, at: Span, *, only_monitor: bool
+) -> Iterator[Operation]:
+    """What pcs adds. There is always a monitor, but its times are unknown if the agent is."""
+    cls, provider, type_ = (primitive.get(name) or "" for name in ("class", "provider", "type"))
+    only_monitor = only_monitor or cls == "stonith"
+    actions = [
+        one
+        for one in _actions(cib, cls, provider, type_)
+        if (one.name == "monitor" if only_monitor else one.name not in _NEVER_ADDED)
+    ]
+    if not any(one.name == "monitor" for one in actions):
+        actions.append(agents.Action("monitor"))
+    used: set[tuple[str, int | None]] = set()
+    for one in actions:
+        interval = one.interval or ("60s" if one.name == "monitor" else "0s")
+        number = seconds(interval)
+        while number is not None and (one.name, number) in used:
+            number += 1
+            interval = str(number)
+        used.add((one.name, number))
+        settings = {
+            "interval": interval,
+            "timeout": one.timeout,
+            "role": one.role,
+            "start-delay": one.start_delay,
+            CHECK_LEVEL: "" if one.depth == "0" else one.depth,
+        }
+        made = {name: implied(name, value, at) for name, value in settings.items() if value}
+        yield Operation(implied("name", one.name, at).value, made, at)
+
+
+def _actions(cib: Cib, cls: str, provider: str, type_: str) -> Sequence[agents.Action]:
+    if cls in _SERVICES:
+        # Pacemaker makes up the meta-data of a service.
+        unit = "s" if cib.targets.pacemaker.since("2.1.6") else ""
+        time, every = (f"{number}{unit}" for number in ((15, 15) if cls == "lsb" else (100, 60)))
+        names = ("start", "stop", *(("restart", "force-reload") if cls == "lsb" else ()))
+        once = (agents.Action(name, time) for name in names)
+        return [*once, agents.Action("monitor", time, every)]
+    found = agents.releases(cls, provider, type_)
+    return found[0].actions if found else ()
+
+
+def add(cib: Cib, primitive: Element, operation: Operation, index: int | None = None) -> Element:
+    """Without its check level, whose ids depend on the command."""
+    name, settings, at = operation
+    attributes: dict[str, Word | str] = {
+        "id": cib.new_id(f"{primitive.id}-{name.text}-interval-{operation.interval}"),
+        "name": name,
+        "interval": operation.interval,
+    }
+    for key, (_, value, _) in settings.items():
+        if key == "role" and value.text:
+            attributes[key] = stored_role(cib, value)
+        elif value.text and key != CHECK_LEVEL:
+            attributes[key] = value
+    whole = at._replace(end=at.start) if name.name_start == MADE_UP else at
+    around = primitive.first("operations") or cib.add(primitive, "operations", whole)
+    return cib.add(around, "op", whole, attributes, head_end=at.end, index=index)
+
+
+def of(primitive: Element, name: str) -> list[Element]:
+    every = (op for around in primitive.all("operations") for op in around.children)
+    return [op for op in every if op.get("name") == name]
+
+
+# What pcs removes along with a resource.
+
+_MEMBERS = ("obj_ref", "resource_ref")
+
+
+def delete(cib: Cib, resource: Element) -> None:
+    """With the group or clone that would be empty, and with all references."""
+    gone = outermost(cib, resource)
+    for one in inside(gone):
+        remove_references(cib, one.id)
+        if cib.targets.pcs.before("0.12") and (node := _remote_node(one)):
+            remove_locations(cib, node)
+    cib.remove(gone)
+
+
+def _remote_node(resource: Element) -> str | None:
+    if is_remote_node(resource):
+        return resource.id
+    return setting(resource, META, "remote-node")
+
+
+def remove_locations(cib: Cib, node: str) -> None:
+    for one in cib.mentions(node):
+        if one.tag == "rsc_location" and one.get("node") == node:
+            cib.remove(one)
+
+
+def remove_references(cib: Cib, id_: str) -> None:
+    """In constraints, tags, fencing levels and permissions."""
+    for one in cib.mentions(id_):
+        if one.tag == "fencing-level":
+            left = [name for name in (one.get("devices") or "").split(",") if name != id_]
+            if left:
+                cib.update(one, {"devices": Word(",".join(left), one.place("devices"))})
+            else:
+                cib.remove(one)
+        elif one.tag in _MEMBERS:
+            _remove_from_list(cib, one)
+        elif id_ in map(one.get, ("rsc", "with-rsc", "first", "then", "reference")):
+            cib.remove(one)
+
+
+def _remove_from_list(cib: Cib, member: Element) -> None:
+    """A tag, a set or a constraint goes with its last member."""
+    parent = cib.parent(member)
+    cib.remove(member)
+    if parent.first(member.tag) is not None:
+        return
+    if parent.tag == "resource_set":
+        _remove_from_list(cib, parent)
+    else:
+        cib.remove(parent)
+        remove_references(cib, parent.id)

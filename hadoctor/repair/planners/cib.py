@@ -7,22 +7,26 @@ import xml.etree.ElementTree as ET
 from collections.abc import Iterable, Iterator
 
 from hadoctor import thing as things
+from hadoctor.collect.probe.applications import FENCE, OCF
+from hadoctor.collect.probe.pacemaker import live_cib
 from hadoctor.command import sh
 from hadoctor.condition import Condition
 from hadoctor.defect import FailedFencing, KeptFromRunning, SetAside
-from hadoctor.diagnosis.located import role
-from hadoctor.diagnosis.ranking import deliberate
+from hadoctor.diagnosis.graph import deliberate, role
 from hadoctor.edit import apply
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.changes import Changes
-from hadoctor.facts.node.cluster import ClusterState, Failure
-from hadoctor.facts.node.codes import meaning, result
-from hadoctor.facts.node.copies import Instances, by_resource
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    Failure,
+    Instances,
+    by_resource,
+    meaning,
+    result,
+)
 from hadoctor.facts.node.fencing import FenceDevices
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.phrase import INTENTIONAL, PREDICTS
-from hadoctor.probe.agents import FENCE, OCF
-from hadoctor.probe.pacemaker import live_cib
 from hadoctor.repair import cib_patch
 from hadoctor.repair.cib_patch import Outlook, at_rest, instructions, outlook
 from hadoctor.repair.planners.host import executable
@@ -31,7 +35,7 @@ from hadoctor.repair.planners.site import Site
 from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs, symptoms_of
 from hadoctor.repair.status import busy
 from hadoctor.repair.step import Disruption, Repair, Run, Step
-from hadoctor.scheduler.cib_status import without_attributes
+from hadoctor.scheduler.status import without_attributes
 from hadoctor.thing import Kind, option
 
 # Temporary settings that somebody forgot: moves, standby, maintenance, stopped resources.

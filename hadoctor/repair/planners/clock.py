@@ -4,18 +4,17 @@ the clock."""
 import re
 from collections.abc import Iterable, Iterator
 
+from hadoctor.collect.probe.clock import NTP, UNITS
+from hadoctor.collect.probe.systemd import UNIT_FOLDERS
+from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.clock import Clock, ClockStep, Synchronization, TimeDaemon
+from hadoctor.facts.node.host import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Reported
 from hadoctor.model.distributions import CHRONY_FILES, EDITOR
 from hadoctor.phrase import IF_WANTED, INTENTIONAL, is_masked
-from hadoctor.probe.clock import UNITS
-from hadoctor.probe.clock_steps import NTP
-from hadoctor.probe.systemctl import UNIT_FOLDERS
-from hadoctor.probe.world import World
 from hadoctor.repair.planners.script import on_each, remote, while_stopped
 from hadoctor.repair.planners.site import Site, for_host
 from hadoctor.repair.planners.systemd import (

@@ -7,22 +7,21 @@ from collections.abc import Callable, Iterator
 from functools import partial
 from typing import NamedTuple
 
+from hadoctor.collect.inputs.corosync import subject as conf_subject
+from hadoctor.collect.probe.world import Ran, World
 from hadoctor.command import Command, sh
 from hadoctor.defect import Drift
 from hadoctor.edit import apply, set_value
+from hadoctor.engine import Report
 from hadoctor.engine.fix import checker, new_errors, usable
 from hadoctor.engine.registry import chosen
-from hadoctor.engine.run import Report
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.drift import differences
-from hadoctor.facts.node.proxmox import CONF as SHARED
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.running import RunningMap, differences
+from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Applicability, Reported, Severity
-from hadoctor.inputs.corosync import subject as conf_subject
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Needs
-from hadoctor.probe.world import Ran, World
 from hadoctor.repair.planners.script import (
     THE_FILE,
     Writer,

@@ -11,15 +11,12 @@ from hadoctor.engine.fix import apart, checker, fix, new_errors
 from hadoctor.engine.registry import chosen
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.drift import Difference, differences
 from hadoctor.facts.node.files import AUTHKEY
+from hadoctor.facts.node.files import CONF as SHARED
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.proxmox import CONF as SHARED
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.sockets import Sockets
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.network import Names, Sockets
+from hadoctor.facts.node.running import Difference, QuorumState, RunningMap, differences
+from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Applicability, Reported, Severity
 from hadoctor.model.corosync import Corosync, CorosyncFile
 from hadoctor.model.option import Option

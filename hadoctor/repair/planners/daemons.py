@@ -4,16 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hadoctor.collect.probe.world import World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.stack import DAEMONS, Stack
+from hadoctor.facts.node.running import QuorumState
+from hadoctor.facts.node.services import DAEMONS, Service, Services, Stack
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.phrase import is_masked
-from hadoctor.probe.world import World
 from hadoctor.repair.plan import unchanged_since_failed_start
 from hadoctor.repair.planners.conf_change import check_conf_quietly
 from hadoctor.repair.planners.corosync_conf import started_with_a_copy

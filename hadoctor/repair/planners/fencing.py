@@ -11,21 +11,30 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
-from hadoctor.facts.node.power_key import PowerKey
-from hadoctor.facts.node.sbd_disks import SbdDisk, SbdDisks
-from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.fencing import (
+    FenceDevices,
+    FenceHistory,
+    PowerKey,
+    SbdDisk,
+    SbdDisks,
+    Softdog,
+    Watchdogs,
+)
+from hadoctor.facts.node.services import Services, Stack
 from hadoctor.facts.node.shell import Shell
-from hadoctor.facts.node.stack import Stack
-from hadoctor.facts.node.watchdogs import Softdog, Watchdogs
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import EDITOR
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.fence_device import effective_timeout, fence_devices
+from hadoctor.model.pacemaker.fencing import (
+    Sbd,
+    effective_timeout,
+    fence_devices,
+    fencing_timeout,
+    read,
+    watchdog_timeout,
+)
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.sbd import Sbd, read
-from hadoctor.model.pacemaker.watchdog import fencing_timeout, watchdog_timeout
 from hadoctor.phrase import IF_WANTED, is_masked
 from hadoctor.repair.planners.script import all_stopped, in_turn, on_all, script, while_stopped
 from hadoctor.repair.planners.site import Site

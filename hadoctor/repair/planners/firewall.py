@@ -10,35 +10,36 @@ from fnmatch import fnmatch
 from functools import cache
 from typing import NamedTuple
 
+from hadoctor.collect.probe.world import World
 from hadoctor.command import Command, sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.boot_firewall import BootFirewall
-from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.firewall import Firewall
-from hadoctor.facts.node.firewall_units import FirewallUnits
+from hadoctor.facts.node.firewall import BootFirewall, Crossing, Firewall, FirewallUnits
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import BOOT_FILES, EDITOR
+from hadoctor.model.firewall import managers
 from hadoctor.model.firewall import obstacles as blocked
-from hadoctor.model.firewall import stored, ufw_rules
-from hadoctor.model.firewall.after_boot import worse
-from hadoctor.model.firewall.iptables_rule import words
-from hadoctor.model.firewall.judge import Standing
-from hadoctor.model.firewall.lasting import SERVICE, passing, ports_of
-from hadoctor.model.firewall.managers import Keeper, keeper, table_of, zone_of, zones
-from hadoctor.model.firewall.opening import (
+from hadoctor.model.firewall.iptables import words
+from hadoctor.model.firewall.managers import (
+    SERVICE,
     TAG,
     Gate,
+    Keeper,
     Opening,
     Place,
     gates,
+    keeper,
     obstacles,
     opening,
+    passing,
     plain,
+    ports_of,
+    table_of,
+    zone_of,
+    zones,
 )
-from hadoctor.model.firewall.packet import Direction, Packet
+from hadoctor.model.firewall.obstacles import Standing, worse
+from hadoctor.model.firewall.packets import Direction, Packet, packets
 from hadoctor.model.firewall.ruleset import Rule, RuleSet, Table
-from hadoctor.model.firewall.traffic import packets
-from hadoctor.probe.world import World
 from hadoctor.repair.planners.script import all_or_nothing
 from hadoctor.repair.procedure import Context, Procedure, Repairs, repairs
 from hadoctor.repair.step import FILE, Argv, NftRule, Run, Step, WriteFile
@@ -184,10 +185,10 @@ class _Tools:
         return found
 
     def _new_to_ufw(self, gate: Gate) -> Gate | None:
-        read = [self._world.read(path) for path in ufw_rules.FILES]
+        read = [self._world.read(path) for path in managers.FILES]
         texts = [data.decode("latin-1") for data in read if not isinstance(data, Unknown)]
         ways = (gate, gate._replace(interface=""))
-        return next((one for one in ways if not ufw_rules.known(texts, one)), None)
+        return next((one for one in ways if not managers.known(texts, one)), None)
 
     def _zone(self, place: Place, gate: Gate) -> str:
         if place.keeper.scope:
@@ -215,7 +216,7 @@ def _steps(opened: list[Opening]) -> Iterator[Step]:
 def _touched(one: Opening) -> Iterator[str]:
     tool = one.place.keeper.tool
     if tool == "ufw":
-        yield from ufw_rules.FILES
+        yield from managers.FILES
     elif tool == "firewalld" and one.lasts:
         yield from _files(one.scope)
 
@@ -306,7 +307,7 @@ def persistence(
         if store.tool == "nft":
             after, check = _nft(text, ours, world, store.path), ("nft", "-c", "-f", FILE)
         else:
-            after = stored.with_iptables(text, ours)
+            after = managers.with_iptables(text, ours)
             check = (f"{store.tool}-restore", "--test", FILE)
         if after != text:
             yield WriteFile(store.path, data, after.encode("latin-1"), check=check)
@@ -328,14 +329,16 @@ def _nft(text: str, ours: list[Opening], world: World, path: str) -> str:
         return text
     texts = list(_texts(text, world, _DEPTH))
     lasting = (
-        one for one in ours if any(stored.makes(t, one.place.table, one.place.chain) for t in texts)
+        one
+        for one in ours
+        if any(managers.makes(t, one.place.table, one.place.chain) for t in texts)
     )
-    return stored.with_nft(text, lasting)
+    return managers.with_nft(text, lasting)
 
 
 def _texts(text: str, world: World, depth: int) -> Iterator[str]:
     yield text
-    for pattern in stored.includes(text) if depth else ():
+    for pattern in managers.includes(text) if depth else ():
         if pattern.startswith("/"):
             folder, wanted = os.path.split(pattern)
             names = world.names(folder)

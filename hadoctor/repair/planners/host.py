@@ -7,22 +7,21 @@ import os
 import re
 from collections.abc import Iterable, Iterator
 
+from hadoctor.collect.probe import query
+from hadoctor.collect.probe.files import AGENTS, SHARED
+from hadoctor.collect.probe.identity import runs_systemd
+from hadoctor.collect.probe.world import World
 from hadoctor.command import Command, sh
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
-from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.addresses import Addresses, is_name
-from hadoctor.facts.node.agents import BrokenAgent
+from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.node.applications import BrokenAgent
 from hadoctor.facts.node.files import Authkey, ClusterFiles, FileState
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.kernel import Sysctls
+from hadoctor.facts.node.host import Storage, Sysctls, Upgrades
+from hadoctor.facts.node.identity import Addresses, Here, Identity, is_name
 from hadoctor.facts.node.log import LogStorage
-from hadoctor.facts.node.names import Names
+from hadoctor.facts.node.network import Names
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.storage import Storage
-from hadoctor.facts.node.upgrades import Upgrades
 from hadoctor.finding import Reported, Severity
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync
@@ -33,13 +32,9 @@ from hadoctor.model.distributions import (
     UNATTENDED_UPGRADES,
     settings_files,
 )
-from hadoctor.model.hosts_edit import Entry, same, with_lines, without
-from hadoctor.model.nodes import Node
+from hadoctor.model.host_files import Entry, hosts_edit_without, same, with_lines
+from hadoctor.model.links import Node
 from hadoctor.phrase import EVERY_NODE, either
-from hadoctor.probe import dropins
-from hadoctor.probe.files import AGENTS, SHARED
-from hadoctor.probe.identity import runs_systemd
-from hadoctor.probe.world import World
 from hadoctor.repair.planners.script import (
     all_or_nothing,
     fetch,
@@ -484,7 +479,7 @@ def _set(world: World, name: str) -> Iterator[str]:
     wanted = {name, name.replace(".", "/")}
     # systemd reads sysctl.conf only through a link in sysctl.d, which Debian 13 no longer has.
     old = () if runs_systemd(world) else ("/etc/sysctl.conf",)
-    for path in (*old, *dropins.files(world, "sysctl.d")):
+    for path in (*old, *query.files(world, "sysctl.d")):
         data = world.read(path, SIZE_MAX)
         text = "" if isinstance(data, Unknown) else data.decode("latin-1")
         for line in text.splitlines():
@@ -621,7 +616,7 @@ class _Edit:
                 others = [form for form in forms if form.lower() != name.lower()]
                 longer = [form for form in others if form not in shorter]
                 added.append((str(right), " ".join((*longer, name, *shorter))))
-        return with_lines(without(text, gone, self._tag), added, self._tag)
+        return with_lines(hosts_edit_without(text, gone, self._tag), added, self._tag)
 
     def _has(self, name: str, address: Literal) -> bool:
         return any(one.literal == address for one in self._known.mappings(name))

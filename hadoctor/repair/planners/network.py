@@ -8,8 +8,7 @@ from hadoctor.command import joined, sh
 from hadoctor.defect import Strange, WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interface, Interfaces, Local
-from hadoctor.facts.node.routes import Route
-from hadoctor.facts.node.sockets import UdpSocket
+from hadoctor.facts.node.network import Route, UdpSocket
 from hadoctor.model.address import parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.repair.planners.script import here, script

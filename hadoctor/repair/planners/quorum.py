@@ -10,10 +10,8 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.files import AUTHKEY
 from hadoctor.facts.node.links import KnetLinks
-from hadoctor.facts.node.qdevice import QdeviceState
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.routes import Route, Routes
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.network import Route, Routes
+from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.obstacles import Obstacle

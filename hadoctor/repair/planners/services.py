@@ -9,19 +9,16 @@ from collections.abc import Iterator
 from hadoctor.command import sh
 from hadoctor.defect import StaleUnit, UnitSetting
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.boot_mounts import BootMounts
-from hadoctor.facts.node.firewall_units import FirewallUnits
-from hadoctor.facts.node.restarts import Restarts
-from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.units import UnitFiles
+from hadoctor.facts.node.firewall import FirewallUnits
+from hadoctor.facts.node.host import BootMounts
+from hadoctor.facts.node.services import Restarts, Services, UnitFiles
 from hadoctor.finding import Reported
-from hadoctor.model import fstab
+from hadoctor.model import host_files
 from hadoctor.model.distributions import EDITOR
-from hadoctor.model.fstab import BootMount
+from hadoctor.model.host_files import BootMount
 from hadoctor.model.pacemaker.agent_info import passive
-from hadoctor.model.pacemaker.boot_mounts import Twice, twice
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.unit import beside, units
+from hadoctor.model.pacemaker.services import Twice, beside, twice, units
 from hadoctor.phrase import EVERY_NODE, IF_WANTED, INTENTIONAL, is_masked
 from hadoctor.repair.planners.script import script, unmask
 from hadoctor.repair.planners.site import Site
@@ -261,7 +258,7 @@ def mounted_by_the_cluster(context: Context, pacemaker: Pacemaker, boot: BootMou
     if lines and (step := _without(context, list(lines))):
         names = " and ".join(mount.directory for mount in lines)
         yield context.repair(
-            f"let only the cluster mount {names} (noauto in {fstab.FSTAB})",
+            f"let only the cluster mount {names} (noauto in {host_files.FSTAB})",
             *_read_by_systemd(context, step),
             cures=_cured(context, lines),
             disruption=Disruption.RELOAD,
@@ -285,16 +282,16 @@ def _cured(context: Context, found: dict[BootMount, list[Twice]]) -> tuple[Repor
 
 def _without(context: Context, mounts: list[BootMount]) -> WriteFile | None:
     """None if the lines have changed since they were read."""
-    data = context.world.read(fstab.FSTAB)
+    data = context.world.read(host_files.FSTAB)
     if isinstance(data, Unknown):
         return None
     text = data.decode("utf-8", "surrogateescape")
-    if not set(mounts) <= set(fstab.read(data.decode("utf-8", "replace"))):
+    if not set(mounts) <= set(host_files.read(data.decode("utf-8", "replace"))):
         return None
     for mount in mounts:
-        text = fstab.without(text, mount.line)
+        text = host_files.fstab_without(text, mount.line)
     after = text.encode("utf-8", "surrogateescape")
-    return WriteFile(fstab.FSTAB, data, after) if after != data else None
+    return WriteFile(host_files.FSTAB, data, after) if after != data else None
 
 
 def _read_by_systemd(context: Context, step: WriteFile) -> tuple[Step, ...]:

@@ -9,19 +9,17 @@ from hadoctor.command import Command, sh
 from hadoctor.facts import Facts, Unknown
 from hadoctor.facts.interfaces import Interfaces
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
-from hadoctor.facts.node.proxmox import CONF as SHARED
-from hadoctor.facts.node.proxmox import Proxmox
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.files import Proxmox
+from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.network import Names
+from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.services import Stack
 from hadoctor.facts.node.shell import Shell, shell_of
-from hadoctor.facts.node.stack import Stack
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.distributions import DISTRIBUTIONS, Distribution
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.repair.rollout.actions import CONF
 
 TIED = ("controld", "gfs2", "lvmlockd")

@@ -5,9 +5,9 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hadoctor.collect.probe.systemd import show
+from hadoctor.collect.probe.world import World
 from hadoctor.facts import Unknown
-from hadoctor.probe.systemctl import show
-from hadoctor.probe.world import World
 from hadoctor.repair.step import NOTHING, Argv, Run, Step
 
 LINKS = (

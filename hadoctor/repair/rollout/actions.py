@@ -14,12 +14,12 @@ from typing import NamedTuple
 
 from hadoctor.command import is_host, sh
 from hadoctor.facts.serialize import load
+from hadoctor.facts.wire import decode, encode
 from hadoctor.model.distributions import settings_files
 from hadoctor.repair.rollout.store import IDENTITY
 from hadoctor.repair.step import FILE, Access, Argv, Disruption
 from hadoctor.util.formats import ROLLOUT
-from hadoctor.util.masking import Masks
-from hadoctor.util.wire import decode, encode
+from hadoctor.util.secrets import Masks
 
 CONF = "/etc/corosync/corosync.conf"
 DROP_IN = "/etc/systemd/system/sbd.service.d/zz-hadoctor.conf"

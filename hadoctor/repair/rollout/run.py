@@ -51,7 +51,7 @@ from hadoctor.repair.rollout.store import START, UNDO
 from hadoctor.repair.sessions import Sessions
 from hadoctor.repair.status import SBD, Tell, refuse
 from hadoctor.repair.step import Argv
-from hadoctor.scheduler.cib_status import MAINTENANCE
+from hadoctor.scheduler.status import MAINTENANCE
 
 _SURPRISES = (RefusedError, StoppedError)
 

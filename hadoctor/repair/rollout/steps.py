@@ -7,10 +7,10 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
 
+from hadoctor.collect.probe.corosync import running
+from hadoctor.collect.probe.pacemaker import live_cib
+from hadoctor.collect.probe.tasks import key_summary
 from hadoctor.facts import Unknown
-from hadoctor.probe.corosync import running
-from hadoctor.probe.pacemaker import live_cib
-from hadoctor.probe.tasks import key_summary
 from hadoctor.repair import cib_patch, gate
 from hadoctor.repair.disk import RefusedError
 from hadoctor.repair.distribute import ADDRESSES_MAX
@@ -41,7 +41,7 @@ from hadoctor.repair.status import (
     wait,
 )
 from hadoctor.repair.step import FILE
-from hadoctor.scheduler.cib_status import MAINTENANCE, PROPERTIES
+from hadoctor.scheduler.status import MAINTENANCE, PROPERTIES
 
 PATIENCE = 90.0
 """Seconds for a condition while the cluster does nothing."""

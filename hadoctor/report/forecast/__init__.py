@@ -6,22 +6,22 @@ Each part of a forecast has a module with its name, and in it `lines`, `document
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+import re
+from collections.abc import Iterable, Iterator, Sequence
 from importlib import import_module
 from types import ModuleType
 from typing import TextIO
 
 from hadoctor.finding import Reported, Severity
-from hadoctor.plan.forecast import Forecast
 from hadoctor.report import terminal
-from hadoctor.report.forecast.markup import code, place, place_object
-from hadoctor.report.frame import Piece
-from hadoctor.report.text import printable
+from hadoctor.report.text import Piece, printable
+from hadoctor.scheduler.plan import Forecast
+from hadoctor.source import Span
 from hadoctor.util.formats import PLAN
 
 
 def for_people(forecast: Forecast, stream: TextIO, *, color: bool, verbose: bool) -> None:
-    terminal.write(_lines(forecast, verbose), stream, color=color)
+    terminal.write_terminal(_lines(forecast, verbose), stream, color=color)
 
 
 def _lines(forecast: Forecast, verbose: bool) -> Iterator[list[Piece]]:
@@ -80,3 +80,29 @@ def as_markdown(forecast: Forecast, stream: TextIO) -> None:
 
 def _module(program: str) -> ModuleType:
     return import_module(f"hadoctor.report.forecast.{program}")
+
+
+# Places, and Markdown in which names from a configuration stay text.
+
+
+def place(at: Span) -> str:
+    return f"{at.source.name}:{at.line}"
+
+
+def place_object(at: Span | None) -> dict[str, str | int | None]:
+    return {"path": at.source.name if at else None, "line": at.line if at else None}
+
+
+def code(text: str) -> str:
+    """Only in a code span do forges leave mentions, references, links and emoji alone."""
+    text = printable(text)
+    ticks = "`" * (1 + max(map(len, re.findall("`+", text)), default=0))
+    return f"{ticks} {text} {ticks}" if "`" in text or not text else f"`{text}`"
+
+
+def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:
+    """The cells are Markdown. In a table, `|` ends a cell even inside a code span, and some parsers
+    let a backslash escape the backslash before it."""
+    for cells in (head, ["---"] * len(head), *rows):
+        escaped = (cell.replace("\\|", "\\ |").replace("|", "\\|") for cell in cells)
+        yield f"| {' | '.join(escaped)} |"

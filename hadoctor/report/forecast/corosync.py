@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from hadoctor.facts.node.drift import RUNNING
+from hadoctor.facts.node.running import RUNNING
 from hadoctor.model.cmap import Entry
 from hadoctor.model.reload import NODE, Edit, Needs
 from hadoctor.phrase import listed
-from hadoctor.plan.corosync.rollout import Action, Note, Rollout, Step
-from hadoctor.report.forecast.markup import code, table
-from hadoctor.report.frame import HANG, Piece
-from hadoctor.report.text import printable
+from hadoctor.report.forecast import code, table
+from hadoctor.report.text import HANG, Piece, printable
+from hadoctor.scheduler.plan.corosync import Action, Note, Rollout, Step
 from hadoctor.syntax.derived import origin
 
 Quote = Callable[[str], str]

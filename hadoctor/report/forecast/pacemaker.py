@@ -6,7 +6,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 
 from hadoctor.phrase import listed
-from hadoctor.plan.pacemaker.types import (
+from hadoctor.report import human
+from hadoctor.report.forecast import code, place, place_object, table
+from hadoctor.report.text import Piece, plural, printable
+from hadoctor.scheduler.plan.pacemaker import (
     Action,
     Cause,
     Edit,
@@ -16,10 +19,6 @@ from hadoctor.plan.pacemaker.types import (
     Note,
     Prediction,
 )
-from hadoctor.report import verdict
-from hadoctor.report.forecast.markup import code, place, place_object, table
-from hadoctor.report.frame import Piece
-from hadoctor.report.text import plural, printable
 
 MOST = 8
 """Only so many names and harmless edits are shown without -v."""
@@ -127,7 +126,7 @@ def _losses(one: Prediction, most: int) -> Iterator[tuple[str, str]]:
             continue
         verb = "does not survive" if was else "no longer survives"
         yield "warning" if was else "error", f"the cluster {verb} the loss of {loss.node}{was}"
-        yield from (("plain", f"  {down}") for down in verdict.reasons(loss.down, most))
+        yield from (("plain", f"  {down}") for down in human.reasons(loss.down, most))
 
 
 def _basis(one: Prediction) -> Iterator[str]:

@@ -7,28 +7,128 @@
 
 from __future__ import annotations
 
-from typing import TextIO
+import json
+from typing import TYPE_CHECKING, Any, TextIO
 
-from hadoctor.report.history.account import Account
+from hadoctor import __version__
+from hadoctor.report.history import words
+from hadoctor.report.history.words import Account, series
+from hadoctor.util.formats import HISTORY
 
-__all__ = ["FORMATS", "Account", "render"]
+if TYPE_CHECKING:
+    from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage
+
+__all__ = ["FORMATS", "Account", "render_history"]
 
 FORMATS = ("human", "json", "html")
 
 
-def render(
+def render_history(
     name: str, account: Account, stream: TextIO, *, color: bool = False, verbose: bool = False
 ) -> None:
     if name == "json":
-        from hadoctor.report.history.json import render as as_json
-
-        as_json(account, stream)
+        render_json(account, stream)
     elif name == "html":
         from hadoctor.report.html.incidents import document as page
 
         stream.write(page(account))
     else:
         from hadoctor.report.history.terminal import document
-        from hadoctor.report.terminal import write
+        from hadoctor.report.terminal import write_terminal
 
-        write(document(account, verbose=verbose), stream, color=color)
+        write_terminal(document(account, verbose=verbose), stream, color=color)
+
+
+# Incidents for programs, described by history-v1.schema.json.
+
+
+def render_json(account: Account, stream: TextIO) -> None:
+    json.dump(document(account), stream, indent=2)
+    stream.write("\n")
+
+
+def document(account: Account) -> dict[str, Any]:
+    history = account.history
+    return {
+        "format": HISTORY.mark,
+        "tool": {"name": "hadoctor", "version": __version__},
+        "nodes": [{"name": node, "logs": logs} for node, logs in account.origins.items()],
+        "not_read": list(account.gaps),
+        "start": _time(history.first or None, history),
+        "end": _time(history.last or None, history),
+        "clock": {
+            "node": history.clock or None,
+            "utc_offset": history.zone,
+            "skews": [
+                {"node": one.node, "seconds": round(one.seconds, 3), "lines": _lines(one.lines)}
+                for one in history.skews
+            ],
+        },
+        "incidents": incidents(history),
+        "repeated": [
+            {"incidents": [number - 1 for number in one.numbers], "pattern": one.pattern or None}
+            for one in series(history)
+            if one.words
+        ],
+    }
+
+
+def incidents(history: History) -> list[dict[str, Any]]:
+    return [incident_object(one, history) for one in history.incidents]
+
+
+def incident_object(incident: Incident, history: History) -> dict[str, Any]:
+    return {
+        "cause": incident.cause,
+        "trigger": incident.trigger.value,
+        "node": incident.node,
+        "start": _time(incident.start, history),
+        "end": _time(incident.end, history),
+        "fenced": list(incident.fenced),
+        "resources": list(incident.resources),
+        "events": [
+            {
+                "time": _time(one.time, history),
+                "node": one.node,
+                "kind": one.kind,
+                "message": one.text,
+                "decisive": one.decisive,
+                "lines": _lines(one.lines),
+            }
+            for one in incident.steps
+        ],
+        "outages": [_outage(one, history) for one in incident.outages],
+        "unknown": list(incident.unknown),
+        "wanted": list(incident.wanted),
+        "advice": list(words.next_steps(incident)),
+    }
+
+
+def _outage(one: Outage, history: History) -> dict[str, Any]:
+    least, most = (
+        None if one.end is None else round(max(0, one.end - start), 3)
+        for start in (one.latest, one.earliest)
+    )
+    return {
+        "resource": one.resource,
+        "start": _time(one.earliest, history),
+        "latest_start": _time(one.latest, history),
+        "end": _time(one.end, history),
+        "min_seconds": least,
+        "max_seconds": most,
+        "from": one.before or None,
+        "to": one.after or None,
+    }
+
+
+def _lines(lines: tuple[Line, ...]) -> list[dict[str, Any]]:
+    return [
+        {"node": one.node, "path": one.origin, "line": one.number or None, "text": one.text}
+        for one in lines
+    ]
+
+
+def _time(seconds: float | None, history: History) -> str | None:
+    if seconds is None:
+        return None
+    return words.dated(seconds, history.zone).isoformat(timespec="milliseconds")

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+import statistics
+from collections.abc import Hashable, Iterator, Sequence
 from datetime import datetime, timedelta, timezone
+from itertools import pairwise
 from math import ceil, floor
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.phrase import listed
 from hadoctor.report.text import plural
 
 if TYPE_CHECKING:
-    from hadoctor.history.incident import History, Incident, Line, Outage, Skew
+    from hadoctor.diagnosis.history.incident import History, Incident, Line, Outage, Skew
+    from hadoctor.facts.logs.events import NodeLog
 
 EVIDENCE = 4
 """Maximum number of lines that are quoted for a cause."""
@@ -146,3 +150,96 @@ def next_steps(incident: Incident) -> Iterator[str]:
 def total(history: History) -> str:
     count = len(history.incidents)
     return plural(count, "incident") if count else "no incident"
+
+
+# Incidents that recur, and the pattern in their times, which often points to a scheduled job.
+
+MINUTE, HOUR, DAY, WEEK = 60, 3600, 86400, 7 * 86400
+PATTERN = 3
+"""Fewer times than these fit some pattern by chance."""
+
+
+class Series(NamedTuple):
+    numbers: tuple[int, ...]
+    """Of its incidents, counted from 1."""
+    pattern: str
+
+    @property
+    def words(self) -> str:
+        """Empty for an incident that happened once."""
+        count = len(self.numbers)
+        return ", ".join(filter(None, (f"{count} times", self.pattern))) if count > 1 else ""
+
+
+def series(history: History) -> list[Series]:
+    """In the order of their latest incidents. One sentence describes a whole series, so its
+    causes may differ only in measurements."""
+    alike: dict[Hashable, list[int]] = {}
+    for number, one in enumerate(history.incidents, 1):
+        shape = re.sub(r"\b\d[\d.]{0,20} (m?s|min|h|times)\b|\d\d:\d\d:\d\d", "", one.cause)
+        alike.setdefault((one.trigger, one.node, shape), []).append(number)
+    return [
+        Series(tuple(some), pattern([history.incidents[n - 1].start for n in some], history.zone))
+        for some in sorted(alike.values(), key=max)
+    ]
+
+
+def pattern(times: Sequence[float], zone: int | None) -> str:
+    """`times` are in order. Empty if they have no pattern."""
+    if len(times) < PATTERN:
+        return ""
+    local = [one + (zone or 0) for one in times]
+    gaps = [later - earlier for earlier, later in pairwise(times)]
+    usual = statistics.median(gaps)
+    regular = usual >= 1 and all(abs(one - usual) <= usual / 5 for one in gaps)
+    days = {dated(one, zone).date() for one in times}
+    weekday = ""
+    if len(days) >= PATTERN and len({one.weekday() for one in days}) == 1:
+        weekly = (max(days) - min(days)).days == 7 * (len(days) - 1)
+        weekday = f"{'every' if weekly else 'always on a'} {min(days):%A}"
+    if (near := _phase(local, DAY, 45 * MINUTE)) is not None:
+        rounded = round(near / 300) * 300 % DAY
+        return f"{weekday or 'always'} near {rounded // HOUR:02}:{rounded % HOUR // MINUTE:02}"
+    if weekday:
+        return weekday
+    if (near := _phase(local, HOUR, 3 * MINUTE)) is not None:
+        return f"always near minute {round(near / MINUTE) % 60} of the hour"
+    return f"about every {_interval(usual)}" if regular else ""
+
+
+def _phase(times: Sequence[float], cycle: int, spread: int) -> float | None:
+    """The point in a cycle near which all times are, if they are in enough different cycles."""
+    offsets = [(one - times[0] + cycle / 2) % cycle - cycle / 2 for one in times]
+    cycles = {round((one - times[0]) / cycle) for one in times}
+    if len(cycles) < PATTERN or max(offsets) - min(offsets) > spread:
+        return None
+    return (times[0] + statistics.median(offsets)) % cycle
+
+
+def _interval(seconds: float) -> str:
+    units = ((WEEK, "week"), (DAY, "day"), (HOUR, "hour"), (MINUTE, "minute"), (1, "second"))
+    for size, unit in units:
+        count = round(seconds / size)
+        if count and abs(count * size - seconds) <= seconds / 10:
+            return plural(count, unit).removeprefix("1 ")
+    return "few seconds"
+
+
+# What a report on incidents starts from.
+
+
+class Account(NamedTuple):
+    history: History
+    logs: Sequence[NodeLog] = ()
+    gaps: Sequence[str] = ()
+    """Sentences about the logs that could not be read."""
+    chosen: int = 0
+    """The incident to show in full, counted from 1; 0 for the latest."""
+
+    @property
+    def origins(self) -> dict[str, list[str]]:
+        """The files and commands that were read for each node."""
+        found: dict[str, list[str]] = {node: [] for node in self.history.nodes}
+        for log in self.logs:
+            found[log.node] = list(dict.fromkeys(one.origin for one in log.covered))
+        return found

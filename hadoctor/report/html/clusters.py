@@ -3,17 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from enum import Enum
+from itertools import islice, product
 from typing import NamedTuple, TypeVar
 
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.pairs import pairs
+from hadoctor.facts.groups import pairs
+from hadoctor.facts.node.cluster import ClusterState, ResourceState, by_resource
+from hadoctor.facts.node.running import QuorumState
 from hadoctor.facts.peers import gather
 from hadoctor.facts.subject import NODE, PACEMAKER, Subject
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
+from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker.constraints import Colocation, Member, Order
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.verdict.types import Verdict
+from hadoctor.model.pacemaker.relations import few, is_promoted
+from hadoctor.model.pacemaker.relations import pairs as relations_pairs
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.scheduler.verdict import Loss, Placement, Verdict
 
 T = TypeVar("T")
 
@@ -80,7 +87,7 @@ def fact(kind: type[T], *subjects: Subject) -> T | None:
     return next((one for one in found if isinstance(one, kind)), None)
 
 
-def clusters(subjects: Sequence[Subject]) -> Iterator[Cluster]:
+def clusters_of(subjects: Sequence[Subject]) -> Iterator[Cluster]:
     nodes = [one for one in subjects if one.language == NODE]
     files = [one for one in subjects if one.whole]
     for peers in _peers(nodes):
@@ -112,3 +119,252 @@ def _knowledge(node: Subject) -> tuple[bool, bool, int, bool]:
     quorum = fact(QuorumState, node) or QuorumState(quorate=False)
     state = fact(ClusterState, node)
     return bool(state), (state or quorum).quorate, quorum.total, bool(fact(Corosync, node))
+
+
+# What the cells of the table show: now, with all nodes online, and without each node.
+
+CONTAINERS = (":docker", ":podman", ":rkt")
+
+
+class Mark(Enum):
+    """The value is shown; the name is the CSS class."""
+
+    RUNS = "runs"
+    PROMOTED = "promoted"
+    LEFT = "was here"
+    STARTS = "starts"
+    MOVES = "moves too"
+    TAKES_OVER = "promotes"
+    DEMOTED = "demotes"
+    FAILED = "failed"
+    BUSY = "pending"
+    UNKNOWN = "last seen"
+    DOWN = "down"
+    STOPPED = "stopped"
+    UNPROMOTED = "not promoted"
+
+
+class Cells(NamedTuple):
+    """One resource in one view."""
+
+    nodes: dict[str, Mark]
+    status: Mark | None = None
+
+
+class View(NamedTuple):
+    key: str
+    """Its name in the address of the page."""
+    cells: dict[str, Cells]
+    loss: Loss | None = None
+
+
+def views(cluster: Cluster) -> Iterator[View]:
+    """The page opens with the first."""
+    if cluster.witnesses:
+        yield View("now", _now(cluster.state) if cluster.state else {})
+    verdict = cluster.verdict
+    if verdict is None or verdict.unchecked:
+        return
+    resources = cluster.pacemaker.resources if cluster.pacemaker else {}
+    passive = {id_ for id_, one in resources.items() if one.passive}
+    yield View("online", {p.resource: _online(p, p.resource in passive) for p in verdict.placement})
+    for loss in verdict.losses:
+        yield View(f"without-{loss.node}", dict(_without(loss, verdict, passive)), loss)
+
+
+def _online(placed: Placement, passive: bool) -> Cells:
+    if not placed.nodes:
+        return Cells({}, Mark.STOPPED if passive else Mark.DOWN)
+    return Cells({n: Mark.PROMOTED if n in placed.promoted else Mark.RUNS for n in placed.nodes})
+
+
+def _without(loss: Loss, verdict: Verdict, passive: set[str]) -> Iterator[tuple[str, Cells]]:
+    before = {one.resource: one for one in verdict.placement}
+    for new in loss.placement:
+        old = before.get(new.resource, Placement(new.resource))
+        marks, status = _online(new, new.resource in passive and not old.nodes)
+        for node in new.nodes:
+            if (node in new.promoted) != (node in old.promoted):
+                marks[node] = Mark.TAKES_OVER if node in new.promoted else Mark.DEMOTED
+            elif node not in old.nodes:
+                marks[node] = (
+                    Mark.MOVES if old.nodes and loss.node not in old.nodes else Mark.STARTS
+                )
+        if new.nodes and old.promoted and not new.promoted:
+            status = Mark.UNPROMOTED
+        yield new.resource, Cells(dict.fromkeys(old.nodes, Mark.LEFT) | marks, status)
+
+
+def _now(state: ClusterState) -> dict[str, Cells]:
+    # The node inside a bundle's container is named like its connection.
+    hosts = {r.id: r.nodes[0] for r in state.resources if r.around == "bundle" and r.nodes}
+    sure = state.sure
+    found: dict[str, Cells] = {}
+    for copies in by_resource(state):
+        name, first = copies.id, copies.first
+        if first.around == "bundle" and first.parents:
+            bundle = first.parents[0]
+            if first.agent.endswith(CONTAINERS):
+                name = bundle
+            elif first.agent.endswith(":remote") or name.startswith(f"{bundle}-ip-"):
+                continue
+        marks = found[name].nodes if name in found else {}
+        for one in copies.instances:
+            for node in one.nodes:
+                host = hosts.get(node, node)
+                marks[host] = _mark(one) if host in sure else Mark.UNKNOWN
+        idle = Mark.DOWN if copies.wanted else Mark.STOPPED
+        found[name] = Cells(marks, None if marks else idle)
+    return found
+
+
+def _mark(one: ResourceState) -> Mark:
+    if one.failed:
+        return Mark.FAILED
+    if one.role.endswith("ing"):
+        return Mark.BUSY
+    return Mark.PROMOTED if is_promoted(one.role) else Mark.RUNS
+
+
+# The resources as rows: related ones next to each other, and in the order in which they start.
+
+LANES = 4
+"""How many lines fit beside the names. Further constraints are only shown in words."""
+TIES_MAX = 20_000
+
+
+class Row(NamedTuple):
+    id: str
+    kind: str
+    """The agent, or `group`, with the clone around it."""
+    names: tuple[str, ...] = ()
+    """The ids of the clones that this row also represents."""
+    heading: bool = False
+    """A group: only its members have cells."""
+    inner: bool = False
+    ties: tuple[str, ...] = ()
+    """Its constraints in words."""
+    lines: tuple[str, ...] = ()
+    """The CSS classes of each piece of a line in this row."""
+
+
+class Tie(NamedTuple):
+    dependent: Resource
+    primary: Resource
+    words: str
+    line: str
+
+
+def rows(pacemaker: Pacemaker) -> list[Row]:
+    ties = list(dict.fromkeys(islice(_ties(pacemaker), TIES_MAX)))
+    found = [_row(r) for top in _ordered(pacemaker, ties) for r in top.walk() if not _is_clone(r)]
+    index = {name: n for n, row in enumerate(found) for name in (row.id, *row.names)}
+    words: list[list[str]] = [[] for _ in found]
+    spans = set()
+    for tie in ties:
+        if tie.dependent.id in index and tie.primary.id in index:
+            start, end = index[tie.primary.id], index[tie.dependent.id]
+            words[end].append(tie.words)
+            if tie.line and start != end:
+                spans.add((abs(end - start), start, end, tie.line))
+    lanes: list[dict[int, str]] = [{} for _ in range(LANES)]
+    for _, start, end, style in sorted(spans):
+        _draw(lanes, start, end, style)
+    return [
+        row._replace(ties=tuple(words[n]), lines=tuple(lane[n] for lane in lanes if n in lane))
+        for n, row in enumerate(found)
+    ]
+
+
+def _draw(lanes: list[dict[int, str]], start: int, end: int, style: str) -> None:
+    """Each row has its own piece of a line, so that lines survive wrapped text and page breaks."""
+    span = range(min(start, end), max(start, end) + 1)
+    for number, lane in enumerate(lanes):
+        if not any(row in lane for row in span):
+            lane.update(dict.fromkeys(span, f"{style} l{number}"))
+            lane[span[0]] += " top"
+            lane[span[-1]] += " end"
+            lane[end] += " tip"
+            return
+
+
+def _is_clone(resource: Resource) -> bool:
+    return resource.kind not in ("primitive", "group", "bundle")
+
+
+def _row(resource: Resource) -> Row:
+    kind = resource.agent.type if resource.agent else resource.kind
+    parent = resource.parent
+    clone = parent if parent is not None and _is_clone(parent) else None
+    return Row(
+        resource.id,
+        f"{kind}, clone {clone.id}" if clone else kind,
+        (clone.id,) if clone else (),
+        heading=resource.kind == "group",
+        inner=parent is not clone,
+    )
+
+
+def _ties(pacemaker: Pacemaker) -> Iterator[Tie]:
+    named = few(pacemaker)
+    for order in pacemaker.orders:
+        for first, then in relations_pairs(order):
+            for one, other in product(named(then.name), named(first.name)):
+                yield Tie(one, other, *_order(order, first, then))
+    for colocation in pacemaker.colocations:
+        for dependent, primary in relations_pairs(colocation) if colocation.score else ():
+            for one, other in product(named(dependent.name), named(primary.name)):
+                yield Tie(one, other, *_colocation(colocation, dependent, primary))
+
+
+def _order(order: Order, first: Member, then: Member) -> tuple[str, str]:
+    mode = order.mode.lower()
+    action = (first.role or "start").lower()
+    own = (then.role or action).lower()
+    words = f"after {first.name}" if action == "start" else f"after {action} of {first.name}"
+    words = words if own == "start" else f"{own} {words}"
+    return (words, "order") if mode == "mandatory" else (f"{words} ({mode})", "")
+
+
+def _colocation(colocation: Colocation, dependent: Member, primary: Member) -> tuple[str, str]:
+    score = colocation.score or 0
+    attribute = colocation.element.get("node-attribute")
+    words = (
+        _role(dependent),
+        "preferably" if abs(score) < values.INFINITY else "",
+        "with" if score > 0 else "not with",
+        _role(primary),
+        primary.name,
+        f"(by {attribute})" if attribute else "",
+    )
+    drawn = score >= values.INFINITY and not attribute
+    return " ".join(filter(None, words)), "with" if drawn else ""
+
+
+def _role(member: Member) -> str:
+    role = (member.role or "").lower()
+    return "" if role == "started" else role
+
+
+def _ordered(pacemaker: Pacemaker, ties: Sequence[Tie]) -> Iterator[Resource]:
+    """Each resource after those that it needs, and followed by those that need it. Cycles are cut."""
+    needs: dict[Resource, list[Resource]] = {}
+    needed: dict[Resource, list[Resource]] = {}
+    for tie in ties:
+        one, other = tie.dependent.top, tie.primary.top
+        # Orders come first, and win against a colocation in the other direction.
+        if tie.line and one not in needs.get(other, ()):
+            needs.setdefault(one, []).append(other)
+            needed.setdefault(other, []).append(one)
+    waiting = sorted(pacemaker.top, key=lambda one: one.is_fencing)[::-1]
+    seen: set[Resource] = set()
+    while waiting:
+        path = [] if (first := waiting.pop()) in seen else [first]
+        while path:
+            seen.add(path[-1])
+            earlier = next((one for one in needs.get(path[-1], ()) if one not in seen), None)
+            if earlier is None:
+                waiting += reversed(needed.get(path[-1], ()))
+                yield path.pop()
+            else:
+                path.append(earlier)

@@ -5,16 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from hadoctor.diagnosis.ranking import section
-from hadoctor.engine.outcome import Cause, Report
-from hadoctor.finding import Reported, Severity
-from hadoctor.lead import Lead
-from hadoctor.report import board, entry, leads
+from hadoctor.diagnosis.graph import section
+from hadoctor.engine import Cause, Report
+from hadoctor.finding import Lead, Reported, Severity
+from hadoctor.report import board, entry
 from hadoctor.report.board import Folded
 from hadoctor.report.fold import fold
-from hadoctor.report.frame import frame
 from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
-from hadoctor.report.text import plural
+from hadoctor.report.text import frame, plural
 from hadoctor.rule import When
 from hadoctor.thing import Kind
 
@@ -132,14 +130,14 @@ def _card(cause: Folded, number: int) -> Html:
 def _leads(cause: Folded) -> Iterator[Html]:
     """Open if they are all that there is, otherwise folded."""
     for kind in dict.fromkeys(one.kind for one in cause.leads):
-        items = bullets(_lead(leads.discreet(one)) for one in cause.leads if one.kind is kind)
-        title = tag("summary", tag("b", leads.TITLES[kind].capitalize()))
-        yield tag("details", title, items, open=leads.unexplained(cause.shown.reported))
+        items = bullets(_lead(board.discreet(one)) for one in cause.leads if one.kind is kind)
+        title = tag("summary", tag("b", board.TITLES[kind].capitalize()))
+        yield tag("details", title, items, open=board.unexplained(cause.shown.reported))
 
 
 def _lead(lead: Lead) -> Html:
-    lines = Html("\n".join(styled([leads.detail(line)]) for line in lead.details))
-    return join(leads.sentence(lead), tag("pre", lines, tabindex=0) if lines else "")
+    lines = Html("\n".join(styled([board.detail(line)]) for line in lead.details))
+    return join(board.sentence(lead), tag("pre", lines, tabindex=0) if lines else "")
 
 
 def _label(one: Reported) -> Html:

@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
+from hadoctor.facts.node.cluster import NodeState
+from hadoctor.facts.node.links import KnetLinks
+from hadoctor.facts.node.running import QuorumState, RunningMap
 from hadoctor.finding import Severity
-from hadoctor.report.html import losses
-from hadoctor.report.html.clusters import Cluster
-from hadoctor.report.html.markup import Html, bullets, join, styled, tag
-from hadoctor.report.html.membership import EMPTY, membership
-from hadoctor.report.html.rows import Row, rows
-from hadoctor.report.html.views import Cells, Mark, View, views
+from hadoctor.model.links import Node
+from hadoctor.model.votes import Votes
+from hadoctor.phrase import listed
+from hadoctor.report.html.clusters import Cells, Cluster, Mark, Row, View, fact, rows, views
+from hadoctor.report.html.markup import Html, bullets, folded, join, styled, tag
+from hadoctor.report.human import destinations, outcome, reasons
+from hadoctor.report.text import Piece, plural
+from hadoctor.scheduler.moves import Down
+from hadoctor.scheduler.verdict import Loss
 
 CELLS_MAX = 200_000
 TIES = 6
@@ -40,10 +46,10 @@ def picture(cluster: Cluster, flagged: Mapping[str, Severity]) -> Html:
     if not columns and not listed:
         return Html()
     if len(columns) * (len(listed) + len(columns)) > CELLS_MAX:
-        return join(tag("p", "This cluster is too large to draw."), losses.details(cluster))
+        return join(tag("p", "This cluster is too large to draw."), details(cluster))
     names = list(columns)
     heads = (_node(name, found, degraded=cluster.degraded) for name in names)
-    body = (_row(row, first.get(row.id, NOWHERE), names, flagged) for row in listed)
+    body = (_table_row(row, first.get(row.id, NOWHERE), names, flagged) for row in listed)
     table = tag(
         "table",
         tag("thead", tag("tr", tag("th", tag("small", "node"), scope="col"), *heads)),
@@ -51,16 +57,14 @@ def picture(cluster: Cluster, flagged: Mapping[str, Severity]) -> Html:
         tag("tbody", *body, class_="resources"),
         aria_label=f"Resources and nodes of {cluster.name}",
     )
-    captions = (
-        tag("div", losses.caption(view, cluster), hidden=view is not found[0]) for view in found
-    )
+    captions = (tag("div", caption(view, cluster), hidden=view is not found[0]) for view in found)
     return tag(
         "section",
         tag("div", tag("h2", cluster.name), _controls(found), class_="bar"),
         tag("div", *captions, class_="captions", aria_live="polite"),
         tag("div", table, class_="scroll", tabindex=0, role="group", aria_label="Table"),
         _legend(found, listed),
-        losses.details(cluster),
+        details(cluster),
         _data(found, listed, names),
         class_="cluster",
     )
@@ -83,14 +87,16 @@ def _node(name: str, found: Sequence[View], *, degraded: bool) -> Html:
     """Above the last node that is left, "survives" would invite someone to reboot it."""
     for number, view in enumerate(found):
         if view.loss and view.loss.node == name:
-            result = tag("small", "if lost: ", styled([losses.result(view.loss)]))
+            result = tag("small", "if lost: ", styled([losses_result(view.loss)]))
             return tag(
                 "th", _button(number, tag("b", name), " ", "" if degraded else result), scope="col"
             )
     return tag("th", tag("b", name), scope="col")
 
 
-def _row(row: Row, cells: Cells, columns: Sequence[str], flagged: Mapping[str, Severity]) -> Html:
+def _table_row(
+    row: Row, cells: Cells, columns: Sequence[str], flagged: Mapping[str, Severity]
+) -> Html:
     ids = [name for name in (row.id, *row.names) if name in flagged]
     flag = ""
     if ids:
@@ -154,3 +160,144 @@ def _data(found: Sequence[View], listed: Sequence[Row], columns: Sequence[str]) 
     }
     text = json.dumps(data, separators=(",", ":")).replace("<", "\\u003c")
     return tag("script", Html(text), type="application/json")
+
+
+# The rows above the resources: the state, links and votes of each node.
+
+EMPTY = tag("td")
+
+
+def membership(cluster: Cluster, columns: Mapping[str, Node | None]) -> Iterator[Html]:
+    if cluster.witnesses:
+        yield _membership_row("state now", "", (_state(cluster, *one) for one in columns.items()))
+    corosync = cluster.corosync
+    if corosync is None or not corosync.nodes:
+        return
+    names = {node.nodeid: name for name, node in columns.items() if node}
+    cut = set(_cut(cluster))
+    for link in sorted({number for node in corosync.nodes for number in node.addresses}):
+        cells = []
+        for node in columns.values():
+            if node is None or link not in node.addresses:
+                cells.append(EMPTY)
+                continue
+            lost = [name for id_, name in names.items() if (link, node.nodeid, id_) in cut]
+            words = "down" if len(lost) == len(names) - 1 else f"down to {listed(lost)}"
+            note = tag("b", words, class_="error") if lost else ""
+            cells.append(tag("td", node.addresses[link].text, " ", note, class_="link"))
+        yield _membership_row(f"link {link}", corosync.transport, cells)
+    if corosync.votes.counted:
+        votes = (tag("td", str(node.votes)) if node else EMPTY for node in columns.values())
+        yield _membership_row("votes", _quorum(corosync.votes), votes)
+
+
+def _membership_row(name: str, note: str, cells: Iterable[Html]) -> Html:
+    return tag("tr", tag("th", name, " ", tag("small", note), scope="row"), *cells)
+
+
+def _quorum(votes: Votes) -> str:
+    if votes.device:
+        return "plus a quorum device"
+    if votes.two_node_in_force:
+        return "two_node: 1 is enough"
+    return f"quorum: {votes.quorum} of {votes.expected}" + ", tie breaker" * votes.tie_breaking
+
+
+def _cut(cluster: Cluster) -> Iterator[tuple[int, int, int]]:
+    """Each link that a node reports as down, with the ids of its ends in both orders."""
+    for witness in cluster.witnesses:
+        links, running = fact(KnetLinks, witness), fact(RunningMap, witness)
+        if links and running and running.own:
+            for one in links.links:
+                if one.enabled and not one.connected:
+                    yield one.link, running.own.nodeid, one.nodeid
+                    yield one.link, one.nodeid, running.own.nodeid
+
+
+def _state(cluster: Cluster, name: str, node: Node | None) -> Html:
+    quorums = [fact(QuorumState, one) for one in cluster.witnesses]
+    own = next((n for n in cluster.state.nodes if n.name == name), None) if cluster.state else None
+    if own is None and node and node.nodeid and quorums[0] and quorums[0].voters:
+        own = NodeState(name, any(one.nodeid == node.nodeid for one in quorums[0].voters))
+    if own is None:
+        return tag("td", "unknown", class_="dim")
+    errors = {
+        "unclean": own.unclean,
+        "offline": not own.online and not own.unclean,
+        "no quorum": any(q and node and q.nodeid == node.nodeid and not q.quorate for q in quorums),
+    }
+    warnings = {"pending": own.pending, "standby": own.standby, "maintenance": own.maintenance}
+    words = [word for word, holds in (errors | warnings).items() if holds]
+    style = "error" if any(errors.values()) else "warning" if words else "good"
+    return tag("td", ", ".join(words) or "online", class_=style)
+
+
+# The verdict in words: above the table for the chosen view, and below it for all nodes.
+
+ALL = 1_000_000
+CHANGES = {
+    Mark.STARTS: "started elsewhere",
+    Mark.TAKES_OVER: "promoted elsewhere",
+    Mark.MOVES: "moved from other nodes",
+}
+
+
+def losses_result(loss: Loss) -> Piece:
+    if loss.unchecked:
+        return "warning", "not checked"
+    # No number: the verdict counts a group once, and the table shows each member.
+    return ("error", "outage") if loss.down and loss.running else outcome(loss)
+
+
+def caption(view: View, cluster: Cluster) -> Html:
+    loss = view.loss
+    if view.key == "now":
+        witness = cluster.witnesses[0]
+        name = witness.input.path.removeprefix(witness.prefix)
+        doubt = ""
+        if cluster.pacemaker and not cluster.state:
+            doubt = " Where resources run is unknown."
+        elif cluster.state and not cluster.state.quorate:
+            doubt = " It has no quorum, so resources may be running on nodes that it cannot see."
+        return tag("p", f"As {name} sees it.", doubt)
+    if loss is None:
+        never = cluster.verdict.never if cluster.verdict else ()
+        return join(tag("p", "Predicted with all nodes online."), _down(never))
+    counts = (
+        (sum(mark in cells.nodes.values() for cells in view.cells.values()), words)
+        for mark, words in CHANGES.items()
+    )
+    changes = "".join(f"; {plural(n, 'resource')} {words}" for n, words in counts if n)
+    fenced = f" {loss.node} is fenced first." if loss.fenced else ""
+    return join(_warning(cluster), _loss(loss, f"{changes}.{fenced}"))
+
+
+def details(cluster: Cluster) -> Html:
+    verdict = cluster.verdict
+    if verdict is None or verdict.unchecked:
+        why = verdict.unchecked if verdict else "no Pacemaker configuration is known"
+        return tag("p", f"The loss of a node was not simulated: {why}.", class_="dim")
+    assumed = ["all nodes are online and nothing has failed", *verdict.assumed]
+    each = (_loss(loss, destinations(loss.moves, ALL)) for loss in verdict.losses)
+    return join(
+        tag("p", f"Predictions are by {verdict.program}, and assume:", class_="dim"),
+        bullets(assumed, "dim"),
+        folded("The loss of each node, as text", _warning(cluster), *each),
+    )
+
+
+def _warning(cluster: Cluster) -> Html:
+    text = "This assumes that all nodes are online and healthy. It may not hold now."
+    return tag("p", tag("b", text), class_="warning") if cluster.degraded else Html()
+
+
+def _loss(loss: Loss, more: str) -> Html:
+    said = {one.why for one in loss.down}
+    notes = [note for note in (loss.unchecked, *loss.notes) if note and note not in said]
+    head = tag("b", f"Without {loss.node}: ", styled([losses_result(loss)]))
+    return join(tag("p", head, more), _down(loss.down), bullets(notes))
+
+
+def _down(down: tuple[Down, ...]) -> Html:
+    lines = list(reasons(down, ALL))
+    return join(bullets(lines[:4]), folded(f"{len(lines) - 4} more", bullets(lines[4:])))

@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from enum import Enum, IntEnum, auto
 from typing import NamedTuple
 
 from hadoctor.command import Command
+from hadoctor.facts.node.cluster import NodeState, plain
+from hadoctor.model.pacemaker.node_names import is_connection, remote_name
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.phrase import listed, quoted
+from hadoctor.scheduler.graph import Outcome, Places
 from hadoctor.source import Span
 
 
@@ -137,3 +144,139 @@ class Answer(NamedTuple):
     scheduler: str = ""
     """`crm_simulate 2.1.5`; empty if the answer is not from the scheduler."""
     runs: int = 0
+
+
+# How resources are related, and how the facts of a reason lead from one to the next.
+
+FAR = 10**6
+_EVERYWHERE = (Kind.SETTING, Kind.PROPERTY, Kind.QUORUM, Kind.NO_FENCE_DEVICE, Kind.TICKET)
+"""These do not rule out single nodes."""
+
+
+def distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
+    """The number of constraints between the resource of the goal and each related one, closest first.
+    Any resource may need a remote node."""
+    ties: dict[str, list[list[Resource]]] = {}
+    for constraint in (*pacemaker.orders, *pacemaker.colocations):
+        tied = [one.top for member in constraint.members() for one in pacemaker.named(member.name)]
+        for one in tied:
+            ties.setdefault(one.id, []).append(tied)
+    own = pacemaker.resources.get(goal.resource)
+    remotes = [one.top for one in pacemaker.primitives if remote_name(one)]
+    found: dict[str, int] = {}
+    seen: set[int] = set()
+    distance = 0
+    for ring in ([own.top] if own else [], remotes):
+        while ring := [one for one in dict.fromkeys(ring) if one.id not in found]:
+            found.update((one.id, distance) for top in ring for one in top.walk())
+            unseen = {id(t): t for top in ring for t in ties.get(top.id, ()) if id(t) not in seen}
+            seen.update(unseen)
+            ring = [one for tied in unseen.values() for one in tied]
+            distance += 1
+    return found
+
+
+def reason(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Reason:
+    """`facts`: the closest first."""
+    ordered = sorted(facts, key=lambda one: (not one.kind.link, not one.resources))
+    return Reason(_summary(goal, facts), tuple(dict.fromkeys(_linked(pacemaker, goal, ordered))))
+
+
+def _linked(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Iterator[Fact]:
+    """With what no constraint says: the order in a group, and the resource behind a remote node."""
+    known = [one for one in [pacemaker.resources.get(goal.resource)] if one]
+    for fact in facts:
+        named = [pacemaker.resources[id_] for id_ in fact.resources]
+        kin = [(other, one) for one in named for other in known if other.top is one.top]
+        if kin and not any(a in b.lineage or b in a.lineage for a, b in kin):
+            yield _in_group(*kin[0])
+        for one in () if kin else named:
+            if node := remote_name(one):
+                what = "its connection" if is_connection(one) else "its virtual machine"
+                text = f"the remote node {node} needs {what}, the resource '{one.id}'"
+                yield Fact(Kind.CONNECTION, text, one.span, (one.id,), node)
+        known += named if fact.kind.link else [one for one in named if one.kind == "primitive"]
+        yield fact
+
+
+def _in_group(known: Resource, other: Resource) -> Fact:
+    group = other.parent or other
+    members = [one.id for one in group.children]
+    after = known.id in members and members.index(known.id) > members.index(other.id)
+    text = (
+        f"group '{group.id}': '{known.id}' {'starts after' if after else 'runs with'} '{other.id}'"
+    )
+    return Fact(Kind.GROUP, text, group.span, (known.id, other.id), id=group.id)
+
+
+def _summary(goal: Goal, facts: Sequence[Fact]) -> str:
+    causes = [one for one in facts if not one.kind.link]
+    if not causes:
+        kind = "constraints" if facts[1:] else "constraint"
+        return f"of the {kind} {quoted([one.id for one in facts])}"
+    if not causes[1:] or goal.node or any(one.kind in _EVERYWHERE for one in causes):
+        return listed((one.text for one in causes), 2)
+    whom = {id_ for one in causes for id_ in one.resources}
+    name = f"'{whom.pop()}'" if len(whom) == 1 and facts != causes else "it"
+    if goal.aim is Aim.PROMOTED or any(one.kind is Kind.PROMOTION_SCORE for one in causes):
+        return f"no node is left on which {name} can be promoted"
+    return f"no node is left for {name}"
+
+
+# When a goal is reached, and how to say where a resource is.
+
+
+def parts(resource: Resource) -> list[str]:
+    """Its names in `Places`."""
+    return [one.id for one in resource.primitives()] or [resource.id]
+
+
+def nodes_of(resource: Resource, places: Places, *, promoted: bool = False) -> list[str]:
+    """The nodes on which any part of it runs, or is promoted."""
+    found = (places.get(id_, {}).items() for id_ in parts(resource))
+    return sorted({node for some in found for node, high in some if high or not promoted})
+
+
+def where(resource: Resource, places: Places) -> str:
+    """`runs on alpha`, `is stopped`"""
+    nodes, promoted = nodes_of(resource, places), nodes_of(resource, places, promoted=True)
+    others = [one for one in nodes if one not in promoted]
+    if promoted:
+        return f"is promoted on {listed(promoted)}"
+    if not nodes:
+        return "is stopped"
+    partly = "" if all(id_ in places for id_ in parts(resource)) else "partly "
+    return f"{partly}runs {'unpromoted ' if resource.promotable else ''}on {listed(others)}"
+
+
+def available(node: NodeState) -> bool:
+    return node.steady and not (node.standby or node.maintenance or node.health == "red")
+
+
+def placed(goal: Goal, pacemaker: Pacemaker, places: Places) -> bool:
+    """Whether the resource has the role and the node of the goal."""
+    promoted = goal.aim is Aim.PROMOTED
+    found = (
+        any(
+            goal.node in ("", node) and (high or not promoted)
+            for node, high in places.get(id_, {}).items()
+        )
+        for id_ in parts(pacemaker.resources[goal.resource])
+    )
+    return any(found) if promoted else all(found)
+
+
+def reached(goal: Goal, pacemaker: Pacemaker, outcome: Outcome) -> bool:
+    if goal.aim is Aim.AVAILABLE:
+        usable = (one.name for one in outcome.state.nodes if available(one))
+        return goal.node in usable and goal.node not in outcome.fenced
+    own = set(parts(pacemaker.resources[goal.resource]))
+    if goal.aim is Aim.MANAGED:
+        return all(
+            one.managed and not one.blocked
+            for one in outcome.state.resources
+            if plain(one.id) in own or goal.resource in one.parents
+        )
+    if goal.aim is Aim.UNDISTURBED and not own.isdisjoint(outcome.stopping):
+        return False
+    return placed(goal, pacemaker, outcome.after)

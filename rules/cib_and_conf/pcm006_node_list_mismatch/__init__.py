@@ -7,7 +7,7 @@ may differ without a mistake.
 """
 
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_lists import Lists, lists
+from hadoctor.model.pacemaker.node_names import Lists, lists
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 

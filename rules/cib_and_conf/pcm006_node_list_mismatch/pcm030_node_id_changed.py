@@ -60,9 +60,9 @@ nodelist {
 from hadoctor import thing
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.pacemaker.node_lists import nodeid
-from hadoctor.model.pacemaker.nodes import Node
+from hadoctor.model.pacemaker.node_names import nodeid
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.settings import Node
 from hadoctor.rule import Condition, Findings, rule
 
 from . import comparable

@@ -41,8 +41,8 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker.connectivity import placed_by, readers, writers
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import placed_by, readers, writers
 from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 

@@ -39,8 +39,8 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.connectivity import readers, writers
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import readers, writers
 from hadoctor.rule import Findings, rule
 
 

@@ -38,8 +38,7 @@ logging {
 
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity, guided
 from hadoctor.model.cmap_edits import with_value
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.logging import on, subsystems
+from hadoctor.model.corosync import Corosync, on, subsystems
 from hadoctor.rule import Findings, rule
 
 _TO = ("to_syslog", "to_stderr", "to_logfile")

@@ -3,7 +3,7 @@
 SBD is configured on the node but not in the cluster, or vice versa.
 """
 
-from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
+from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 

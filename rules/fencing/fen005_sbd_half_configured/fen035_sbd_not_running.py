@@ -37,10 +37,10 @@ property stonith-enabled=true have-watchdog=true
 
 from hadoctor import thing
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
-from hadoctor.model.pacemaker import watchdog
+from hadoctor.model.pacemaker import fencing
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, rule
 
@@ -60,7 +60,7 @@ def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findi
         return
     # It comes from the node that leads the cluster: on a node, its services tell more.
     have = pacemaker.property("have-watchdog")
-    if devices and have and watchdog.runs(pacemaker) is False:
+    if devices and have and fencing.runs(pacemaker) is False:
         yield Finding(
             f"'{devices[0].id}' is an SBD device, but have-watchdog is '{have.value}'",
             devices[0].resource.id_at,
@@ -73,7 +73,7 @@ def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findi
 def _not_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
     """A node of Pacemaker Remote has a service of its own for SBD."""
     devices = sbd_devices(pacemaker)
-    unit, timeout = services.get("sbd"), watchdog.watchdog_timeout(pacemaker)
+    unit, timeout = services.get("sbd"), fencing.watchdog_timeout(pacemaker)
     if services.get("corosync") is None or (unit is not None and unit.enabled is not False):
         return
     lacks = "installed" if unit is None else "enabled at boot"

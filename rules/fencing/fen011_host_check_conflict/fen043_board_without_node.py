@@ -39,7 +39,7 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

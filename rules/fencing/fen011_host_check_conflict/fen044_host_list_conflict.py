@@ -31,7 +31,7 @@ primitive fence stonith:fence_virsh params pcmk_host_list="a b" op monitor inter
 
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import known
-from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
+from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

@@ -29,7 +29,7 @@ primitive fence stonith:fence_apc params ip=10.0.1.1 pcmk_host_map="a:3;b:4"
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

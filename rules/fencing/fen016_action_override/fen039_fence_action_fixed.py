@@ -28,14 +28,14 @@ primitive fence stonith:fence_virsh params pcmk_host_map="a:vm-a;b:vm-b"
 * daemons/fenced/fenced_commands.c and lib/fencing/st_actions.c of Pacemaker 2.1.5
 """
 
-from hadoctor.finding import Applicability, Finding, Severity
+from hadoctor.finding import Applicability, Finding, Reach, Severity
 from hadoctor.model.outline import also
 from hadoctor.model.pacemaker.edits import fix, remove_pair
-from hadoctor.model.pacemaker.fence_device import FenceDevice, fence_devices
+from hadoctor.model.pacemaker.fencing import FenceDevice, fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.settings import Setting
 from hadoctor.phrase import quoted
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("FEN039", severity=Severity.WARNING, reach=Reach.PLACES)

@@ -28,10 +28,10 @@ primitive fence stonith:fence_virsh params pcmk_reboot_action=off pcmk_host_map=
 * daemons/fenced/fenced_commands.c and lib/fencing/st_actions.c of Pacemaker 2.1.5
 """
 
-from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.finding import Finding, Reach, Severity
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 HARMLESS = ("status", "monitor", "list", "metadata", "on", "none")
 

@@ -30,7 +30,7 @@ primitive board stonith:fence_ipmilan params ip=10.0.1.2 method=onoff pcmk_host_
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.agent_info import known
 from hadoctor.model.pacemaker.edits import fix, set_value
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 

@@ -27,12 +27,12 @@ primitive fence stonith:fence_apc params ip=10.0.1.1 pcmk_host_map="a:3;b:4"
 * daemons/fenced/fenced_commands.c and lib/fencing/st_actions.c of Pacemaker 2.1.5
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import known
 from hadoctor.model.pacemaker.edits import fix, remove_pair
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("FEN042", severity=Severity.ERROR, reach=Reach.PLACES)

@@ -6,7 +6,7 @@ SBD should run on this node, but there is no watchdog that reliably resets it.
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.services import Services
-from hadoctor.model.pacemaker.sbd import NO_WATCHDOG, Variable
+from hadoctor.model.pacemaker.fencing import NO_WATCHDOG, Variable
 
 FOLDER = "/sys/class/watchdog"
 

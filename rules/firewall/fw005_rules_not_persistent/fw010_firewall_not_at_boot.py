@@ -30,8 +30,8 @@ If something else starts the service, such as a configuration management tool.
 
 from hadoctor import thing
 from hadoctor.command import sh
-from hadoctor.facts.node.firewall_units import FirewallUnits
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.firewall import FirewallUnits
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

@@ -41,11 +41,11 @@ Never.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.firewall_units import FirewallUnits
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.firewall import FirewallUnits
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.lasting import passing, ports_of
+from hadoctor.model.firewall.managers import passing, ports_of
 from hadoctor.rule import Findings, rule
 
 

@@ -58,12 +58,11 @@ COMMIT
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.boot_firewall import BootFirewall
-from hadoctor.facts.node.cluster_host import Crossing
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.firewall import BootFirewall, Crossing
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.firewall.after_boot import worse
+from hadoctor.model.firewall.obstacles import worse
 from hadoctor.rule import Findings, rule
 
 from .._packets import message

@@ -7,8 +7,8 @@ cluster must be stopped on all nodes.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.sbd_disks import SbdDisk
+from hadoctor.facts.node.fencing import SbdDisk
+from hadoctor.facts.node.wording import evidence
 from hadoctor.source import Span
 
 RUNS_TWICE = "a node may be considered off while it is still running: its services run twice"

@@ -35,8 +35,8 @@ While someone is working on the network.
 * Documentation/networking/statistics.rst of the kernel
 """
 
-from hadoctor.facts.node.carriers import Carrier, Carriers
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.network import Carrier, Carriers
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -31,10 +31,10 @@ While someone is working on the network.
 * Documentation/networking/bonding.rst of the kernel
 """
 
-from hadoctor.facts.node.carriers import Carriers
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.network import Carriers
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 
 

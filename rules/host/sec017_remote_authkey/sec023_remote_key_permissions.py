@@ -40,7 +40,7 @@ primitive far ocf:pacemaker:remote params server=far.example op monitor interval
 
 from hadoctor.command import sh
 from hadoctor.facts.node.files import ClusterFiles, FileState
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule

@@ -40,9 +40,9 @@ If something else delays the start of corosync.
 """
 
 from hadoctor import thing
-from hadoctor.facts.node.netsetup import NetworkSetup
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.network import NetworkSetup
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

@@ -39,11 +39,11 @@ If something else delays the start of corosync.
 
 from hadoctor import thing
 from hadoctor.command import sh
-from hadoctor.facts.node.netsetup import NetworkSetup
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.network import NetworkSetup
 from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 
 from . import WHY, at_boot, unawaited, waits

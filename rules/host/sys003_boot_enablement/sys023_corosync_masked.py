@@ -35,8 +35,8 @@ Never.
 """
 
 from hadoctor import thing
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

@@ -54,8 +54,8 @@ quorum {
 """
 
 from hadoctor import thing
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule

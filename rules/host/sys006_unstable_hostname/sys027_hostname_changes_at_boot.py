@@ -31,7 +31,7 @@ If every node has a name in the nodelist, and no agent uses the host name.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Findings, rule

@@ -34,8 +34,8 @@ Never.
 * systemd.service(5): ExecStart
 """
 
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

@@ -33,8 +33,8 @@ Never: `systemctl daemon-reload` doesn't restart anything.
 """
 
 from hadoctor.defect import StaleUnit
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

@@ -38,10 +38,10 @@ If the values are based on the longest stop of all resources.
 from collections.abc import Iterator
 
 from hadoctor.defect import UnitSetting
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 
 from . import changed_units

@@ -34,10 +34,10 @@ If the limit is far above what the daemon and its resources need.
 """
 
 from hadoctor.defect import UnitSetting
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.wording import amount, listed
+from hadoctor.facts.node.wording import amount, evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, rule
 
 from . import changed_units

@@ -5,7 +5,7 @@ The cluster's daemons lack something on this host: free space, memory, a folder,
 
 from hadoctor.command import sh
 from hadoctor.facts.node.files import FileState
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.thing import file
 

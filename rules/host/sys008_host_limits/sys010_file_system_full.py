@@ -33,9 +33,8 @@ If the file system is small on purpose, and you monitor it.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.storage import Storage
-from hadoctor.facts.node.wording import amount, percent
+from hadoctor.facts.node.host import Storage
+from hadoctor.facts.node.wording import amount, evidence, percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file

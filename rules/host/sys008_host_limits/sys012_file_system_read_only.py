@@ -31,8 +31,8 @@ Never.
 * the daemons, on a read-only file system
 """
 
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.storage import Storage
+from hadoctor.facts.node.host import Storage
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file

@@ -27,9 +27,8 @@ If a cache uses the memory and is not counted as available.
 * proc_meminfo(5)
 """
 
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.storage import Memory
-from hadoctor.facts.node.wording import amount
+from hadoctor.facts.node.host import Memory
+from hadoctor.facts.node.wording import amount, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

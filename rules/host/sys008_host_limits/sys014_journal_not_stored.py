@@ -28,7 +28,7 @@ If a program that hadoctor doesn't know sends the logs to another host.
 """
 
 from hadoctor.facts.node.log import LogStorage
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, rule
 

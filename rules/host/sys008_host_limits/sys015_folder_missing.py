@@ -30,9 +30,9 @@ Never.
 
 from hadoctor.command import sh
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import file
 

@@ -33,7 +33,7 @@ Never.
 """
 
 from hadoctor.facts.node.files import ClusterFiles
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

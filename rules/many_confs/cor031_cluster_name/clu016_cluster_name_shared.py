@@ -48,7 +48,7 @@ totem {
 * corosync-qdevice(8), corosync-qnetd(8)
 """
 
-from hadoctor.facts.fleet import Fleet
+from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.clusters import Cluster, groups
 from hadoctor.rule import Findings, rule

@@ -67,7 +67,7 @@ totem {
 * the daemon, started
 """
 
-from hadoctor.facts.fleet import Fleet
+from hadoctor.facts.kinds import Fleet
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.clusters import clashes, groups
 from hadoctor.rule import Findings, rule

@@ -41,7 +41,7 @@ If a node without SBD disks never runs resources.
 import re
 
 from hadoctor.facts.kinds import SbdFile
-from hadoctor.facts.node.sbd_disks import SbdDisks
+from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.peers import Peer, Peers
 from hadoctor.finding import Finding, Severity, Unchecked
 from hadoctor.rule import Findings, rule

@@ -4,9 +4,9 @@ A link does not work because of this host: it does not have the address, or the 
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.here import Here
+from hadoctor.facts.node.identity import Here
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 
 
 def this_node(corosync: Corosync, here: Here) -> Node | None:

@@ -50,15 +50,14 @@ totem {
 from hadoctor.defect import WrongHosts
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces, Local
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.kernel import Sysctls
-from hadoctor.facts.node.names import Names
+from hadoctor.facts.node.host import Sysctls
+from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.nodes import Node
+from hadoctor.model.links import Node
 from hadoctor.model.outline import also
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links

@@ -38,9 +38,8 @@ If the interface is down on purpose, for example during maintenance of a switch.
 
 from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.here import Here
-from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.names import Names
+from hadoctor.facts.node.identity import Here, Identity
+from hadoctor.facts.node.network import Names
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.address import Literal
 from hadoctor.model.corosync import Corosync

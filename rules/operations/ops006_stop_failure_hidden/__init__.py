@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 from hadoctor.finding import Edit
 from hadoctor.model.pacemaker.edits import remove_pair
-from hadoctor.model.pacemaker.operations import Operation
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import Operation
 from hadoctor.source import Span
 
 IGNORE = ("ignore", "nothing")

@@ -28,11 +28,11 @@ property stonith-enabled=true
 * lib/pengine of Pacemaker 2.1.5; 3.0.2 has the same
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import has_data
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.model.pacemaker.pacemaker import EachResource
+from hadoctor.rule import Findings, rule
 from hadoctor.thing import option, resources
 
 from . import IGNORE, remove_on_fail, with_on_fail

@@ -30,11 +30,10 @@ property stonith-enabled=true
 """
 
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix
-from hadoctor.model.pacemaker.operations import Operation
-from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.pacemaker import EachResource, Pacemaker
 from hadoctor.model.pacemaker.resources import PROMOTED
+from hadoctor.model.pacemaker.settings import Operation
 from hadoctor.model.pacemaker.timing import interval
 from hadoctor.rule import Findings, rule
 

@@ -30,8 +30,8 @@ property enable-startup-probes=true
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import plain
-from hadoctor.model.pacemaker.alike import EachResource
 from hadoctor.model.pacemaker.edits import fix, remove_pair
+from hadoctor.model.pacemaker.pacemaker import EachResource
 from hadoctor.rule import Findings, rule
 
 NAME = "enable-startup-probes"

@@ -10,8 +10,7 @@ from typing import NamedTuple
 from hadoctor.finding import Applicability, Fix, Note
 from hadoctor.model.cmap import Entry
 from hadoctor.model.cmap_edits import with_value
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.device import ALGORITHM
+from hadoctor.model.corosync import ALGORITHM, Corosync
 from hadoctor.model.votes import Votes
 
 

@@ -30,11 +30,11 @@ primitive web apache
 * crm_simulate of Pacemaker 2.1.5; crmsh 5.1.0 rejects a remote resource in a group
 """
 
-from hadoctor.facts.pacemaker import PacemakerFile
-from hadoctor.finding import Finding, Severity
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("RES039", severity=Severity.ERROR, reach=Reach.PLACES)

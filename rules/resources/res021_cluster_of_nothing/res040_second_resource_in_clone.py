@@ -32,9 +32,9 @@ clone c both
 * crmsh 4.4.1 and 5.1.0
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.rule import Findings, rule
 
 
 @rule("RES040", severity=Severity.ERROR, reach=Reach.PLACES)

@@ -29,13 +29,13 @@ clone fs-clone fs meta interleave=true
 * ocf:heartbeat:Filesystem of resource-agents 4.12
 """
 
-from hadoctor.finding import Finding, Severity
+from hadoctor.finding import Finding, Reach, Severity
 from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.agent_info import plain
-from hadoctor.model.pacemaker.boot_mounts import LOCAL
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.rule import Findings, Reach, rule
+from hadoctor.model.pacemaker.services import LOCAL
+from hadoctor.rule import Findings, rule
 
 from . import file_systems, kind, options
 

@@ -31,9 +31,9 @@ primitive fs2 Filesystem params device=/dev/vg/b directory=/srv/b fstype=ext4
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.agent_info import passive, plain
-from hadoctor.model.pacemaker.boot_mounts import LOCAL
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.services import LOCAL
 from hadoctor.rule import Findings, rule
 
 from . import file_systems, kind, options

@@ -37,11 +37,11 @@ property stonith-enabled=true
 
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.pacemaker.agent_info import is_agent, passive, plain
-from hadoctor.model.pacemaker.boot_mounts import LOCAL
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.edits import fix
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
-from hadoctor.model.pacemaker.ties import named
+from hadoctor.model.pacemaker.placement import named
+from hadoctor.model.pacemaker.services import LOCAL
 from hadoctor.rule import Findings, rule
 
 from . import file_systems, kind

@@ -43,12 +43,12 @@ property stonith-enabled=false
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.boot_mounts import BootMounts
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.host import BootMounts
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
-from hadoctor.model.fstab import FSTAB
-from hadoctor.model.pacemaker.boot_mounts import twice
+from hadoctor.model.host_files import FSTAB
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.services import twice
 from hadoctor.rule import Findings, rule
 
 

@@ -10,14 +10,12 @@ from collections.abc import Iterator
 from hadoctor.command import sh
 from hadoctor.defect import STOPS
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.daemons import Daemons
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.services import Service, Services
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.logs.catalogue import explained
+from hadoctor.facts.logs.events import bare, complaints_in, gist
+from hadoctor.facts.node.services import Daemons, Service, Services, Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, guided
-from hadoctor.model.corosync import Corosync
-from hadoctor.model.device import off
-from hadoctor.model.symptoms import bare, complaints_in, explained, gist
+from hadoctor.model.corosync import Corosync, off
 from hadoctor.thing import daemon
 
 STATUS = {

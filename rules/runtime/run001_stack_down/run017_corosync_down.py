@@ -44,14 +44,12 @@ done with sudo. For a day after such a stop, a repair starts the daemon only if 
 from collections.abc import Iterator
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.daemons import Daemons
+from hadoctor.facts.logs.catalogue import known
+from hadoctor.facts.logs.events import bare
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import CONF
-from hadoctor.facts.node.wording import ago
+from hadoctor.facts.node.services import CONF, Daemons, Services
+from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Note, Severity
-from hadoctor.model.symptoms import bare, known
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, file
 

@@ -32,9 +32,7 @@ done with sudo. For a day after such a stop, a repair starts the daemon only if 
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.daemons import Daemons
-from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import DAEMONS
+from hadoctor.facts.node.services import DAEMONS, Daemons, Services
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon

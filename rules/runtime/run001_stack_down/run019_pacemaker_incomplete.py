@@ -38,8 +38,8 @@ In the seconds after Pacemaker was started.
 * the subdaemons, killed one by one
 """
 
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon

@@ -67,8 +67,7 @@ quorum {
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.daemons import Daemons
-from hadoctor.facts.node.services import Services
+from hadoctor.facts.node.services import Daemons, Services
 from hadoctor.finding import Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule

@@ -30,8 +30,8 @@ While you debug it.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.stack import OTHERS, Stack
+from hadoctor.facts.node.services import OTHERS, Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon

@@ -38,10 +38,9 @@ In the first seconds after it was started.
 import re
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Services, Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon

@@ -42,8 +42,8 @@ In the first seconds after Pacemaker was started.
 
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon

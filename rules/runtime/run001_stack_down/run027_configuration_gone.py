@@ -31,9 +31,8 @@ On a node that was taken out of its cluster.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.files import Authkey
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.services import Services
-from hadoctor.facts.node.stack import CONF, Stack
+from hadoctor.facts.node.services import CONF, Services, Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import daemon, file

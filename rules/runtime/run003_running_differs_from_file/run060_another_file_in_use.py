@@ -33,10 +33,9 @@ While you test something.
 * corosync(8)
 """
 
-from hadoctor.facts.node.drift import differences
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import CONF, Stack
+from hadoctor.facts.node.running import RunningMap, differences
+from hadoctor.facts.node.services import CONF, Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule

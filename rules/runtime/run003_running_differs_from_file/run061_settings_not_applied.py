@@ -46,13 +46,12 @@ totem {
 
 from hadoctor.defect import Drift
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.drift import Difference, differences
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.proxmox import CONF as SHARED
-from hadoctor.facts.node.proxmox import PAUSE_HA, Proxmox
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.sockets import Sockets
-from hadoctor.facts.node.stack import CONF, Stack
+from hadoctor.facts.node.files import CONF as SHARED
+from hadoctor.facts.node.files import PAUSE_HA, Proxmox
+from hadoctor.facts.node.network import Sockets
+from hadoctor.facts.node.running import Difference, RunningMap, differences
+from hadoctor.facts.node.services import CONF, Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Applicability, Finding, Fix, Note, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.reload import Needs

@@ -30,8 +30,8 @@ Never.
 """
 
 from hadoctor.defect import RefusedReload
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

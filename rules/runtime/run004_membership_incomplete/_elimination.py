@@ -4,16 +4,15 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from hadoctor.facts import Missing, Unknown
-from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.absent import Absent, Alive
+from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.membership import Absent, Alive
+from hadoctor.facts.node.packet_paths import Trails
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap, number
-from hadoctor.facts.node.trails import Trails
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Note
 from hadoctor.phrase import listed
 

@@ -6,13 +6,12 @@ from string import hexdigits
 from typing import NamedTuple
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.absent import Absent
+from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.node.membership import Absent
+from hadoctor.facts.node.network import Route
+from hadoctor.facts.node.packet_paths import Trail, Trails
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.routes import Route
 from hadoctor.facts.node.traffic import CLOSED, UNREACHABLE
-from hadoctor.facts.node.trails import Trail, Trails
 from hadoctor.finding import Note
 
 FAST = 50.0

@@ -36,16 +36,15 @@ In the first seconds after corosync was started.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.hosts import Hosts
-from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.absent import others
+from hadoctor.facts.interfaces import Hosts, Interfaces
 from hadoctor.facts.node.files import Authkey
 from hadoctor.facts.node.links import KnetLinks, Ring
+from hadoctor.facts.node.membership import others
+from hadoctor.facts.node.network import Routes
+from hadoctor.facts.node.packet_paths import Trails
 from hadoctor.facts.node.pings import Pings
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.routes import Routes
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.trails import Trails
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links

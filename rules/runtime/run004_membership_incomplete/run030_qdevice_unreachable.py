@@ -37,10 +37,8 @@ While the server of the quorum device is being restarted.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.qdevice import QdeviceHealth
-from hadoctor.facts.node.quorum import QuorumState, Voter
-from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.running import QdeviceHealth, QuorumState, RunningMap, Voter, number
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import daemon, node, port

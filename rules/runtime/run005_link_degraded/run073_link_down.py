@@ -42,8 +42,8 @@ from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.links import LinkHealth
 from hadoctor.facts.node.pings import Ping, Pings
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import FAULTY, RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node

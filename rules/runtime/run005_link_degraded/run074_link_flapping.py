@@ -40,14 +40,11 @@ While somebody works on the network.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.carriers import Carriers
-from hadoctor.facts.node.flapping import flapping
-from hadoctor.facts.node.link_interfaces import own_interfaces
-from hadoctor.facts.node.links import KnetLinks, RingAddresses
+from hadoctor.facts.node.links import KnetLinks, RingAddresses, flapping
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.wording import ago
+from hadoctor.facts.node.network import Carriers
+from hadoctor.facts.node.running import RunningMap, own_interfaces
+from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node

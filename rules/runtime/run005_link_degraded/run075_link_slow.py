@@ -35,10 +35,9 @@ Never. Raise `totem.token`, or use a faster network.
 * the daemon, with packets delayed in a switch
 """
 
-from hadoctor.facts.node.flapping import slow_links
-from hadoctor.facts.node.links import KnetLinks
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.links import KnetLinks, slow_links
 from hadoctor.facts.node.running import RunningMap, number
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node

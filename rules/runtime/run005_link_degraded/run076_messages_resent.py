@@ -30,7 +30,7 @@ A few repeated messages are normal when a node joins.
 """
 
 from hadoctor.facts.node.links import Ring
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -32,12 +32,10 @@ While somebody works on the network, and for ten minutes afterwards.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.flapping import LEAST, RECENT
-from hadoctor.facts.node.links import LinkHealth, RingAddress
+from hadoctor.facts.node.links import LEAST, RECENT, LinkHealth, RingAddress
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.wording import ago
+from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.address import Literal, parse
 from hadoctor.rule import Condition, Findings, When, rule

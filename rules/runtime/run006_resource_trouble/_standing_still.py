@@ -10,11 +10,15 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from hadoctor.command import sh
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import Instances, by_resource, plain
-from hadoctor.facts.node.down import down, free_to_start
-from hadoctor.facts.reasons import Question, Reasons
-from hadoctor.facts.waiting import Waiting
+from hadoctor.facts.node.cluster import (
+    ClusterState,
+    Instances,
+    by_resource,
+    down,
+    free_to_start,
+    plain,
+)
+from hadoctor.facts.reasons import Question, Reasons, Waiting
 from hadoctor.finding import Fix, Severity, guided
 from hadoctor.model.pacemaker.constraints import Constraint, Location, Ticket
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -37,8 +37,7 @@ Never.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.codes import meaning
+from hadoctor.facts.node.cluster import ClusterState, meaning
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule

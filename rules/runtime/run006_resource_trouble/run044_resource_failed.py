@@ -36,8 +36,7 @@ Never. After correcting the cause, clean up the failure of this one resource.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.down import down
+from hadoctor.facts.node.cluster import ClusterState, down
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.reasons import Explanation, Question, Reasons
 from hadoctor.finding import Note, Severity

@@ -35,8 +35,7 @@ Until the cause on that node is corrected.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import INFINITY
+from hadoctor.facts.node.cluster import INFINITY, ClusterState
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Severity
 from hadoctor.rule import Condition, Findings, When, rule

@@ -47,10 +47,8 @@ property stonith-enabled=false cluster-infrastructure=corosync
 from hadoctor.command import sh
 from hadoctor.defect import KeptFromRunning
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.codes import meaning
-from hadoctor.facts.node.codes import said as told
-from hadoctor.facts.node.copies import plain
+from hadoctor.facts.node.cluster import ClusterState, meaning, plain
+from hadoctor.facts.node.cluster import said as told
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.reasons import Explanation, Question, Reasons
 from hadoctor.finding import Finding, Note, Severity, guided

@@ -50,10 +50,8 @@ property stonith-enabled=false cluster-infrastructure=corosync
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.codes import meaning
-from hadoctor.facts.node.codes import said as told
-from hadoctor.facts.node.copies import by_resource, plain
+from hadoctor.facts.node.cluster import ClusterState, by_resource, meaning, plain
+from hadoctor.facts.node.cluster import said as told
 from hadoctor.facts.node.log import Log
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -62,14 +62,13 @@ property stonith-enabled=false cluster-infrastructure=corosync
 
 from hadoctor.command import sh
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import by_resource, plain
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.cluster import ClusterState, by_resource, plain
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.model.pacemaker.agent_info import addresses
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.timing import recurring
-from hadoctor.model.pacemaker.vip import addresses
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import resources
 

@@ -43,8 +43,7 @@ clone dbs db meta promotable=true
 """
 
 from hadoctor.defect import KeptFromRunning
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import Instances, by_resource
+from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource
 from hadoctor.facts.reasons import Explanation, Question, Reasons
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

@@ -44,8 +44,7 @@ order data-first Optional: data web
 * crm_mon of 2.1.5, with such constraints
 """
 
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.copies import by_resource
+from hadoctor.facts.node.cluster import ClusterState, by_resource
 from hadoctor.facts.reasons import Explanation, Question, Reasons
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker

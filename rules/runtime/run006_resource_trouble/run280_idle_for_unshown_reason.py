@@ -30,10 +30,8 @@ If it runs only at some hours, or only at one of several sites.
 
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.codes import meaning, said
-from hadoctor.facts.node.copies import Instances, by_resource, plain
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.cluster import ClusterState, Instances, by_resource, meaning, plain, said
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.phrase import quoted

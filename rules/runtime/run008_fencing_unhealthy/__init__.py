@@ -9,16 +9,16 @@ fencing does not work, those resources stay down until somebody helps.
 from collections.abc import Iterable
 
 from hadoctor.facts import Unknown
+from hadoctor.facts.logs.events import Event, bare, complaints_in, gist
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note
-from hadoctor.model.symptoms import Event, bare, complaints_in, gist
 from hadoctor.source import Span
 
 MOST = 3
 LOGGED = "fence-agent"
-"""What fence agents print, in `logs/messages.txt`. The fencer passes it on to nobody but the log."""
+"""What fence agents print, in `facts/logs/messages.txt`. The fencer passes it on to nobody but the log."""
 
 
 def with_reason(found: Finding, log: Log | Unknown, agents: Iterable[str]) -> Finding:

@@ -41,8 +41,8 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices, FenceHistory
 from hadoctor.facts.node.log import Log
 from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.wording import listed
 from hadoctor.finding import Finding, Severity, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import links, node
 

@@ -43,7 +43,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceHistory
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node
@@ -52,7 +52,7 @@ from . import by_target, shown
 
 TIMES = 3
 REASONS = ("fenced-because", "failed-stop")
-"""Log lines in `logs/messages.txt`."""
+"""Log lines in `facts/logs/messages.txt`."""
 WITHIN = 3600
 """Seconds."""
 

@@ -48,10 +48,10 @@ property stonith-enabled=true cluster-infrastructure=corosync
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.facts.node.fencing import FenceDevices
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 from hadoctor.thing import node

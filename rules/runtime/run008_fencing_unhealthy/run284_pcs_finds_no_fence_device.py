@@ -30,7 +30,7 @@ While a new cluster is being set up.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule

@@ -10,12 +10,11 @@ also reported from before the restart, as an info finding, for three days. In pa
 
 from collections.abc import Iterator
 
+from hadoctor.facts.logs.catalogue import known
 from hadoctor.facts.node.log import Log, Symptom
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.stack import CONF
-from hadoctor.facts.node.wording import ago
+from hadoctor.facts.node.services import CONF
+from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
-from hadoctor.model.symptoms import known
 from hadoctor.thing import file
 from hadoctor.thing import log as line
 
@@ -26,7 +25,7 @@ RECENT = 600.0
 
 
 def logged(log: Log, *kinds: str, layer: str = "", earlier: bool = False) -> Iterator[Finding]:
-    """The lines of these kinds (`logs/messages.txt`), where there are more than a healthy cluster writes.
+    """The lines of these kinds (`facts/logs/messages.txt`), where there are more than a healthy cluster writes.
     `earlier`: if the current period has none, those from before it."""
     if log.pasted:
         for one, meant in understood(log):

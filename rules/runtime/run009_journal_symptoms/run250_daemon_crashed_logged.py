@@ -34,9 +34,8 @@ If somebody killed it to test the cluster.
 """
 
 from hadoctor.facts.node.log import ECHO, Log
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.stack import Stack
-from hadoctor.facts.node.wording import ago
+from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.wording import ago, evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import log as line

@@ -9,10 +9,10 @@ the disks that it watches. When sbd starts, it creates the slot of its node on e
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.node.fencing import SbdDisk, SbdSlot
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.sbd_disks import SbdDisk, SbdSlot
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Stack
+from hadoctor.facts.node.wording import evidence
 from hadoctor.source import Span
 
 

@@ -28,8 +28,8 @@ While somebody works on the storage.
 * sbd(8); sbd 1.5.2 on real disks
 """
 
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.sbd_disks import SbdDisks
+from hadoctor.facts.node.fencing import SbdDisks
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -45,11 +45,11 @@ from hadoctor import thing
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.fencing import SbdDisks
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.sbd_disks import SbdDisks
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity, guided
-from hadoctor.model.pacemaker.fence_device import fence_devices
+from hadoctor.model.pacemaker.fencing import fence_devices
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -40,9 +40,9 @@ Never.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.node.fencing import TO_FENCE, SbdDisks
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.sbd_disks import TO_FENCE, SbdDisks
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Condition, Findings, When, rule
 

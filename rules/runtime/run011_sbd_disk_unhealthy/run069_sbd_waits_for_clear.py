@@ -60,9 +60,9 @@ SBD_STARTMODE=always
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
+from hadoctor.facts.node.fencing import LEFT, TO_FENCE, SbdSlots
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.sbd_disks import LEFT, TO_FENCE, SbdSlots
-from hadoctor.facts.node.stack import Stack
+from hadoctor.facts.node.services import Stack
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

@@ -33,8 +33,8 @@ Never: remove the quota from corosync.service and the slices around it.
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.cpu import CpuTime
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.host import CpuTime
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

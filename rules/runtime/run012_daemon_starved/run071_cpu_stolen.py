@@ -35,10 +35,9 @@ Never. It is only reported if corosync has logged that it was paused in the last
 * the daemon, on an overloaded host
 """
 
-from hadoctor.facts.node.cpu import CpuTime
+from hadoctor.facts.node.host import CpuTime
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import percent
+from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.rule import Condition, Findings, When, rule
 

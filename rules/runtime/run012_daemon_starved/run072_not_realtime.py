@@ -36,10 +36,9 @@ With `system.sched_rr: no` in corosync.conf, nothing is reported.
 """
 
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cpu import CpuTime
+from hadoctor.facts.node.host import CpuTime
 from hadoctor.facts.node.log import Log
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import percent
+from hadoctor.facts.node.wording import evidence, percent
 from hadoctor.finding import Finding, Severity
 from hadoctor.model.corosync import Corosync
 from hadoctor.rule import Condition, Findings, When, rule

@@ -45,8 +45,8 @@ from hadoctor.defect import Intent, SetAside
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, NodeState
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import evidence
 from hadoctor.facts.node.shell import shell_of
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.values import boolean

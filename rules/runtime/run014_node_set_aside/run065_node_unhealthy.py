@@ -48,7 +48,7 @@ property node-health-strategy=only-green cluster-infrastructure=corosync
 
 from hadoctor import thing
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule

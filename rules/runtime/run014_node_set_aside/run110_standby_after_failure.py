@@ -37,9 +37,8 @@ Until the cause on that node is corrected.
 from hadoctor import thing
 from hadoctor.command import sh
 from hadoctor.facts import Unknown
-from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.facts.node.codes import said as told
-from hadoctor.facts.node.copies import plain
+from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.facts.node.cluster import said as told
 from hadoctor.finding import Finding, Note, Severity, guided
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Condition, Findings, When, rule

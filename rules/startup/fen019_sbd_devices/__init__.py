@@ -5,7 +5,7 @@ SBD_DEVICE has a wrong separator, a wrong number of disks, or an unstable name.
 
 import re
 
-from hadoctor.model.pacemaker.sbd import Sbd
+from hadoctor.model.pacemaker.fencing import Sbd
 
 
 def joined(sbd: Sbd) -> bool:

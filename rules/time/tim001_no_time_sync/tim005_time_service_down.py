@@ -31,10 +31,10 @@ If another program sets the clock, such as the guest tools of the hypervisor or 
 """
 
 from hadoctor.command import sh
-from hadoctor.facts.node.clock import Clock, TimeDaemon
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.host import Clock, TimeDaemon
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Note, Severity, Unchecked, guided
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 
 WHY = (

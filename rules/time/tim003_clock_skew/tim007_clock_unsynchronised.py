@@ -39,11 +39,11 @@ In the first minutes after a reboot.
 
 from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Interfaces
-from hadoctor.facts.node.clock import Clock
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.wording import listed
+from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity, Unchecked, guided
 from hadoctor.model.address import Literal, parse
+from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 from hadoctor.thing import Thing, interface
 

@@ -34,8 +34,8 @@ In the first minutes after a reboot.
 * chronyc(1): tracking; ntpq(8)
 """
 
-from hadoctor.facts.node.clock import Clock
-from hadoctor.facts.node.place import evidence
+from hadoctor.facts.node.host import Clock
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Severity
 from hadoctor.rule import Findings, When, rule
 

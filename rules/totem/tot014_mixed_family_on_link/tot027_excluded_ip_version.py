@@ -52,9 +52,9 @@ nodelist {
 """
 
 from hadoctor.finding import Blocks, Finding, Severity, guided
+from hadoctor.model.addresses import Use, uses
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.outline import also
-from hadoctor.model.resolved_addresses import Use, uses
 from hadoctor.phrase import REJECTED
 from hadoctor.rule import Findings, rule
 

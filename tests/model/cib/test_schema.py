@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
+from hadoctor.model.cib.load import NAMES
 from hadoctor.model.cib.schema import SCHEMAS, validate
-from hadoctor.model.cib.schemas import NAMES
 from hadoctor.model.refusal import Refusal, Stage, Topic
 from hadoctor.source import Source
 from hadoctor.syntax.xml import parse

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from hadoctor.model.cib.canonical import canonical
-from hadoctor.model.cib.text import render
+from hadoctor.model.cib.text import canonical, render
 from hadoctor.source import Source
 from hadoctor.syntax.element import Comment, Element, Value
 

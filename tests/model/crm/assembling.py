@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from hadoctor.model.cib.canonical import canonical
-from hadoctor.model.crm.assemble import Assembly, assemble
-from hadoctor.model.crm.dialect import Dialect
-from hadoctor.model.crm.read import read
+from hadoctor.model.cib.text import canonical
+from hadoctor.model.crm.load import Assembly, assemble
+from hadoctor.model.crm.objects import Dialect
+from hadoctor.model.crm.reading import read
 from hadoctor.model.refusal import Refusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from hadoctor.model.crm.dialect import Dialect
-from hadoctor.model.crm.read import read
+from hadoctor.model.crm.objects import Dialect
+from hadoctor.model.crm.reading import read
 from hadoctor.model.refusal import Refusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse

@@ -81,9 +81,9 @@ class TestMissingMembers:
         assert assembly.refusals[0].near == "webserver"
 
     def test_a_statement_that_could_not_be_read_is_not_missed(self) -> None:
-        from hadoctor.model.crm.assemble import assemble
-        from hadoctor.model.crm.dialect import Dialect
-        from hadoctor.model.crm.read import read
+        from hadoctor.model.crm.load import assemble
+        from hadoctor.model.crm.objects import Dialect
+        from hadoctor.model.crm.reading import read
         from hadoctor.source import Source
         from hadoctor.syntax.crm import parse
         from hadoctor.syntax.element import Element

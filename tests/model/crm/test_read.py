@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.model.crm.dialect import Dialect, lists_of
-from hadoctor.model.crm.read import KEYWORDS, faults, read
+from hadoctor.model.crm.objects import Dialect, lists_of
+from hadoctor.model.crm.reading import KEYWORDS, faults, read
 from hadoctor.model.refusal import Refusal
 from hadoctor.source import Source
 from hadoctor.syntax.crm import parse

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.inputs import embedded
+from hadoctor.collect.inputs import embedded
 from hadoctor.model.crm.dump import dump
 from hadoctor.model.crm.load import Loaded, load
 from hadoctor.source import Source

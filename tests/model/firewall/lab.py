@@ -10,7 +10,7 @@ from types import TracebackType
 from typing import Any, NamedTuple
 
 from hadoctor.model.address import Literal, parse
-from hadoctor.model.firewall.packet import Cast, Direction, Packet, State, port
+from hadoctor.model.firewall.packets import Cast, Direction, Packet, State, port
 
 from .available import PATH
 from .driver import GROUP, NODE, PEERS

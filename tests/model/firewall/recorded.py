@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from hadoctor.model.firewall import iptables, nft
-from hadoctor.model.firewall.packet import EPHEMERAL, Cast, Direction, Packet, port
+from hadoctor.model.firewall.packets import EPHEMERAL, Cast, Direction, Packet, port
 from hadoctor.model.firewall.ruleset import RuleSet, combined
 
 from .lab import literal

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.distributions import BOOT_FILES
-from hadoctor.model.firewall.boot_files import names
+from hadoctor.model.firewall.managers import names
 
 
 @pytest.mark.parametrize(

@@ -8,8 +8,7 @@ import pytest
 from hadoctor.rules.firewall._discovery import deaf
 
 from hadoctor.model.firewall import nft
-from hadoctor.model.firewall.packet import Direction
-from hadoctor.model.firewall.traffic import Host
+from hadoctor.model.firewall.packets import Direction, Host
 
 from .lab import literal
 from .test_traffic import ONE_LINK, corosync

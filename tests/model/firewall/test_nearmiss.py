@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 from hadoctor.rules.firewall._near_misses import misses
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.address import Literal, parse
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall.iptables import read
-from hadoctor.model.firewall.judge import Standing
-from hadoctor.model.firewall.traffic import Host
+from hadoctor.model.firewall.obstacles import Standing
+from hadoctor.model.firewall.packets import Host
 from hadoctor.target import DEFAULTS
 
 CONF = """totem {

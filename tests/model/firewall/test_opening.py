@@ -8,9 +8,16 @@ from collections.abc import Iterator
 import pytest
 
 from hadoctor.model.firewall import iptables, nft
-from hadoctor.model.firewall.managers import Keeper, zone_of, zones
-from hadoctor.model.firewall.opening import Opening, gates, obstacles, opening
-from hadoctor.model.firewall.packet import Direction, Packet, port
+from hadoctor.model.firewall.managers import (
+    Keeper,
+    Opening,
+    gates,
+    obstacles,
+    opening,
+    zone_of,
+    zones,
+)
+from hadoctor.model.firewall.packets import Direction, Packet, port
 from hadoctor.model.firewall.ruleset import RuleSet, combined
 
 from . import available

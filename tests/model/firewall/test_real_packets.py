@@ -12,7 +12,7 @@ import pytest
 
 from hadoctor.model.firewall import iptables, nft
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, untracked, verdict
-from hadoctor.model.firewall.packet import reverse
+from hadoctor.model.firewall.packets import reverse
 from hadoctor.model.firewall.ruleset import RuleSet, combined
 from tests.extent import EXPLORE, rounds
 

@@ -7,8 +7,8 @@ import re
 import pytest
 
 from hadoctor.model.firewall.evaluate import Allowed, Blocked, Undecided, verdict
-from hadoctor.model.firewall.judge import judge, strangers
-from hadoctor.model.firewall.packet import Packet
+from hadoctor.model.firewall.obstacles import judge, strangers
+from hadoctor.model.firewall.packets import Packet
 
 from .recorded import GROUP, JOIN, KNET, KNET6, KNET_OUT, incoming, recorded, text
 

@@ -4,22 +4,26 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.firewall import iptables
-from hadoctor.model.firewall.judge import Standing, judge
-from hadoctor.model.firewall.packet import Cast, Direction, State, reverse
-from hadoctor.model.firewall.services import (
+from hadoctor.model.firewall.obstacles import Standing, judge
+from hadoctor.model.firewall.packets import (
     BOOTH,
     PCSD,
     REMOTE,
     REMOTE_NODE,
+    Cast,
+    Direction,
+    Host,
+    State,
     first_link,
+    packets,
     qnetd,
+    reverse,
     service_packets,
 )
-from hadoctor.model.firewall.traffic import Host, packets
 from hadoctor.target import DEFAULTS
 
 from .lab import literal

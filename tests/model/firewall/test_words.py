@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hadoctor.model.firewall.words import network
+from hadoctor.model.firewall.ruleset import network
 
 
 @st.composite

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULTS
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hadoctor.edit import apply
 from hadoctor.finding import Edit
-from hadoctor.model.pacemaker.additions import New, add_default, add_operations, give_timeouts
+from hadoctor.model.pacemaker.edits import New, add_default, add_operations, give_timeouts
 from hadoctor.model.pacemaker.timing import allowed
 from tests.model.pacemaker.read import pacemaker
 

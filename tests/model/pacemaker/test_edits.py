@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.edit import apply
-from hadoctor.facts.pacemaker import PacemakerFile
+from hadoctor.facts.kinds import PacemakerFile
 from hadoctor.facts.subject import Subject
 from hadoctor.finding import Applicability, Edit
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker import edits
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULTS

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hadoctor.model.pacemaker.host_map import delays, host_list, host_map, misjoined
+from hadoctor.model.pacemaker.fencing import delays, host_list, host_map, misjoined
 
 
 @pytest.mark.parametrize(

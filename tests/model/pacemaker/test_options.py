@@ -20,7 +20,7 @@ from hadoctor.model.pacemaker.options import (
     rows,
     spellings,
 )
-from hadoctor.model.pacemaker.options.retired import INSTEAD
+from hadoctor.model.pacemaker.options.resource import INSTEAD
 from hadoctor.target import PACEMAKERS, Target, release
 from tests.model.pacemaker.simulated import pacemaker
 

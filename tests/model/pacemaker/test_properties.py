@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.target import DEFAULTS
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.relations import Graphs, before, depends
 from hadoctor.target import DEFAULTS

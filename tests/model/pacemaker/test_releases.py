@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hadoctor.model.pacemaker import agents
-from hadoctor.model.pacemaker.parameter_history import misspelt, near_parameter, required, takes
+from hadoctor.model.pacemaker.agent_history import misspelt, near_parameter, required, takes
 
 
 @pytest.mark.parametrize(

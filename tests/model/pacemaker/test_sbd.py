@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from hadoctor.collect.inputs.files import subjects
 from hadoctor.facts import Unknown
 from hadoctor.facts.kinds import SbdFile
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import subjects
-from hadoctor.model.pacemaker.sbd import read
+from hadoctor.model.pacemaker.fencing import read
 from hadoctor.source import Source
 from hadoctor.target import DEFAULTS
 

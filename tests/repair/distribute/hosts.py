@@ -2,13 +2,12 @@
 
 from hashlib import sha256
 
+from hadoctor.collect.inputs.corosync import subject
 from hadoctor.facts import Facts, Missing, Unknown
 from hadoctor.facts.node.files import AUTHKEY, Authkey, FileState
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
-from hadoctor.facts.node.stack import Stack
-from hadoctor.inputs.corosync import subject
+from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.services import Stack
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.repair.distribute import Host
 from hadoctor.source import Source

@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from tests.remote.standin import ROOT, StandIn, conf, hadoctor
+from tests.collect.remote.standin import ROOT, StandIn, conf, hadoctor
 
 from .hosts import KEY
 

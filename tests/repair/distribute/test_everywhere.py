@@ -2,7 +2,7 @@
 
 import pytest
 
-from hadoctor.cli.target import parse
+from hadoctor.cli.options import parse
 from hadoctor.repair.distribute import proposals
 
 from .hosts import GOOD, cluster

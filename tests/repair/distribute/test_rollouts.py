@@ -3,9 +3,8 @@
 import pytest
 
 from hadoctor.facts.node.identity import Identity
-from hadoctor.facts.node.place import evidence
-from hadoctor.facts.node.quorum import QuorumState
-from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.wording import evidence
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import wanted as planner
 from hadoctor.repair.distribute import proposals

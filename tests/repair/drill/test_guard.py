@@ -7,7 +7,7 @@ import pytest
 from hadoctor.facts import Unknown
 from hadoctor.facts.node.cluster import ClusterState, Failure, NodeState, ResourceState
 from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
-from hadoctor.facts.node.quorum import QuorumState
+from hadoctor.facts.node.running import QuorumState
 from hadoctor.finding import Finding, Reported, Severity
 from hadoctor.repair import drill
 from hadoctor.repair.disk import RefusedError

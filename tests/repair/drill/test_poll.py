@@ -8,9 +8,9 @@ import time
 
 import pytest
 
+from hadoctor.collect.probe.outage import EVERY, Poller, silence
+from hadoctor.collect.probe.packets import SMALL, echo_request, reply_number
 from hadoctor.model.address import Literal, parse
-from hadoctor.probe.echo import SMALL, echo_request, reply_number
-from hadoctor.probe.outage import EVERY, Poller, silence
 
 
 def asked(start: float, end: float) -> list[float]:

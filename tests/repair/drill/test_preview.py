@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
+from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.facts.subject import Subject
-from hadoctor.inputs.files import from_bytes
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.repair.drill import Preview, preview_objections, standby_preview
-from hadoctor.scheduler.lean import lean
 from hadoctor.scheduler.moves import Move
 from hadoctor.scheduler.preview import settle
 from hadoctor.scheduler.simulate import Scheduler
-from hadoctor.scheduler.start import start
+from hadoctor.scheduler.start import lean, start
 from hadoctor.target import DEFAULTS
-from tests.verdict.available import each_scheduler  # noqa: F401 a fixture
-from tests.verdict.clusters import DATABASE, GROUP, THREE, TWO, UNFENCED
+from tests.scheduler.verdict.available import each_scheduler  # noqa: F401 a fixture
+from tests.scheduler.verdict.clusters import DATABASE, GROUP, THREE, TWO, UNFENCED
 
 SCHEMA = "pacemaker-3.0"
 STAY = "location stay site 100: alice\nrsc_defaults resource-stickiness=50\n"

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.probe import command
-from hadoctor.remote.program import script
+from hadoctor.collect.probe import system
+from hadoctor.collect.remote.program import script
 from hadoctor.repair.apply import apply
 from hadoctor.repair.cib_patch import standby_repair
 from hadoctor.repair.executor import UNATTENDED, undo
@@ -31,7 +31,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     program = tmp_path / "crm_attribute"
     program.write_text(PROGRAM.format(folder=tmp_path))
     program.chmod(0o755)
-    monkeypatch.setattr(command, "FOLDERS", (str(tmp_path),))
+    monkeypatch.setattr(system, "FOLDERS", (str(tmp_path),))
     return tmp_path
 
 

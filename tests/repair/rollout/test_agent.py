@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from hadoctor.remote import route
-from hadoctor.remote.connection import connect
+from hadoctor.collect.remote import route
+from hadoctor.collect.remote.connection import connect
 from hadoctor.repair.sessions import AGENT
 from tests import old_python, required
 

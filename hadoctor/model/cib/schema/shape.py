@@ -7,13 +7,117 @@ one without it.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
+from functools import cache, lru_cache
 from typing import NamedTuple
 
-from hadoctor.model.cib.schema.values import TEXT, Type
-from hadoctor.model.refusal import Refusal
+from hadoctor import phrase
+from hadoctor.finding import Note
+from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.phrase import either
+from hadoctor.source import Span, suggest
 from hadoctor.syntax.element import Element
 from hadoctor.target import Release, release
+
+# The values of attributes: the data types of the schema, as libxml2 reads them.
+
+INFINITY = ("INFINITY", "+INFINITY", "-INFINITY")
+
+# libxml2 stores a number as three groups of eight digits and rejects longer ones.
+_INTEGER = re.compile(r"[ \t\r\n]*([+-]?)0*([0-9]{0,24})[ \t\r\n]*")
+_DEVICES = re.compile(r"[a-zA-Z0-9_.-]+(?:,[a-zA-Z0-9_.-]+)*")
+_RANGE = re.compile(r"[0-9-]+")
+
+
+class Type(NamedTuple):
+    """`name` is what messages call the value; `words` are the values of an enumeration."""
+
+    kind: str
+    name: str = ""
+    words: tuple[str, ...] = ()
+
+
+TEXT = Type("text")
+ID = Type("id", "an id")
+IDREF = Type("idref", "an id")
+INTEGER = Type("integer", "an integer")
+NOT_NEGATIVE = Type("not negative", "an integer from 0")
+POSITIVE = Type("positive", "an integer from 1")
+LEVEL = Type("level", "an integer from 1 to 9")
+BOOLEAN = Type("boolean", "true, false, 1 or 0")
+SCORE = Type("score", "an integer, INFINITY or -INFINITY")
+DEVICES = Type("devices", "names separated by commas")
+RANGE = Type("range", "a port or a range such as 80-90")
+
+
+def words(text: str) -> Type:
+    """One of these words; surrounding white space is ignored."""
+    entries = tuple(text.split())
+    return Type("words", " ".join(entries), entries)
+
+
+class Bad(NamedTuple):
+    """What a rejected value must be, or the reason."""
+
+    wanted: str = ""
+    reason: str = ""
+
+
+def check(kind: Type, text: str) -> Bad | None:
+    """None if the schema accepts `text` as a value of this type."""
+    match kind.kind:
+        case "text":
+            return None
+        case "id" | "idref":
+            name = text.strip(BLANK)
+            if is_ncname(name):
+                return None
+            return Bad(reason=f"is not a valid id: {fault(name)}")
+        case "words":
+            if text in kind.words or collapsed(text) in kind.words:
+                return None
+            return Bad(either(kind.words))
+        case "boolean":
+            if text.strip(BLANK) in ("true", "false", "1", "0"):
+                return None
+        case "score":
+            if _integer(text) is not None or collapsed(text) in INFINITY:
+                return None
+        case "devices":
+            if _DEVICES.fullmatch(text):
+                return None
+        case "range":
+            if _RANGE.fullmatch(text):
+                return None
+        case _:
+            number = _integer(text)
+            if number is not None and _in_range(kind, number):
+                return None
+    return Bad(kind.name)
+
+
+@lru_cache(maxsize=1000)
+def collapsed(text: str) -> str:
+    """White space normalised as the schema does: none around, single blanks inside."""
+    return " ".join(part for part in re.split("[ \t\r\n]+", text) if part)
+
+
+def _integer(text: str) -> int | None:
+    found = _INTEGER.fullmatch(text)
+    if found is None or not any(c.isdigit() for c in text):
+        return None
+    number = int(found[2] or "0")
+    return -number if found[1] == "-" else number
+
+
+def _in_range(kind: Type, number: int) -> bool:
+    if kind is INTEGER:
+        return True
+    if kind is NOT_NEGATIVE:
+        return number >= 0
+    return number >= 1 and (kind is POSITIVE or number <= 9)
+
 
 FIRST: Release = (0,)
 NEVER: Release = (99,)
@@ -110,5 +214,189 @@ def group(needs: str = "", *, allows: str = "", some: str = "") -> Group:
     return Group(tuple(needs.split()), tuple(allows.split()), tuple(some.split()))
 
 
-def either(*groups: Group, required: bool = True, since: str = "0", until: str = "99") -> Either:
+def shape_either(
+    *groups: Group, required: bool = True, since: str = "0", until: str = "99"
+) -> Either:
     return Either(groups, required, release(since), release(until))
+
+
+# Which names are valid ids.
+#
+# An id is an NCName with the letters of the first editions of XML 1.0 (appendix B there). libxml2
+# still requires these, so characters beyond U+FFFF are invalid.
+
+BLANK = " \t\r\n"
+"""White space in XML."""
+_ASCII = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*")
+
+_LETTERS = """
+    C0-D6 D8-F6 F8-131 134-13E 141-148 14A-17E 180-1C3 1CD-1F0 1F4-1F5 1FA-217 250-2A8 2BB-2C1
+    386 388-38A 38C 38E-3A1 3A3-3CE 3D0-3D6 3DA 3DC 3DE 3E0 3E2-3F3 401-40C 40E-44F 451-45C
+    45E-481 490-4C4 4C7-4C8 4CB-4CC 4D0-4EB 4EE-4F5 4F8-4F9 531-556 559 561-586 5D0-5EA 5F0-5F2
+    621-63A 641-64A 671-6B7 6BA-6BE 6C0-6CE 6D0-6D3 6D5 6E5-6E6 905-939 93D 958-961 985-98C
+    98F-990 993-9A8 9AA-9B0 9B2 9B6-9B9 9DC-9DD 9DF-9E1 9F0-9F1 A05-A0A A0F-A10 A13-A28 A2A-A30
+    A32-A33 A35-A36 A38-A39 A59-A5C A5E A72-A74 A85-A8B A8D A8F-A91 A93-AA8 AAA-AB0 AB2-AB3
+    AB5-AB9 ABD AE0 B05-B0C B0F-B10 B13-B28 B2A-B30 B32-B33 B36-B39 B3D B5C-B5D B5F-B61 B85-B8A
+    B8E-B90 B92-B95 B99-B9A B9C B9E-B9F BA3-BA4 BA8-BAA BAE-BB5 BB7-BB9 C05-C0C C0E-C10 C12-C28
+    C2A-C33 C35-C39 C60-C61 C85-C8C C8E-C90 C92-CA8 CAA-CB3 CB5-CB9 CDE CE0-CE1 D05-D0C D0E-D10
+    D12-D28 D2A-D39 D60-D61 E01-E2E E30 E32-E33 E40-E45 E81-E82 E84 E87-E88 E8A E8D E94-E97
+    E99-E9F EA1-EA3 EA5 EA7 EAA-EAB EAD-EAE EB0 EB2-EB3 EBD EC0-EC4 F40-F47 F49-F69 10A0-10C5
+    10D0-10F6 1100 1102-1103 1105-1107 1109 110B-110C 110E-1112 113C 113E 1140 114C 114E 1150
+    1154-1155 1159 115F-1161 1163 1165 1167 1169 116D-116E 1172-1173 1175 119E 11A8 11AB
+    11AE-11AF 11B7-11B8 11BA 11BC-11C2 11EB 11F0 11F9 1E00-1E9B 1EA0-1EF9 1F00-1F15 1F18-1F1D
+    1F20-1F45 1F48-1F4D 1F50-1F57 1F59 1F5B 1F5D 1F5F-1F7D 1F80-1FB4 1FB6-1FBC 1FBE 1FC2-1FC4
+    1FC6-1FCC 1FD0-1FD3 1FD6-1FDB 1FE0-1FEC 1FF2-1FF4 1FF6-1FFC 2126 212A-212B 212E 2180-2182
+    3007 3021-3029 3041-3094 30A1-30FA 3105-312C 4E00-9FA5 AC00-D7A3
+"""
+_LATER = """
+    B7 2D0-2D1 300-345 360-361 387 483-486 591-5A1 5A3-5B9 5BB-5BD 5BF 5C1-5C2 5C4 640 64B-652
+    660-669 670 6D6-6E4 6E7-6E8 6EA-6ED 6F0-6F9 901-903 93C 93E-94D 951-954 962-963 966-96F
+    981-983 9BC 9BE-9C4 9C7-9C8 9CB-9CD 9D7 9E2-9E3 9E6-9EF A02 A3C A3E-A42 A47-A48 A4B-A4D
+    A66-A71 A81-A83 ABC ABE-AC5 AC7-AC9 ACB-ACD AE6-AEF B01-B03 B3C B3E-B43 B47-B48 B4B-B4D
+    B56-B57 B66-B6F B82-B83 BBE-BC2 BC6-BC8 BCA-BCD BD7 BE7-BEF C01-C03 C3E-C44 C46-C48 C4A-C4D
+    C55-C56 C66-C6F C82-C83 CBE-CC4 CC6-CC8 CCA-CCD CD5-CD6 CE6-CEF D02-D03 D3E-D43 D46-D48
+    D4A-D4D D57 D66-D6F E31 E34-E3A E46-E4E E50-E59 EB1 EB4-EB9 EBB-EBC EC6 EC8-ECD ED0-ED9
+    F18-F19 F20-F29 F35 F37 F39 F3E-F3F F71-F84 F86-F8B F90-F95 F97 F99-FAD FB1-FB7 FB9
+    20D0-20DC 20E1 3005 302A-302F 3031-3035 3099-309A 309D-309E 30FC-30FE
+"""
+
+
+def is_ncname(text: str) -> bool:
+    """True for a name without a colon."""
+    if _ASCII.fullmatch(text):
+        return True
+    return not text.isascii() and _names().fullmatch(text) is not None
+
+
+def fault(text: str) -> str:
+    """Why `text` is not an NCName."""
+    if not text:
+        return "it is empty"
+    if not is_ncname(text[0]):
+        if is_ncname("_" + text[0]):
+            return f"it begins with '{text[0]}'"
+        return f"it contains '{text[0]}'"
+    bad = next((c for c in text if not is_ncname("_" + c)), "")
+    return "it contains a space" if bad in BLANK else f"it contains '{bad}'"
+
+
+@cache
+def _names() -> re.Pattern[str]:
+    letters, later = _ranges(_LETTERS), _ranges(_LATER)
+    return re.compile(f"[A-Za-z_{letters}][A-Za-z0-9_.{letters}{later}-]*")
+
+
+def _ranges(table: str) -> str:
+    """The table as the content of a regular expression's character class."""
+    ends = (entry.partition("-") for entry in table.split())
+    return "".join(f"\\u{int(a, 16):04X}-\\u{int(b or a, 16):04X}" for a, _, b in ends)
+
+
+# Attributes and children that exclude or require each other.
+
+
+def eithers(
+    element: Element, present: set[str], rules: tuple[Either, ...], *, lenient: bool
+) -> Iterator[Refusal]:
+    """`present` contains attributes by name and children as `<tag>`.
+
+    `lenient`: something here exists only in another schema, and may stand in for what seems to be
+    missing.
+    """
+    told: set[str] = set()
+    for either in rules:
+        for refusal, about in _either(element, present, either, lenient):
+            if about not in told:
+                told.add(about)
+                yield refusal
+
+
+def _either(
+    element: Element, present: set[str], either: Either, lenient: bool
+) -> Iterator[tuple[Refusal, str]]:
+    """The faults, each with the name it is about, so that two rules do not report the same one."""
+    members = {name for group in either.groups for name in group.members}
+    here = present & members
+    if not here and (lenient or not either.required):
+        return
+    if any(_fits(group, here) for group in either.groups):
+        return
+    group = max(either.groups, key=lambda g: _likeness(g, here))
+    if not here.intersection(group.key):
+        about = " ".join(sorted(group.needs))
+        forms = phrase.either([_form(g) for g in either.groups])
+        message = f"<{element.tag}> without {forms}"
+        yield Refusal(Stage.SCHEMA, message, element.span), about
+        return
+    anchor = next(name for name in group.key if name in here)
+    extra = here.difference(group.members)
+    for name in (n for g in either.groups for n in g.members if n in extra):
+        extra.discard(name)
+        message = f"{quoted(name)} cannot be combined with {quoted(anchor)}"
+        note = Note(place(element, anchor), f"{quoted(anchor)} is here")
+        yield Refusal(Stage.SCHEMA, message, place(element, name), "", (note,)), name
+    for name in group.needs:
+        if name not in here:
+            message = f"{quoted(anchor)} without {quoted(name)}"
+            if anchor == "id" or name == "id":
+                message = f"<{element.tag}> without {quoted(name)}"
+            yield Refusal(Stage.SCHEMA, message, element.span), name
+    if group.some and not here.intersection(group.some):
+        names = phrase.either([quoted(name) for name in group.some])
+        yield Refusal(Stage.SCHEMA, f"<{element.tag}> without {names}", element.span), names
+
+
+def _fits(group: Group, here: set[str]) -> bool:
+    return (
+        here.issuperset(group.needs)
+        and here.issubset(group.members)
+        and (not group.some or not here.isdisjoint(group.some))
+    )
+
+
+def _likeness(group: Group, here: set[str]) -> tuple[int, int]:
+    """How likely it is that the author meant this group."""
+    needed = sum(name in here for name in group.needs)
+    complete = needed == len(group.needs) and (not group.some or not here.isdisjoint(group.some))
+    return 2 * (complete and needed > 0) + (needed > 0), sum(n in here for n in group.members)
+
+
+def place(element: Element, name: str) -> Span:
+    """The place of an attribute, or of the first child `<tag>`."""
+    if name.startswith("<"):
+        child = element.first(name[1:-1])
+        return element.span if child is None else child.span
+    return element.place(name)
+
+
+def quoted(name: str) -> str:
+    return name if name.startswith("<") else f"'{name}'"
+
+
+def _form(group: Group) -> str:
+    names = [quoted(name) for name in group.needs]
+    if group.some:
+        names.append(phrase.either([quoted(name) for name in group.some]))
+    return " with ".join(names)
+
+
+# Suggestions for misspelt words, for a limited number of words.
+
+BUDGET = 200
+"""How many different words are looked up in one run. A file with more is not misspelt but hostile."""
+
+
+class Nearest:
+    """Caches its suggestions; once its budget of words is used up, it makes no new ones."""
+
+    def __init__(self, budget: int = BUDGET) -> None:
+        self._budget = budget
+        self._found: dict[tuple[str, tuple[str, ...]], str | None] = {}
+
+    def __call__(self, word: str, candidates: tuple[str, ...]) -> str | None:
+        key = (word, candidates)
+        if key not in self._found:
+            if len(self._found) >= self._budget:
+                return None
+            self._found[key] = suggest(word, candidates)
+        return self._found[key]

@@ -11,11 +11,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping
 
-from hadoctor.model.crm.dialect import node_types
-from hadoctor.model.crm.dump.look import Look
 from hadoctor.model.crm.dump.resources import CONTAINER_LISTS, NODE_LISTS, PRIMITIVE_LISTS
-from hadoctor.model.crm.dump.tree import Node
-from hadoctor.model.crm.kinds import MEMBERS
+from hadoctor.model.crm.dump.tree import Look, Node
+from hadoctor.model.crm.objects import MEMBERS, node_types
 from hadoctor.model.pacemaker.agents import ocf_providers
 
 NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*\Z")

@@ -8,11 +8,11 @@ node keeps its elements in `children` and its comments separately.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from hadoctor.model.crm.dialect import node_types
-from hadoctor.model.crm.kinds import MEMBERS
+from hadoctor.model.cib.text import VALUE_ESCAPES
+from hadoctor.model.crm.objects import MEMBERS, node_types
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
 
@@ -182,3 +182,148 @@ def _moved(node: Node, remarks: list[Remark]) -> list[Remark]:
 def _marked(text: str) -> str:
     text = text.strip()
     return text if text.startswith("#") else f"# {text}"
+
+
+# Everything besides the object itself that affects how it is printed.
+
+
+class UnprintableError(Exception):
+    """The crm language cannot express it, or the shell crashes on it."""
+
+
+class Look(NamedTuple):
+    crmsh: Target
+    nodes: tuple[str, ...] = ()
+    """The names of the cluster's nodes, sorted."""
+    references: Mapping[str, str] = {}
+    """The ids that the shell has seen referenced, each with the kind of list."""
+    masked: bool = False
+    """True if the output is for people: secrets are replaced by stars."""
+
+    def referenced(self, kind: str, identity: str | None) -> bool:
+        return identity is not None and self.references.get(identity) == kind
+
+
+def need(value: str | None) -> str:
+    """A value that the notation requires."""
+    if value is None:
+        raise UnprintableError
+    return value
+
+
+# Values in the shell's output: which ones are quoted, and how.
+
+BARE = re.compile(r"^[\w.-]+$")
+"""Characters that need no quotes. Letters of any alphabet are allowed."""
+
+SECRET = "passw"
+"""Values of names with this prefix are replaced by stars (the shell's default pattern is `passw*`)."""
+
+STARS = "******"
+
+
+def quote(value: str) -> str:
+    """Only the double quote is escaped. A backslash is printed as it is, so it cannot be read back."""
+    if BARE.match(value):
+        return value
+    return '"' + value.replace('"', '\\"') + '"'
+
+
+def pair(name: str, value: str | None) -> str:
+    """`name=value`, or only the name if there is no value."""
+    if value is None:
+        return name
+    if BARE.match(value):
+        return f"{name}={value}"
+    return f"{name}={quote(value)}"
+
+
+def nvpair(node: Node, look: Look) -> str:
+    """An `<nvpair>`: a pair, a pair with its id, or a reference to another pair."""
+    attributes = node.attributes
+    name = attributes.get("name")
+    value = attributes.get("value")
+    if look.masked and name is not None and value is not None and name.startswith(SECRET):
+        value = STARS
+    reference = attributes.get("id-ref")
+    if reference is not None:
+        return f"@{reference}" if name is None else f"@{reference}:{name}"
+    if name is None:
+        raise UnprintableError
+    identity = attributes.get("id")
+    if look.references and look.referenced("nvpair", identity):
+        return f"${identity}:{pair(name, value)}"
+    return pair(name, value)
+
+
+def head_id(identity: str) -> str:
+    """The id of a property set at the head of its statement."""
+    return f"{identity}:" if BARE.match(identity) else f'$id="{identity}"'
+
+
+def reference(node: Node, name: str) -> str:
+    """The id of a resource that a constraint names."""
+    return need(node.get(name))
+
+
+# XML blocks, for objects that the crm language cannot express.
+
+
+def block(node: Node) -> str:
+    """`xml <element ...>`; every line except the last ends in a backslash."""
+    lines = [line for line in text(node).split("\n") if line]
+    return "xml " + " \\\n".join(lines)
+
+
+def text(top: Node) -> str:
+    """The element as libxml2 prints it with indentation. Comments keep the white space that
+    followed them in the CIB, and an element that contains such text is not indented any further.
+
+    Characters beyond ASCII become references; hexadecimal ones in the attributes of the top
+    element.
+    """
+    out: list[str] = []
+    todo: list[tuple[Node, int, bool, bool] | str] = [(top, 0, True, True)]
+    while todo:
+        item = todo.pop()
+        if isinstance(item, str):
+            out.append(item)
+            continue
+        node, level, pretty, first = item
+        out.append(f"<{node.tag}")
+        for name, value in node.attributes.items():
+            out.append(f' {name}="{_value(value, first)}"')
+        if not node.children and not node.remarks:
+            out.append("/>")
+            continue
+        out.append(">")
+        pretty = pretty and not (node.remarks and any(remark.tail for remark in node.remarks))
+        todo.append(f"</{node.tag}>")
+        inside = "\n" + INDENT * (level + 1) if pretty else ""
+        parts: list[tuple[Node, int, bool, bool] | str] = []
+        remarks = list(node.remarks or ())
+        at = 0
+        for number, child in enumerate(node.children):
+            while at < len(remarks) and remarks[at].place <= number:
+                parts.append(f"{inside}<!--{_ascii(remarks[at].text)}-->{remarks[at].tail}")
+                at += 1
+            parts.append(inside)
+            parts.append((child, level + 1, pretty, False))
+        parts.extend(f"{inside}<!--{_ascii(r.text)}-->{r.tail}" for r in remarks[at:])
+        if pretty:
+            parts.append("\n" + INDENT * level)
+        todo.extend(reversed(parts))
+    return "".join(out)
+
+
+def _value(value: str, hexadecimal: bool) -> str:
+    value = value.translate(VALUE_ESCAPES)
+    if value.isascii():
+        return value
+    if hexadecimal:
+        return "".join(c if c < "\x80" else f"&#x{ord(c):X};" for c in value)
+    return _ascii(value)
+
+
+def _ascii(value: str) -> str:
+    return value.encode("ascii", "xmlcharrefreplace").decode("ascii")

@@ -1,1 +1,217 @@
-"""Readers of crm statements: one file for each kind, and the parts that they share."""
+"""Reads a statement of crm text into an element, like the shell's own parser."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from typing import NamedTuple, NoReturn
+
+from hadoctor.model.crm.objects import KINDS, Dialect
+from hadoctor.model.crm.reading.cluster import (
+    read_acl_group,
+    read_alert,
+    read_defaults,
+    read_node,
+    read_properties,
+    read_role,
+    read_tag,
+    read_target,
+    read_topology,
+    read_user,
+)
+from hadoctor.model.crm.reading.constraints import (
+    read_colocation,
+    read_location,
+    read_monitor,
+    read_order,
+    read_ticket,
+)
+from hadoctor.model.crm.reading.cursor import TERMINATORS, Cursor, StatementError, typed
+from hadoctor.model.crm.reading.resources import (
+    read_bundle,
+    read_clone,
+    read_group,
+    read_master,
+    read_primitive,
+    read_template,
+)
+from hadoctor.model.crm.session import COMMANDS
+from hadoctor.model.refusal import Refusal, Stage
+from hadoctor.source import Span, suggest
+from hadoctor.syntax.crm import Script, Statement
+from hadoctor.syntax.element import Element
+
+# `xml <element ...>`: a part of the CIB as it is.
+
+ELEMENTS = tuple(tag for tag in KINDS if tag != "op")
+
+
+def read_xml(cursor: Cursor) -> Element:
+    from hadoctor.syntax.xml import parse_text
+
+    statement = cursor.statement
+    document = parse_text(statement.raw or "", cursor.source, statement.raw_offsets())
+    for problem in document.problems:
+        if problem.fatal:
+            raise StatementError(Refusal(Stage.SYNTAX, problem.message, problem.at))
+    root = document.root
+    if root is None:
+        cursor.fail("no element", "xml <ELEMENT .../>", cursor.count - 1)
+    if root.tag not in ELEMENTS or root.get("xmlns"):
+        near = suggest(root.tag, ELEMENTS) or ""
+        message = f"<{root.tag}> is not allowed in an xml statement"
+        raise StatementError(Refusal(Stage.SYNTAX, message, root.span, near=near))
+    if not root.children and root.tag in ("rsc_defaults", "op_defaults"):
+        message = f"the crm shell crashes on <{root.tag}> without a list"
+        raise StatementError(Refusal(Stage.CRASH, message, root.span, "<meta_attributes ...>"))
+    _check_prefixes(root)
+    cursor.at = cursor.count
+    return root
+
+
+def _check_prefixes(root: Element) -> None:
+    """A name with a colon needs a namespace, and nothing in a CIB has one."""
+    declared = {"xml", "xmlns"}
+    for element in root.walk():
+        declared |= {name[6:] for name in element.attributes if name.startswith("xmlns:")}
+        for name in (element.tag, *element.attributes):
+            prefix, colon, rest = name.partition(":")
+            if colon and (prefix not in declared or not rest or ":" in rest):
+                at = element.span if name == element.tag else element.place(name)
+                message = f"undeclared prefix in '{name}'"
+                raise StatementError(Refusal(Stage.SYNTAX, message, at))
+
+
+# Reads a statement of crm text into an element, like the shell's own parser.
+#
+# Each statement is read on its own: members are references, missing ids stay missing, and `$id-ref`
+# keeps the text as written. hadoctor/model/crm/load.py does the rest.
+
+
+class _Kind(NamedTuple):
+    read: Callable[[Cursor], Element]
+    least: int
+    """Minimum number of words after the keyword."""
+    form: str
+
+
+_PRIMITIVE = "ID [CLASS:[PROVIDER:]]TYPE [params ...] [meta ...] [op ...]"
+_MASTER = _Kind(read_master, 2, "ID RSC [meta ...]")
+_COLOCATION = _Kind(read_colocation, 2, "ID SCORE: RSC[:ROLE] RSC[:ROLE]")
+_DEFAULTS = _Kind(read_defaults, 1, "[ID:] NAME=VALUE ...")
+_TOPOLOGY = _Kind(read_topology, 0, "[NODE:] DEVICE ...")
+_KINDS = {
+    "node": _Kind(read_node, 1, "UNAME[:TYPE] [attributes ...]"),
+    "primitive": _Kind(read_primitive, 2, _PRIMITIVE),
+    "rsc_template": _Kind(read_template, 2, _PRIMITIVE),
+    "group": _Kind(read_group, 2, "ID RSC ... [meta ...]"),
+    "clone": _Kind(read_clone, 2, "ID RSC [meta ...]"),
+    "ms": _MASTER,
+    "master": _MASTER,
+    "bundle": _Kind(read_bundle, 2, "ID docker image=IMAGE ... [primitive RSC]"),
+    "location": _Kind(read_location, 2, "ID RSC SCORE: NODE | ID RSC rule ..."),
+    "colocation": _COLOCATION,
+    "collocation": _COLOCATION,
+    "order": _Kind(read_order, 2, "ID [KIND:] RSC[:ACTION] RSC[:ACTION]"),
+    "rsc_ticket": _Kind(read_ticket, 2, "ID TICKET: RSC[:ROLE] [loss-policy=POLICY]"),
+    "monitor": _Kind(read_monitor, 2, "RSC[:ROLE] INTERVAL[:TIMEOUT]"),
+    "property": _Kind(read_properties, 1, "[ID:] NAME=VALUE ..."),
+    "rsc_defaults": _DEFAULTS,
+    "op_defaults": _DEFAULTS,
+    "fencing_topology": _TOPOLOGY,
+    "fencing-topology": _TOPOLOGY,
+    "tag": _Kind(read_tag, 2, "ID: RSC ..."),
+    "user": _Kind(read_user, 2, "ID role:ROLE ..."),
+    "role": _Kind(read_role, 2, "ID (read|write|deny) SPECIFICATION ..."),
+    "acl_target": _Kind(read_target, 2, "USER ROLE ..."),
+    "acl_group": _Kind(read_acl_group, 2, "GROUP ROLE ..."),
+    "alert": _Kind(read_alert, 2, "ID PATH to RECIPIENT"),
+    "xml": _Kind(read_xml, 1, "<ELEMENT ...>...</ELEMENT>"),
+}
+KEYWORDS = tuple(_KINDS)
+_CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f]")
+
+
+def read(statement: Statement, dialect: Dialect) -> Element | Refusal:
+    """The element of one statement, or the reason why it is rejected."""
+    if statement.fault:
+        return Refusal(Stage.CRASH, *statement.fault)
+    if dialect.session:
+        statement = typed(statement, KEYWORDS)
+    cursor = Cursor(statement, dialect)
+    try:
+        made = _read(cursor)
+    except StatementError as stop:
+        return stop.refusal
+    return _uncrashed(statement, made)
+
+
+def faults(script: Script) -> tuple[Refusal, ...]:
+    """Faults of the text as a whole."""
+    return tuple(Refusal(Stage.CRASH, *problem) for problem in script.problems)
+
+
+def _read(cursor: Cursor) -> Element:
+    keyword = cursor.texts[0].lower()
+    known = _KINDS.get(keyword)
+    dialect = cursor.dialect
+    if dialect.session and dialect.five and keyword in ("ms", "master"):
+        cursor.fail(f"crmsh 5 has no command '{keyword}'", "clone ID RSC meta promotable=true", 0)
+    if known is None:
+        unknown(cursor, KEYWORDS)
+    if cursor.count <= known.least:
+        message = f"incomplete {keyword} statement"
+        cursor.fail(message, f"{keyword} {known.form}", cursor.count - 1)
+    cursor.at = 1
+    made = known.read(cursor)
+    if cursor.more:
+        word = cursor.text
+        cursor.fail(f"unexpected '{word}'" if word else "unexpected empty word")
+    last = cursor.words[-1].end
+    made.end = max(made.end, last)
+    return made
+
+
+def _uncrashed(statement: Statement, made: Element) -> Element | Refusal:
+    """The element with its comments, unless it contains characters that XML does not allow."""
+    if _CONTROL.search(statement.source.text, statement.start, statement.end):
+        for element in made.walk():
+            for name, value in element.attributes.items():
+                if found := _CONTROL.search(value.text):
+                    message = f"control character 0x{ord(found[0]):02x}, which a CIB cannot contain"
+                    return Refusal(Stage.CRASH, message, element.place(name))
+    holder = made.children[0] if made.tag in ("rsc_defaults", "op_defaults") else made
+    for comment in statement.comments:
+        at = Span(statement.source, comment.start, comment.end)
+        if "--" in comment.text or comment.text.endswith("-"):
+            message = "the crm shell crashes on comments that contain '--' or end with '-'"
+            return Refusal(Stage.CRASH, message, at, "other characters, such as '# ====='")
+        if found := _CONTROL.search(comment.text):
+            message = f"control character 0x{ord(found[0]):02x} in a comment"
+            return Refusal(Stage.CRASH, message, at)
+    if statement.comments:
+        holder.comments = [*statement.comments, *holder.comments]
+    return made
+
+
+# A first word that the shell does not know, and what its writer may have meant.
+
+_PARTS = TERMINATORS | {"to", "select", "docker", "podman", "network", "storage"}
+_LEVELS = frozenset({"warning:", "error:", "info:", "debug:", "notice:"})
+"""How a message begins that was caught together with a dump."""
+_COMMANDS = COMMANDS | {"configure", "crm"}
+
+
+def unknown(cursor: Cursor, keywords: tuple[str, ...]) -> NoReturn:
+    text = cursor.texts[0]
+    lower = text.lower()
+    if lower in _LEVELS:
+        cursor.fail("message of the shell between the statements", "", 0)
+    if text.startswith("&#65279;"):
+        cursor.fail("byte order mark before the first statement", "", 0)
+    if lower in _COMMANDS:
+        cursor.fail(f"'{text}' is a command of the crm shell, not a statement", "", 0)
+    if lower in _PARTS or "=" in text or text.endswith(":"):
+        message = f"'{text}' is not a statement: the line above probably needs a '\\' at its end"
+        cursor.fail(message, "", 0)
+    cursor.fail(f"unknown statement '{text}'", number=0, near=suggest(lower, keywords) or "")

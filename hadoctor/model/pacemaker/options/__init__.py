@@ -8,16 +8,8 @@ from functools import cache
 from types import MappingProxyType
 
 from hadoctor.model.pacemaker.option import Option, Place
-from hadoctor.model.pacemaker.options import (
-    bundle,
-    clone,
-    cluster,
-    fencing,
-    node,
-    operation,
-    resource,
-)
-from hadoctor.model.pacemaker.options.retired import INSTEAD
+from hadoctor.model.pacemaker.options import cluster, fencing, resource
+from hadoctor.model.pacemaker.options.resource import INSTEAD
 from hadoctor.source import suggest
 from hadoctor.target import DEFAULTS, Target
 
@@ -25,10 +17,10 @@ OPTIONS: tuple[Option, ...] = (
     *cluster.OPTIONS,
     *fencing.OPTIONS,
     *resource.OPTIONS,
-    *clone.OPTIONS,
-    *bundle.OPTIONS,
-    *operation.OPTIONS,
-    *node.OPTIONS,
+    *resource.OPTIONS,
+    *resource.OPTIONS,
+    *resource.OPTIONS,
+    *resource.OPTIONS,
 )
 
 _INHERITED = {

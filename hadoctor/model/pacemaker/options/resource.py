@@ -1,9 +1,15 @@
-"""Meta-attributes of resources and groups. Members inherit those of their group, the resource in a
-clone or bundle those of the clone or bundle; rsc_defaults come last."""
+"""The options of resources, clones, bundles, operations and nodes, and those that Pacemaker has
+retired."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from types import MappingProxyType
+
 from hadoctor.model.pacemaker.option import Option, Place, Type
+
+# Meta-attributes of resources and groups. Members inherit those of their group, the resource in a
+# clone or bundle those of the clone or bundle; rsc_defaults come last.
 
 R = Place.RESOURCE
 
@@ -199,4 +205,342 @@ GROUP: tuple[Option, ...] = (
     ),
 )
 
-OPTIONS: tuple[Option, ...] = (*RESOURCE, *GROUP)
+
+# Clones, promotable or not, `ms` included.
+
+CLONE_C = Place.CLONE
+
+_CLONE_PROMOTED = Option(
+    CLONE_C, "promoted-max", Type.INTEGER, "instances that may be promoted", "1"
+)
+_PROMOTED_NODE = Option(
+    CLONE_C, "promoted-node-max", Type.INTEGER, "instances that may be promoted on one node", "1"
+)
+_UNIQUE = Option(
+    CLONE_C,
+    "globally-unique",
+    Type.BOOLEAN,
+    "the instances differ from each other",
+    "false",
+    note="required for clone-node-max above 1",
+)
+
+
+# Bundles: the attributes of their container, network and storage. `masters`, `rkt` and the like
+# of old releases are the schema's business.
+
+BUNDLE_C = Place.CONTAINER
+BUNDLE_N = Place.NETWORK
+P = Place.PORT_MAPPING
+S = Place.STORAGE_MAPPING
+
+_BUNDLE_PROMOTED = Option(
+    BUNDLE_C,
+    "promoted-max",
+    Type.INTEGER,
+    "containers whose resource may be promoted; above 0 the resource is promotable",
+    "0",
+)
+
+
+# Attributes of an operation; op_defaults takes the same names.
+
+O = Place.OPERATION  # noqa: E741
+
+_PENDING = Option(
+    O, "record-pending", Type.BOOLEAN, "record operations that have begun but not finished", "true"
+)
+_TIMEOUT = Option(
+    O,
+    "timeout",
+    Type.TIMEOUT,
+    "an operation that takes longer has failed",
+    "20s",
+)
+
+
+# Node attributes that the cluster itself reads. Any other name is for rules and agents.
+
+NODE_N = Place.NODE
+
+
+# Names that meant something once: Pacemaker 2.x and 3.x know them no more. The schemas from 3.0 to
+# 3.10 refuse most of the properties; 4.0 takes and ignores them.
+
+_SPELLED = (
+    "cluster-recheck-interval dc-deadtime election-timeout no-quorum-policy remove-after-stop"
+    " shutdown-escalation startup-fencing stonith-action stonith-enabled stop-orphan-actions"
+    " stop-orphan-resources symmetric-cluster"
+)
+_DEFAULTS = {
+    "default-action-timeout": "timeout in op_defaults",
+    "default-migration-threshold": "migration-threshold in rsc_defaults",
+    "default-resource-failure-stickiness": "migration-threshold in rsc_defaults",
+    "default-resource-stickiness": "resource-stickiness in rsc_defaults",
+    "is-managed-default": "is-managed in rsc_defaults",
+}
+
+INSTEAD: Mapping[tuple[Place, str], str] = MappingProxyType(
+    {(Place.PROPERTY, name.replace("-", "_")): name for name in _SPELLED.split()}
+    | {(Place.PROPERTY, name): instead for name, instead in _DEFAULTS.items()}
+    | {(Place.PROPERTY, name.replace("-", "_")): instead for name, instead in _DEFAULTS.items()}
+    | {
+        (Place.PROPERTY, "expected-quorum-votes"): "quorum.expected_votes in corosync.conf",
+        (Place.PROPERTY, "notification-agent"): "an alert",
+        (Place.PROPERTY, "notification-recipient"): "a recipient of an alert",
+        (Place.PROPERTY, "transition_idle_timeout"): "cluster-delay",
+        (Place.PROPERTY, "transition-idle-timeout"): "cluster-delay",
+        (Place.RESOURCE, "isolation"): "a bundle",
+        (Place.RESOURCE, "isolation-host"): "a bundle",
+        (Place.RESOURCE, "isolation-instance"): "a bundle",
+        (Place.RESOURCE, "isolation-wrapper"): "a bundle",
+        (Place.OPERATION, "requires"): "requires of the resource",
+        (Place.OPERATION, "prereq"): "requires of the resource",
+        (Place.OPERATION, "can_fail"): "on-fail=ignore",
+        (Place.OPERATION, "role_after_failure"): "on-fail",
+    }
+)
+"""What to write instead, by place and name."""
+
+
+OPTIONS: tuple[Option, ...] = (
+    *RESOURCE,
+    *GROUP,
+    Option(
+        CLONE_C,
+        "clone-max",
+        Type.INTEGER,
+        "how many instances there are",
+        "the number of nodes",
+        unreadable="0",
+        note="with 0 there are none",
+    ),
+    Option(
+        CLONE_C,
+        "clone-node-max",
+        Type.INTEGER,
+        "how many instances may run on one node",
+        "1",
+        unreadable="0",
+    ),
+    Option(
+        CLONE_C,
+        "clone-min",
+        Type.INTEGER,
+        "instances that must run before resources ordered after the clone can start",
+        "0: all",
+    ),
+    _UNIQUE._replace(until="3.0"),
+    _UNIQUE._replace(default="true if clone-node-max is above 1, otherwise false", since="3.0"),
+    Option(
+        CLONE_C,
+        "notify",
+        Type.BOOLEAN,
+        "the agent is notified before and after instances start, stop or change their role",
+        "false",
+        note="ocf:linbit:drbd and some databases need it",
+    ),
+    Option(
+        CLONE_C,
+        "ordered",
+        Type.BOOLEAN,
+        "instances start one after the other, not all at once",
+        "false",
+    ),
+    Option(
+        CLONE_C,
+        "interleave",
+        Type.BOOLEAN,
+        "an instance depends only on the instance of the other clone on the same node",
+        "false",
+        note="without it, a dependent clone restarts everywhere when one instance restarts",
+    ),
+    Option(
+        CLONE_C,
+        "promotable",
+        Type.BOOLEAN,
+        "instances can be promoted; the agent needs promote and demote",
+        "false; true for ms",
+    ),
+    _CLONE_PROMOTED._replace(legacy=("master-max",), until="2.1.8"),
+    _CLONE_PROMOTED._replace(legacy=("master-max",), legacy_warns=True, since="2.1.8"),
+    _PROMOTED_NODE._replace(legacy=("master-node-max",), until="2.1.8"),
+    _PROMOTED_NODE._replace(legacy=("master-node-max",), legacy_warns=True, since="2.1.8"),
+    Option(BUNDLE_C, "image", Type.TEXT, "the image of the container; needed"),
+    Option(
+        BUNDLE_C,
+        "replicas",
+        Type.POSITIVE,
+        "how many containers there are",
+        "promoted-max, otherwise 1",
+    ),
+    Option(
+        BUNDLE_C,
+        "replicas-per-host",
+        Type.POSITIVE,
+        "containers that may run on one node",
+        "1",
+        note="with control-port but without ip-range-start, only 1 works",
+    ),
+    _BUNDLE_PROMOTED._replace(legacy=("masters",), until="2.1.8"),
+    _BUNDLE_PROMOTED._replace(legacy=("masters",), legacy_warns=True, since="2.1.8", until="3.0"),
+    _BUNDLE_PROMOTED._replace(since="3.0"),
+    Option(
+        BUNDLE_C,
+        "network",
+        Type.TEXT,
+        "network of the container, as the container program names it",
+    ),
+    Option(
+        BUNDLE_C,
+        "run-command",
+        Type.TEXT,
+        "what runs in the container",
+        "pacemaker-remoted with a resource inside, otherwise the command of the image",
+    ),
+    Option(
+        BUNDLE_C, "options", Type.TEXT, "further options for the command that creates the container"
+    ),
+    Option(
+        BUNDLE_N,
+        "ip-range-start",
+        Type.TEXT,
+        "address of the first container; each further one gets the next",
+        note="a resource inside needs this or control-port",
+    ),
+    Option(
+        BUNDLE_N, "control-port", Type.PORT, "port of pacemaker-remoted in the container", "3121"
+    ),
+    Option(BUNDLE_N, "host-netmask", Type.INTEGER, "prefix length for the addresses", "32"),
+    Option(
+        BUNDLE_N,
+        "host-interface",
+        Type.TEXT,
+        "interface of the node for the addresses",
+        "the one that has the network",
+    ),
+    Option(
+        BUNDLE_N, "add-host", Type.BOOLEAN, "the containers' names go into their /etc/hosts", "true"
+    ),
+    Option(P, "port", Type.PORT, "port on the address of the container"),
+    Option(P, "internal-port", Type.PORT, "port inside the container", "port"),
+    Option(P, "range", Type.TEXT, "ports from-to, the same inside and outside; instead of port"),
+    Option(S, "source-dir", Type.TEXT, "path on the node"),
+    Option(
+        S,
+        "source-dir-root",
+        Type.TEXT,
+        "path on the node below which each container has a directory of its own; instead of"
+        " source-dir",
+    ),
+    Option(S, "target-dir", Type.TEXT, "path in the container"),
+    Option(S, "options", Type.TEXT, "options of the mount: rw, ro, Z"),
+    Option(
+        O,
+        "interval",
+        Type.INTERVAL,
+        "how often the operation runs; 0: only when needed",
+        "0",
+        unreadable="0",
+        note="only monitors recur; without a unit it means seconds; with an invalid value (10x, 1d) the"
+        " monitor never runs",
+    ),
+    _TIMEOUT._replace(
+        until="2.1.8",
+        note="without a unit it means seconds; no ISO 8601, no sign before the number",
+    ),
+    _TIMEOUT._replace(
+        since="2.1.8", note="without a unit it means seconds; no ISO 8601; 0 means the default"
+    ),
+    Option(
+        O,
+        "on-fail",
+        Type.WORD,
+        "what to do when the operation fails",
+        "restart; for stop: fence if fencing is on, otherwise block",
+        words=(
+            *("ignore", "block", "demote", "stop", "restart", "standby", "fence"),
+            "restart-container",
+        ),
+        note="demote works only for promote and recurring monitors of the promoted role; fence and"
+        " standby need fencing",
+    ),
+    Option(
+        O,
+        "role",
+        Type.WORD,
+        "the monitor runs only where the resource is in this role",
+        words=("Stopped", "Started", "Promoted", "Unpromoted", "Master", "Slave"),
+        note="a promotable clone needs a monitor for each role, with different intervals",
+    ),
+    Option(O, "enabled", Type.BOOLEAN, "whether the operation is used", "true"),
+    Option(O, "start-delay", Type.TIMEOUT, "wait before the first run", "0", unreadable="0"),
+    Option(
+        O,
+        "interval-origin",
+        Type.DATE,
+        "runs are scheduled relative to this time (ISO 8601)",
+        note="not together with start-delay",
+    ),
+    _PENDING._replace(until="3.0"),
+    _PENDING._replace(since="3.0", deprecated="3.0"),
+    Option(O, "name", Type.TEXT, "the action of the agent; needed"),
+    Option(O, "description", Type.TEXT, "a comment"),
+    Option(
+        O,
+        "OCF_CHECK_LEVEL",
+        Type.INTEGER,
+        "how thorough the agent's monitor is; an instance attribute of the operation",
+        "0",
+        note="the agent's meta-data list the levels as depth",
+    ),
+    Option(
+        NODE_N,
+        "standby",
+        Type.BOOLEAN,
+        "the node runs no resources",
+        "false",
+        unreadable="false",
+        note="easily forgotten after maintenance",
+    ),
+    Option(
+        NODE_N,
+        "maintenance",
+        Type.BOOLEAN,
+        "leave the resources on the node alone: no start, no stop, no monitoring",
+        "false",
+        unreadable="false",
+    ),
+    Option(
+        NODE_N,
+        "terminate",
+        Type.TEXT,
+        "fence the node: a boolean, or a number that is true above 0",
+        "false",
+        note="meant to be set only briefly",
+    ),
+    Option(
+        NODE_N,
+        "resource-discovery-enabled",
+        Type.BOOLEAN,
+        "check what already runs on a remote node",
+        "true",
+        deprecated="2.1.8",
+        note="false works only for remote and guest nodes; resource-discovery in a location constraint"
+        " does the same",
+    ),
+    Option(
+        NODE_N,
+        "site-name",
+        Type.TEXT,
+        "site of the node; in rules it is #site-name",
+        "cluster-name",
+    ),
+    Option(
+        NODE_N,
+        "#health",
+        Type.SCORE,
+        "health of the node: green, yellow, red or a score; any name that starts with #health counts",
+        note="node-health-strategy defines its effect",
+    ),
+)

@@ -12,10 +12,9 @@ from hadoctor.model.pacemaker import values
 from hadoctor.model.pacemaker.constraints import INFINITY
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
-from hadoctor.scheduler.outcome import Outcome
+from hadoctor.scheduler.graph import Outcome
 from hadoctor.scheduler.why.answer import Aim, Fact, Goal, Kind
-from hadoctor.scheduler.why.draft import Draft
-from hadoctor.scheduler.why.obstacles.base import Obstacle, Scene, Way
+from hadoctor.scheduler.why.obstacles import Draft, Obstacle, Scene, Way
 
 _COUNTED = re.compile(r"(fail-count|last-failure)-([^#]+)(?:#.*)?")
 _IN_BUNDLE = re.compile(r"(.+?)(?:-(?:docker|podman|rkt))?-\d+|(.+?)-ip-.+")

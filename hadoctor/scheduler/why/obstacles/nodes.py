@@ -9,13 +9,12 @@ from functools import partial
 from hadoctor.command import sh
 from hadoctor.facts.node.cluster import NodeState
 from hadoctor.model.pacemaker import values
-from hadoctor.model.pacemaker.connectivity import writers
+from hadoctor.model.pacemaker.placement import writers
 from hadoctor.model.pacemaker.settings import Settings
 from hadoctor.phrase import listed
 from hadoctor.scheduler.start import reached_by
 from hadoctor.scheduler.why.answer import Fact, Kind, Step
-from hadoctor.scheduler.why.draft import Draft
-from hadoctor.scheduler.why.obstacles.base import Obstacle, Scene, Way
+from hadoctor.scheduler.why.obstacles import Draft, Obstacle, Scene, Way
 
 PLENTY = 10**9
 _HEALTH = "#health"

@@ -1,1 +1,0 @@
-"""Converts the output of commands in bundles to the forms that the probes ask for."""

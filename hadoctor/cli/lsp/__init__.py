@@ -1,0 +1,338 @@
+"""`hadoctor lsp`: the language server, on standard input and output."""
+
+from __future__ import annotations
+
+import gc
+import sys
+import time
+from collections.abc import Callable
+from concurrent.futures import Future
+from threading import Condition, Thread
+from typing import Annotated, NamedTuple
+
+import typer
+
+from hadoctor import __version__
+from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.lsp import cursor, document
+from hadoctor.cli.lsp.cursor import Slot
+from hadoctor.cli.lsp.document import (
+    Connection,
+    Diagnostic,
+    Document,
+    Json,
+    RequestError,
+    diagnose,
+    field,
+    notice,
+    optional,
+    quick_fixes,
+    setup_of,
+)
+from hadoctor.collect.inputs.embedded import container, has_markup
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, too_large
+from hadoctor.engine import registry
+from hadoctor.engine.judge import describe
+from hadoctor.engine.registry import rule_of
+
+
+def lsp(
+    _stdio: Annotated[
+        bool, typer.Option("--stdio", help="Has no effect; some editors always pass it.")
+    ] = False,
+) -> None:
+    from hadoctor.cli.lsp.document import FramingError
+
+    if sys.stdin.isatty():
+        fail(
+            "set 'hadoctor lsp' as the language server in your editor, which starts it", Exit.USAGE
+        )
+    # A session can last for days, so it must collect garbage, but not many times in each check.
+    gc.freeze()
+    gc.set_threshold(100_000, 5, 5)
+    gc.enable()
+    try:
+        shut_down = Server(Connection(sys.stdin.buffer, sys.stdout.buffer)).serve()
+    except FramingError as error:
+        fail(str(error), Exit.INPUT)
+    # The protocol defines these exit codes.
+    sys.exit(0 if shut_down else 1)
+
+
+# A session with an editor: the requests and notifications that hadoctor understands.
+
+WHOLE_TEXT = 1
+LOG_ERROR = 1
+CAPABILITIES = {
+    "textDocumentSync": {"openClose": True, "change": WHOLE_TEXT, "save": {"includeText": False}},
+    "hoverProvider": True,
+    "completionProvider": {"triggerCharacters": [":", "=", '"', "<"]},
+    "codeActionProvider": {"codeActionKinds": ["quickfix"]},
+}
+
+
+class Deferred(NamedTuple):
+    """An answer that needs the result of a check. Other requests are answered in the meantime."""
+
+    check: Future[list[Diagnostic]]
+    answer: Callable[[], object]
+
+
+class Server:
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self._checker = Checker(self._publish)
+        self._client: Json | None = None
+        self._shut_down = False
+        self._handlers: dict[str, Callable[[object], object]] = {
+            "initialize": self._initialize,
+            "shutdown": self._shutdown,
+            "textDocument/didOpen": self._open,
+            "textDocument/didChange": self._change,
+            "textDocument/didSave": self._check_all,
+            "textDocument/didClose": self._close,
+            "textDocument/hover": self._hover,
+            "textDocument/completion": self._complete,
+            "textDocument/codeAction": self._code_actions,
+        }
+
+    def serve(self) -> bool:
+        """Returns whether the editor asked for a shutdown before it left. Raises FramingError."""
+        while (message := self._connection.read()) is not None and message.get("method") != "exit":
+            self._receive(message)
+        return self._shut_down
+
+    def _receive(self, message: Json) -> None:
+        method = str(message.get("method"))
+        if "id" in message or method in self._handlers:
+            self._answer(message, lambda: self._handler(method)(message.get("params")))
+
+    def _handler(self, method: str) -> Callable[[object], object]:
+        if self._shut_down:
+            raise RequestError(document.INVALID_REQUEST, "the server was shut down")
+        if self._client is None and method != "initialize":
+            raise RequestError(document.NOT_INITIALIZED, "the first request must be 'initialize'")
+        if method not in self._handlers:
+            raise RequestError(document.METHOD_NOT_FOUND, f"unknown method {method!r}")
+        return self._handlers[method]
+
+    def _answer(self, message: Json, compute: Callable[[], object]) -> None:
+        try:
+            result = compute()
+        except RequestError as error:
+            self._fail(message, error)
+        except Exception as error:
+            self._fail(message, RequestError(document.INTERNAL_ERROR, describe(error)))
+        else:
+            if isinstance(result, Deferred):
+                result.check.add_done_callback(lambda _: self._answer(message, result.answer))
+            elif "id" in message:
+                self._connection.send(id=message["id"], result=result)
+
+    def _fail(self, message: Json, error: RequestError) -> None:
+        if "id" in message:
+            self._connection.reject(message["id"], error)
+        else:
+            entry = {"type": LOG_ERROR, "message": f"{message['method']}: {error}"}
+            self._connection.send(method="window/logMessage", params=entry)
+
+    def _publish(self, document: Document, found: list[Diagnostic]) -> None:
+        params = {
+            "uri": document.uri,
+            "version": document.version,
+            "diagnostics": [one.json for one in found],
+        }
+        self._connection.send(method="textDocument/publishDiagnostics", params=params)
+
+    def _initialize(self, params: object) -> Json:
+        self._client = optional(params, "capabilities") or {}
+        about = {"name": "hadoctor", "version": __version__}
+        return {"capabilities": CAPABILITIES, "serverInfo": about}
+
+    def _shutdown(self, _params: object) -> None:
+        self._shut_down = True
+        for job in list(self._checker.jobs.values()):
+            self._checker.close(job.document)
+
+    def _open(self, params: object) -> None:
+        self._submit(params, field(params, "textDocument.text", str))
+
+    def _change(self, params: object) -> None:
+        for change in field(params, "contentChanges", list)[-1:]:
+            if optional(change, "range"):
+                # Our copy is outdated from now on, and its fixes would damage the text.
+                self._close(params)
+                raise RequestError(document.INVALID_PARAMS, "expected the whole text, not a range")
+            self._submit(params, field(change, "text", str))
+
+    def _submit(self, params: object, text: str) -> None:
+        uri = field(params, "textDocument.uri", str)
+        self._checker.submit(Document(uri, field(params, "textDocument.version", int), text))
+
+    def _check_all(self, _params: object) -> None:
+        """The settings or a related file may have changed."""
+        for job in list(self._checker.jobs.values()):
+            if job.result.done():
+                self._checker.submit(job.document)
+
+    def _close(self, params: object) -> None:
+        self._checker.close(self._job(params).document)
+
+    def _job(self, params: object) -> Job:
+        uri = field(params, "textDocument.uri", str)
+        if uri not in self._checker.jobs:
+            raise RequestError(document.INVALID_PARAMS, f"{uri} is not open")
+        return self._checker.jobs[uri]
+
+    def _hover(self, params: object) -> Json | None:
+        document, _, result = self._job(params)
+        return hover(
+            document,
+            document.offset(field(params, "position", dict)),
+            result.result() if result.done() else [],
+            markdown="markdown"
+            in (optional(self._client, "textDocument.hover.contentFormat") or ()),
+        )
+
+    def _complete(self, params: object) -> list[Json]:
+        document = self._job(params).document
+        return completions(document, document.offset(field(params, "position", dict)))
+
+    def _code_actions(self, params: object) -> Deferred | list[Json]:
+        document, _, result = self._job(params)
+        if "quickfix" not in (optional(params, "context.only") or ["quickfix"]):
+            return []
+        first, last = (field(params, f"range.{end}.line", int) for end in ("start", "end"))
+        versioned = bool(optional(self._client, "workspace.workspaceEdit.documentChanges"))
+        return Deferred(
+            result, lambda: quick_fixes(document, result.result(), first, last, versioned=versioned)
+        )
+
+
+# Hovers and completions.
+
+_FINDERS = {CONF: cursor.corosync_slot_at, CRM: cursor.crm_slot_at, CIB: cursor.cib_slot_at}
+
+
+def hover(
+    document: Document, offset: int, found: list[Diagnostic], *, markdown: bool
+) -> Json | None:
+    """The page of the word at an offset, and what the rules that report it have to say."""
+    parts = []
+    slot = _slot(document, offset)
+    if slot and slot.page:
+        text = slot.page.rstrip()
+        parts.append(f"```text\n{text}\n```" if markdown else text)
+    codes = {one.reported.code for one in found if one.reported and one.start <= offset <= one.end}
+    for rule in filter(None, map(rule_of, sorted(codes))):
+        title, lead, sections = registry.parse(rule.page)
+        parts += [f"**{title}**" if markdown else title, lead, sections.get("Why", "")]
+    if not parts:
+        return None
+    kind = "markdown" if markdown else "plaintext"
+    return {"contents": {"kind": kind, "value": "\n\n".join(parts)}}
+
+
+def completions(document: Document, offset: int) -> list[Json]:
+    """Everything that can stand at an offset. The editor filters it by what was typed."""
+    slot = _slot(document, offset)
+    if slot is None:
+        return []
+    replaced = document.range(slot.start, slot.end)
+    rest = document.data[slot.end : document.line_start(document.line_of(slot.end) + 1)]
+    separated = rest.lstrip().startswith((b":", b"=", b"{"))
+    return [
+        {
+            "label": choice.word,
+            "kind": choice.kind,
+            "detail": choice.detail,
+            "sortText": f"{number:05}",
+            "textEdit": {
+                "range": replaced,
+                "newText": choice.word + ("" if separated else choice.separator),
+            },
+        }
+        for number, choice in enumerate(slot.choices)
+    ]
+
+
+def _slot(document: Document, offset: int) -> Slot | None:
+    language, source = document.language, document.source
+    if not language or too_large(language, document.data):
+        return None
+    setup, _ = setup_of(document)
+    # A script or document may have pcs commands after another kind of configuration.
+    slot = cursor.pcs_slot_at(source, offset, setup.targets) if container(source) else None
+    if slot or language not in _FINDERS or has_markup(source):
+        return slot
+    return _FINDERS[language](source, offset, setup.targets)
+
+
+# Checks the newest version of each open document in the background.
+
+QUICK = 0.05
+"""A check that takes fewer CPU seconds than this runs after every change."""
+PAUSE = 0.25
+"""A slower one waits for a pause in typing: otherwise its result would be outdated when it is ready."""
+
+
+class Job(NamedTuple):
+    document: Document
+    due: float
+    result: Future[list[Diagnostic]]
+    """Empty if the document was changed or closed before the check finished."""
+
+
+class Checker:
+    def __init__(self, publish: Callable[[Document, list[Diagnostic]], None]) -> None:
+        self.jobs: dict[str, Job] = {}
+        """The open documents by URI. Only the main thread changes this."""
+        self._publish = publish
+        # The last two, as one slow check means little: the first one loads the rules.
+        self._costs: dict[str, tuple[float, float]] = {}
+        self._changed = Condition()
+        Thread(target=self._work, daemon=True).start()
+
+    def submit(self, document: Document) -> None:
+        with self._changed:
+            self._drop(document.uri)
+            slow = min(self._costs.setdefault(document.uri, (0, 0))) > QUICK
+            due = time.monotonic() + (PAUSE if slow else 0)
+            self.jobs[document.uri] = Job(document, due, Future())
+            self._changed.notify()
+
+    def close(self, document: Document) -> None:
+        with self._changed:
+            self._drop(document.uri)
+            del self._costs[document.uri]
+            self._publish(document, [])
+
+    def _drop(self, uri: str) -> None:
+        job = self.jobs.pop(uri, None)
+        if job and not job.result.done():
+            job.result.set_result([])
+
+    def _next(self) -> Job:
+        with self._changed:
+            while True:
+                waiting = (job for job in self.jobs.values() if not job.result.done())
+                job = min(waiting, key=lambda job: job.due, default=None)
+                if job and job.due <= time.monotonic():
+                    return job
+                self._changed.wait(job.due - time.monotonic() if job else None)
+
+    def _work(self) -> None:
+        while True:
+            document, _, result = self._next()
+            start = time.thread_time()
+            try:
+                found = diagnose(document)
+            except Exception as error:
+                found = [notice(document, f"internal error; please report it: {describe(error)}")]
+            with self._changed:
+                if costs := self._costs.get(document.uri):
+                    self._costs[document.uri] = (costs[1], time.thread_time() - start)
+                if not result.done():
+                    # In this order: the editor may ask about a finding as soon as it has it.
+                    result.set_result(found)
+                    self._publish(document, found)

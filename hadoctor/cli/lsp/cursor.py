@@ -1,0 +1,564 @@
+"""What stands at the cursor, and what could stand there: a `slot_at` for each language.
+
+The text is usually incomplete at the cursor, so these modules work on its syntax, not on the model.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+import string
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from enum import IntEnum
+from typing import NamedTuple
+
+from hadoctor.model.cib import load
+from hadoctor.model.cib.schema.grammar import Form, forms_of
+from hadoctor.model.cib.schema.shape import BOOLEAN, INFINITY, SCORE
+from hadoctor.model.crm.objects import CONSTRAINTS, CONTAINERS, KINDS, provider
+from hadoctor.model.pacemaker import agents, options
+from hadoctor.model.pacemaker.agents import Agent
+from hadoctor.model.pacemaker.option import Option, Place, Type
+from hadoctor.model.pcs.resources import ocf_agent
+from hadoctor.model.schema import Schema, schema
+from hadoctor.report import explain
+from hadoctor.report.explain import agents as explain_agents
+from hadoctor.source import Source
+from hadoctor.syntax.corosync import parse
+from hadoctor.syntax.crm import parse as parse_crm
+from hadoctor.syntax.tree import Section
+from hadoctor.target import Target, Targets
+
+# A place for one word.
+
+_LETTERS = string.ascii_letters + string.digits + "_-."
+
+
+class Kind(IntEnum):
+    """The values are the protocol's CompletionItemKind, by which editors choose an icon."""
+
+    AGENT = 7
+    SECTION = 9
+    OPTION = 10
+    VALUE = 12
+    KEYWORD = 14
+    REFERENCE = 18
+
+
+class Choice(NamedTuple):
+    word: str
+    kind: Kind
+    detail: str = ""
+    separator: str = ""
+    """What must follow the word, such as `=`."""
+
+
+class Slot(NamedTuple):
+    start: int
+    end: int
+    word: str
+    """What stands there now; may be empty."""
+    choices: Sequence[Choice] = ()
+    page: str = ""
+    """The explanation of the word; for a value, that of its option."""
+
+    def offering(self, choices: Iterable[Choice], page: str = "") -> Slot:
+        return self._replace(choices=(*self.choices, *choices), page=page or self.page)
+
+
+def word_at(text: str, offset: int, also: str = "") -> Slot:
+    """`also`: further characters that belong to a word."""
+    start = len(text[:offset].rstrip(_LETTERS + also))
+    end = len(text) - len(text[offset:].lstrip(_LETTERS + also))
+    return Slot(start, end, text[start:end])
+
+
+def choices(words: Iterable[str], kind: Kind = Kind.VALUE) -> list[Choice]:
+    return [Choice(word, kind) for word in dict.fromkeys(words)]
+
+
+# The cursor in a corosync.conf.
+
+
+def corosync_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
+    slot, known = word_at(source.text, offset), schema(targets.corosync)
+    line_start = source.text.rfind("\n", 0, offset) + 1
+    key, colon, value = source.text[line_start : slot.start].strip().partition(":")
+    if key.startswith("#") or (key and not colon):
+        return None
+    section = ".".join(_sections(parse(source, targets.corosync).root, line_start))
+    if not colon:
+        return slot.offering(_names(known, section), _page(section, slot.word))
+    option = known.option(section, key.strip())
+    words = option.words if option and not value else ()
+    return slot.offering(choices(words), _page(section, key.strip()))
+
+
+def _sections(section: Section, line_start: int) -> Iterator[str]:
+    """The names of the sections around a line, from the outside in."""
+    while above := [child for child in section.children if child.start < line_start]:
+        last = above[-1]
+        if not isinstance(last, Section) or (last.closed and last.close_start < line_start):
+            return
+        section = last
+        yield section.name
+
+
+def _page(section: str, name: str) -> str:
+    if not name:
+        return ""
+    path = f"{section}.{name}"
+    return explain.corosync_text(explain.find_corosync(path)) or "".join(explain.sections(path))
+
+
+def _names(known: Schema, section: str) -> Iterator[Choice]:
+    for option in known.options.values():
+        if option.section != section or option.dead:
+            continue
+        keys = [option.key]
+        if option.key == "ringX_addr":
+            keys = [f"ring{link}_addr" for link in range(8 if known.target.since("3.0") else 2)]
+        yield from (Choice(key, Kind.OPTION, option.meaning, ": ") for key in keys)
+    effective = [option.path for option in known.options.values() if not option.dead]
+    for path in sorted(known.sections):
+        parent, _, name = path.rpartition(".")
+        if parent == section and any(one.startswith(f"{path}.") for one in effective):
+            yield Choice(name, Kind.SECTION, separator=" {")
+
+
+# The names and values that crm text, pcs commands and CIB XML have in common.
+
+BOOLEANS = ("true", "false")
+META_PLACES = {
+    "primitive": Place.RESOURCE,
+    "template": Place.RESOURCE,
+    "rsc_defaults": Place.RESOURCE,
+    "group": Place.GROUP,
+    "clone": Place.CLONE,
+    "master": Place.CLONE,
+    "bundle": Place.BUNDLE,
+    "op": Place.OPERATION,
+    "op_defaults": Place.OPERATION,
+}
+"""Which meta attributes an element takes, by its tag."""
+_BASIC_ACTIONS = ("monitor", "start", "stop")
+_OTHER_ACTIONS = (
+    "promote",
+    "demote",
+    "notify",
+    "reload",
+    "reload-agent",
+    "migrate_to",
+    "migrate_from",
+)
+
+
+class Vocabulary(NamedTuple):
+    """What a list of pairs can hold: Pacemaker's options of a place, and the parameters of an agent."""
+
+    release: Target
+    place: Place | None = None
+    agent: Agent | None = None
+
+    def name(self, slot: Slot, separator: str = "") -> Slot:
+        names = (Choice(name, Kind.OPTION, detail, separator) for name, detail in self._names())
+        return slot.offering(names, self.page(slot.word))
+
+    def value(self, slot: Slot, name: str) -> Slot:
+        words: tuple[str, ...] = ()
+        if self.agent and (parameter := self.agent.parameters.get(name)):
+            words = BOOLEANS if parameter.type == "boolean" else parameter.words
+        elif option := self._option(name):
+            words = BOOLEANS if option.type is Type.BOOLEAN else option.words
+        return slot.offering(choices(words), self.page(name))
+
+    def within(self, slot: Slot, begun: str) -> Slot | None:
+        """`begun`: the part of NAME=VALUE before the slot."""
+        name, equals, value = begun.partition("=")
+        if not equals:
+            return None
+        return slot.offering((), self.page(name)) if value else self.value(slot, name)
+
+    def page(self, name: str) -> str:
+        if self.agent and (parameter := self.agent.parameters.get(name)):
+            what = "a deprecated parameter" if parameter.deprecated else "a parameter"
+            return f"{name}\n  {what} of {self.agent.name}\n  {explain_agents.summary(parameter)}"
+        option = self._option(name)
+        place = option.place if option else self.place
+        return "".join(explain.pacemaker_pages(f"{place.value}.{name}")) if place else ""
+
+    def _option(self, name: str) -> Option | None:
+        return options.option(self.place, name, self.release) if self.place else None
+
+    def _names(self) -> Iterator[tuple[str, str]]:
+        declared = self.agent.parameters if self.agent else {}
+        for parameter in sorted(declared.values(), key=lambda one: not one.required):
+            if not parameter.deprecated:
+                yield parameter.name, explain_agents.summary(parameter)
+        names = options.names(self.place, self.release) if self.place else ()
+        for option in filter(None, map(self._option, sorted(set(names) - set(declared)))):
+            if not option.generated and not option.deprecated_for(self.release):
+                yield option.name, option.meaning
+
+
+def parameters(release: Target, agent: Agent | None, agent_class: str) -> Vocabulary:
+    return Vocabulary(release, Place.FENCE if agent_class == "stonith" else None, agent)
+
+
+def agent_page(agent: Agent | None) -> str:
+    return "".join(explain_agents.pages(agent.original or agent.name)) if agent else ""
+
+
+def action(slot: Slot, agent: Agent | None) -> Slot:
+    """The name of an operation. The agent's page has the recommended times."""
+    others = (name for name in _OTHER_ACTIONS if agent and agent.advice(name))
+    return slot.offering(choices((*_BASIC_ACTIONS, *others)), agent_page(agent))
+
+
+# The cursor in crm text. The words before it in its statement say what belongs there.
+
+_TAGS = {kind.keyword: kind.tag for kind in KINDS.values()}
+_WITH_AGENT = ("primitive", "template")
+_CRM_PARTS = {
+    **dict.fromkeys(_WITH_AGENT, ("params", "meta", "op", "utilization", "op_params", "op_meta")),
+    **dict.fromkeys(("group", "clone", "master"), ("meta", "params")),
+    "bundle": (
+        "docker",
+        "podman",
+        "network",
+        "port-mapping",
+        "storage",
+        "storage-mapping",
+        "meta",
+        "primitive",
+    ),
+    "node": ("attributes", "utilization"),
+}
+"""The keywords that begin a part of a statement."""
+_CRM_PLACES = {
+    "property": Place.PROPERTY,
+    "rsc_defaults": Place.RESOURCE,
+    "op_defaults": Place.OPERATION,
+    "op": Place.OPERATION,
+    "op_meta": Place.OPERATION,
+    "attributes": Place.NODE,
+    "docker": Place.CONTAINER,
+    "podman": Place.CONTAINER,
+    "network": Place.NETWORK,
+    "port-mapping": Place.PORT_MAPPING,
+    "storage-mapping": Place.STORAGE_MAPPING,
+}
+"""The options that follow a keyword."""
+_RESOURCE = r"(?m)^[ \t]*(?:primitive|group|clone|ms|master|bundle)[ \t]+([\w.-]+)"
+_NODE = r"(?m)^[ \t]*node[ \t]+(?:\S+:[ \t]+|\$id=\S+[ \t]+)?([\w.-]+)"
+
+
+def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
+    text = source.text
+    slot = word_at(text, offset)
+    words = _crm_words_before(source, slot.start)
+    if not words:
+        return None
+    *before, begun = words
+    if not before:
+        return None if begun else slot.offering(choices(_TAGS, Kind.KEYWORD))
+    tag = _TAGS.get(before[0], before[0])
+    if len(before) == 1 and before[0] not in _CRM_PLACES:
+        return None  # The user chooses the id.
+    if tag in _WITH_AGENT and len(before) == 2:
+        slot = word_at(text, offset, ":@")
+        page = agent_page(agents.agent(*_crm_agent_name(text, slot.word)))
+        return slot.offering(choices(agents.names(), Kind.AGENT), page)
+    if tag in _WITH_AGENT and before[-1] == "op":
+        return action(slot, agents.agent(*_crm_agent_name(text, before[2])))
+    parts = _CRM_PARTS.get(tag, ())
+    part = next((word for word in reversed(before[2:]) if word in parts), before[0])
+    vocabulary = _crm_vocabulary(text, before, part, targets.pacemaker)
+    if begun:
+        return vocabulary.within(slot, begun)
+    if tag in CONTAINERS | CONSTRAINTS and part in (before[0], "primitive"):
+        pattern = _NODE if tag == "rsc_location" and len(before) > 2 else _RESOURCE
+        ids = (one for one in re.findall(pattern, text, re.ASCII) if one not in before)
+        slot = slot.offering(choices(ids, Kind.REFERENCE))
+    return vocabulary.name(slot, "=").offering(choices(parts, Kind.KEYWORD))
+
+
+def _crm_words_before(source: Source, offset: int) -> list[str]:
+    """The words of a statement up to an offset; the last is the beginning of the word there, and may be
+    empty. No words in a comment."""
+    line = source.line_number(offset)
+    while line > 1 and source.line_bytes(line - 1).rstrip().endswith(b"\\"):
+        line -= 1
+    typed = source.data[source.line_starts[line - 1] : offset]
+    typed = re.sub(rb"\A\s*(?:(?:sudo\s+)?crm\s+)?configure\s+", b"", typed)
+    # The x stands in for the rest of the word, which may be in quotes.
+    for ending in (b"x", b'x"', b"x'"):
+        for statement in parse_crm(Source("", typed + ending)).statements:
+            if statement.words and not statement.fault:
+                *before, last = (word.text for word in statement.words)
+                return [*before, last[:-1]]
+    return []
+
+
+def _crm_vocabulary(text: str, before: list[str], part: str, release: Target) -> Vocabulary:
+    tag = _TAGS.get(before[0], before[0])
+    if part == "meta":
+        return Vocabulary(release, META_PLACES.get(tag))
+    # The keyword `params` is optional right after the agent.
+    if tag in _WITH_AGENT and part in ("params", before[0]):
+        name = _crm_agent_name(text, before[2])
+        return parameters(release, agents.agent(*name), name[0])
+    return Vocabulary(release, _CRM_PLACES.get(part))
+
+
+def _crm_agent_name(text: str, word: str) -> tuple[str, str, str]:
+    """Class, provider and type of `[CLASS:[PROVIDER:]]TYPE` or `@TEMPLATE`."""
+    if word.startswith("@"):
+        template = rf"(?m)^[ \t]*rsc_template[ \t]+{re.escape(word[1:])}[\s\\]+([\w:.-]+)"
+        word = match[1] if (match := re.search(template, text)) else ""
+    *given, name = word.split(":", 2)
+    if len(given) == 2:
+        return given[0], given[1], name
+    agent_class = given[0] if given else "stonith" if name.startswith("fence_") else "ocf"
+    return agent_class, provider(name) if agent_class == "ocf" else "", name
+
+
+# The cursor in a pcs command, which may be part of a script or a document.
+
+_LONGEST = 4096
+_WITH_VALUE = ("-f", "--group", "--before", "--after")
+_PCS_PARTS = {
+    "op": Place.OPERATION,
+    "meta": Place.RESOURCE,
+    "clone": Place.CLONE,
+    "promotable": Place.CLONE,
+}
+"""The keywords that begin a part of `resource create`, and the options that follow."""
+
+
+def pcs_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
+    slot = word_at(source.text, offset)
+    *before, begun = _pcs_words_before(source, slot.start)
+    topic, verb = (*before, "", "")[:2]
+    if not before or slot.word.startswith("-"):
+        return None
+    if (topic, verb, len(before)) == ("stonith", "create", 3):
+        names = (one.removeprefix("stonith:") for one in agents.names() if _is_device(one))
+        page = agent_page(_agent(topic, slot.word))
+        return slot.offering(choices(names, Kind.AGENT), page)
+    if (topic, verb, len(before)) == ("resource", "create", 3):
+        slot = word_at(source.text, offset, ":@")
+        names = (one for one in agents.names() if not _is_device(one))
+        page = agent_page(_agent(topic, slot.word))
+        return slot.offering(choices(names, Kind.AGENT), page)
+    vocabulary = Vocabulary(targets.pacemaker, _place(before))
+    keywords: tuple[str, ...] = ()
+    if topic in ("resource", "stonith") and verb in ("create", "update") and len(before) > 2:
+        rest = before[4:] if verb == "create" else before[3:]
+        name = before[3] if verb == "create" else _created(source.text, before[2])
+        agent = _agent(topic, name)
+        if rest[-1:] == ["op"]:
+            return action(slot, agent)
+        vocabulary = _of_resource(topic, rest, agent, targets.pacemaker)
+        keywords = tuple(_PCS_PARTS) if (topic, verb) == ("resource", "create") else ("op", "meta")
+    if begun:
+        return vocabulary.within(slot, begun)
+    return vocabulary.name(slot, "=").offering(choices(keywords, Kind.KEYWORD))
+
+
+def _pcs_words_before(source: Source, offset: int) -> list[str]:
+    """The arguments of pcs up to an offset, without options; the last is the beginning of the word
+    there, and may be empty. It is the only one outside a pcs command."""
+    typed = re.sub(r"\\\r?\n", "", source.text[max(0, offset - _LONGEST) : offset])
+    command = re.split(r"(?<![\w.-])pcs[ \t]", typed.rpartition("\n")[2])[1:]
+    # The x stands in for the rest of the word, which may be in quotes.
+    for ending in ("x", 'x"', "x'") if command else ():
+        with suppress(ValueError):
+            *words, last = shlex.split(command[-1] + ending)
+            if any(re.search(r"\A[#&|]|[;`]\Z", word) for word in words):
+                break
+            pairs = zip(("", *words), (*words, last[:-1]), strict=True)
+            kept = [word for after, word in pairs if after not in _WITH_VALUE]
+            if words and words[-1] not in _WITH_VALUE:
+                return [*(word for word in kept[:-1] if not word.startswith("-")), kept[-1]]
+            break
+    return [""]
+
+
+def _place(words: list[str]) -> Place | None:
+    """The options in a command that needs no agent."""
+    match words:
+        case ["property", "set" | "unset", *_]:
+            return Place.PROPERTY
+        case ["resource" | "stonith", "op", "add", _, _, *_] | ["resource", "op", "defaults", *_]:
+            return Place.OPERATION
+        case ["resource" | "stonith", "meta", _, *_] | ["resource", "defaults", *_]:
+            return Place.RESOURCE
+        case ["resource", "clone" | "promotable" | "master", _, *_]:
+            return Place.CLONE
+        case ["node", "attribute", _, *_]:
+            return Place.NODE
+    return None
+
+
+def _of_resource(
+    topic: str, words: list[str], agent: agents.Agent | None, release: Target
+) -> Vocabulary:
+    part = next((word for word in reversed(words) if word in _PCS_PARTS), None)
+    return Vocabulary(release, _PCS_PARTS[part]) if part else parameters(release, agent, topic)
+
+
+def _created(text: str, resource: str) -> str:
+    """The agent in the command that creates a resource."""
+    found = re.search(rf" create[ \t]+{re.escape(resource)}[\s\\]+([\w:.-]+)", text)
+    return found[1] if found else ""
+
+
+def _agent(topic: str, word: str) -> agents.Agent | None:
+    if topic == "stonith":
+        return agents.agent(topic, "", word)
+    *given, name = word.split(":", 2)
+    if given:
+        return agents.agent(given[0], "".join(given[1:]), name)
+    return agents.agent("ocf", *ocf_agent(name))
+
+
+def _is_device(agent: str) -> bool:
+    return agent.startswith("stonith:")
+
+
+# The cursor in CIB XML. An XML parser gives up at a half-typed tag, so tags are found by a pattern.
+
+_TAG = re.compile(
+    r"<!--.*?(?:-->|\Z)|<[?!][^<>]*"
+    r"|<(?P<closing>/?)(?P<name>[\w.-]*)"
+    r"""(?P<body>(?:[^<>"']+|"[^"<]*"|'[^'<]*'|["']){0,1000})""",
+    re.DOTALL,
+)
+_ATTRIBUTE = re.compile(r"""(?<![\w.-])([\w.-]+)\s*=\s*("[^"\n]*|'[^'\n]*)["']?""")
+_AGENT_NAME = ("class", "provider", "type")
+
+_CIB_PLACES = {
+    "op": Place.OPERATION,
+    "docker": Place.CONTAINER,
+    "podman": Place.CONTAINER,
+    **{place.value: place for place in (Place.NETWORK, Place.PORT_MAPPING, Place.STORAGE_MAPPING)},
+}
+"""Elements whose attributes are options."""
+
+
+class _Tag(NamedTuple):
+    name: str
+    body: str
+    """The text after the name."""
+    start: int
+    """The offset of the body."""
+
+    def get(self, attribute: str) -> str:
+        values = (one[2][1:] for one in _ATTRIBUTE.finditer(self.body) if one[1] == attribute)
+        return next(values, "")
+
+
+def cib_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
+    text, release = source.text, targets.pacemaker
+    path = _path(text, offset)
+    if not path:
+        return None
+    tag, slot = path[-1], word_at(text, offset)
+    if offset <= tag.start:
+        parent = _form(path[:-1], release)
+        return slot.offering(choices(parent.children if parent else (), Kind.SECTION))
+    for match in _ATTRIBUTE.finditer(tag.body):
+        if match.start(2) < offset - tag.start <= match.end(2):
+            return _value(text, word_at(text, offset, "+"), path, match[1], release)
+    form = _form(path, release)
+    unset = (name for name in (form.attributes if form else ()) if not tag.get(name))
+    page = Vocabulary(release, _CIB_PLACES.get(tag.name)).page(slot.word)
+    return slot.offering((Choice(name, Kind.OPTION, separator="=") for name in unset), page)
+
+
+def _tags(text: str) -> Iterator[tuple[_Tag, bool]]:
+    """Each tag, and whether it is an end tag."""
+    for match in _TAG.finditer(text):
+        if match["name"] is not None:
+            yield _Tag(match["name"], match["body"], match.end("name")), bool(match["closing"])
+
+
+def _path(text: str, offset: int) -> list[_Tag]:
+    """The start tag at an offset, after those of its ancestors; empty outside a start tag."""
+    path: list[_Tag] = []
+    for tag, closing in _tags(text):
+        if offset <= tag.start + len(tag.body):
+            return [] if closing or offset < tag.start - len(tag.name) else [*path, tag]
+        if closing:
+            while path and path.pop().name != tag.name:
+                pass
+        elif not tag.body.endswith("/"):
+            path.append(tag)
+    return []
+
+
+def _form(path: list[_Tag], release: Target) -> Form | None:
+    """What the CIB's schema allows in the last element of a path."""
+    if not path:
+        return None
+    declared = path[0].get("validate-with")
+    schema = declared if declared in load.NAMES else load.newest(release)
+    forms = forms_of(load.number(schema))
+    form = forms.get(path[0].name)
+    for tag in path[1:]:
+        child = form.children.get(tag.name) if form else None
+        form = forms.get(child.shape) if child else None
+    return form
+
+
+def _value(text: str, slot: Slot, path: list[_Tag], attribute: str, release: Target) -> Slot:
+    tag = path[-1]
+    if tag.name == "nvpair" and attribute in ("name", "value"):
+        pairs = _cib_vocabulary(text, path, release)
+        return pairs.name(slot) if attribute == "name" else pairs.value(slot, tag.get("name"))
+    if tag.name in _WITH_AGENT and attribute in _AGENT_NAME:
+        name = _cib_agent_name(text, path)
+        parts = _agent_parts(name[: _AGENT_NAME.index(attribute)])
+        return slot.offering(choices(parts, Kind.AGENT), agent_page(agents.agent(*name)))
+    if (tag.name, attribute) == ("op", "name"):
+        return action(slot, agents.agent(*_cib_agent_name(text, path)))
+    form = _form(path, release)
+    if form and attribute in form.attributes:
+        kind = form.attributes[attribute].type
+        words = BOOLEANS if kind == BOOLEAN else INFINITY if kind == SCORE else kind.words
+        slot = slot.offering(choices(words))
+    return slot.offering((), Vocabulary(release, _CIB_PLACES.get(tag.name)).page(attribute))
+
+
+def _cib_vocabulary(text: str, path: list[_Tag], release: Target) -> Vocabulary:
+    *_, owner, nvset = ("", "", *(tag.name for tag in path[:-1]))
+    if nvset == "cluster_property_set":
+        return Vocabulary(release, Place.PROPERTY)
+    if nvset == "meta_attributes":
+        return Vocabulary(release, META_PLACES.get(owner))
+    if nvset == "instance_attributes" and owner in _WITH_AGENT:
+        name = _cib_agent_name(text, path)
+        return parameters(release, agents.agent(*name), name[0])
+    of_node = (owner, nvset) == ("node", "instance_attributes")
+    return Vocabulary(release, Place.NODE if of_node else None)
+
+
+def _cib_agent_name(text: str, path: list[_Tag]) -> tuple[str, str, str]:
+    resource = next((tag for tag in reversed(path) if tag.name in _WITH_AGENT), path[-1])
+    if wanted := resource.get("template"):
+        templates = (tag for tag, _ in _tags(text) if tag.name == "template")
+        resource = next((tag for tag in templates if tag.get("id") == wanted), resource)
+    return resource.get("class"), resource.get("provider"), resource.get("type")
+
+
+def _agent_parts(given: tuple[str, ...]) -> Iterator[str]:
+    """What can follow the given parts of class, provider and type."""
+    for name in agents.names():
+        agent_class, *provider, agent_type = name.split(":")
+        parts = (agent_class, "".join(provider), agent_type)
+        if parts[len(given)] and all(one in ("", parts[n]) for n, one in enumerate(given)):
+            yield parts[len(given)]
+    if not given:
+        yield from ("systemd", "service", "lsb")

@@ -1,0 +1,336 @@
+"""Where each tool puts what. Bundles are recognised by their files, as people rename them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from itertools import chain, groupby, islice
+from operator import itemgetter
+from posixpath import split
+
+from hadoctor.collect.bundle import tree as cleaned
+from hadoctor.collect.bundle.tree import (
+    CONF_FILE,
+    COROSYNC_LOG,
+    PACEMAKER_LOG,
+    Collected,
+    File,
+    Tree,
+    command_name,
+    condensed,
+    field,
+    output_names,
+    sections,
+)
+from hadoctor.collect.inputs.archive import UnpackError
+from hadoctor.collect.probe.file_history import INPUTS
+from hadoctor.collect.probe.gather import Recorded, declared
+from hadoctor.facts.logs.records import stated_zone, wall_time, zone_between
+
+# crm report (formerly hb_report), and Pacemaker's crm_report, which pcs and sos run: a folder for
+# each node.
+
+MARKS = ("sysstats.txt", "RUNNING", "STOPPED")
+"""Only in the folder of a node."""
+CLUSTER_REPORT_FILES = (
+    r"RUNNING|STOPPED|\.env|sbd|cib\.xml(?:\.live)?|corosync\.(?:conf|dump|quorum)",
+    r"(?:analysis|description|sysstats|sysinfo|crm_mon|sbd|time)\.txt",
+    r"(?:corosync_status|quorum_qdevice_qnetd)\.txt",
+)
+_JOURNALS = ("journal.log", "messages.extract.txt", "syslog.extract.txt", "messages", "ha-log.txt")
+CLUSTER_REPORT_LOGS = (
+    r"(?:pacemaker|corosync)\.log(?:\.extract\.txt)?",
+    *map(re.escape, _JOURNALS),
+)
+_PATHS = {
+    "cib.xml": "var/lib/pacemaker/cib/cib.xml",
+    "sbd": "etc/sysconfig/sbd",
+    "pacemaker.log": PACEMAKER_LOG,
+    "pacemaker.log.extract.txt": PACEMAKER_LOG,
+    "corosync.log": COROSYNC_LOG,
+    "corosync.log.extract.txt": COROSYNC_LOG,
+}
+_OUTPUTS = {
+    "corosync.dump": "corosync-cmapctl",
+    "corosync.quorum": "corosync-quorumtool_-s_-i",
+    "cib.xml.live": "cibadmin_-Q",
+    "sysinfo.txt": "sysinfo",
+    "sbd.txt": "sbd_dump_list",
+    "crm_mon.txt": "crm_mon",
+}
+_HEADINGS = (
+    ("sysstats.txt", r'##### [Rr]un "([^"\n]+)".*'),
+    ("sysstats.txt", r"\++ (.+)"),
+    ("corosync_status.txt", r"# (.+)"),
+    ("quorum_qdevice_qnetd.txt", r"##### (\w+ status) #####"),
+)
+
+
+def read_cluster_report(tree: Tree, folder: str) -> Collected:
+    """`folder`: that of the node."""
+
+    def text(name: str) -> str:
+        return tree.text(f"{folder}/{name}")
+
+    outputs = {command: found for name, command in _OUTPUTS.items() if (found := text(name))}
+    for name, heading in _HEADINGS:
+        outputs.update((command_name(title), body) for title, body in sections(text(name), heading))
+    crmsh = not tree.get(".env") and "uname_-n" not in outputs
+    if not tree.get(f"{folder}/STOPPED") and "<node_state" in text("cib.xml"):
+        outputs.setdefault("cibadmin_-Q", text("cib.xml"))
+    found_files = ((path, tree.get(f"{folder}/{name}")) for name, path in _PATHS.items())
+    files = {path: File(one.data) for path, one in found_files if one and one.data}
+    inputs = tree.below(f"{folder}/pengine").files
+    files.update((f"{INPUTS[1:]}/{name}", one) for name, one in inputs.items())
+    if conf := _own(tree, folder, "corosync.conf") if crmsh else text("corosync.conf"):
+        files[CONF_FILE] = File(conf.encode())
+    if crmsh:
+        outputs["sysinfo"] = _own(tree, folder, "sysinfo.txt")
+        outputs["crm_mon"] = _own(tree, folder, "crm_mon.txt")
+    journal = max(map(text, _JOURNALS), key=lambda log: "corosync[" in log)
+    return Collected(
+        (outputs.get("uname_-n") or outputs.get("hostname") or folder).strip(),
+        "crm report" if crmsh else "crm_report",
+        *_clock(tree, folder, journal),
+        Tree(files),
+        outputs,
+        journal,
+    )
+
+
+def _clock(tree: Tree, folder: str, journal: str) -> tuple[float, int]:
+    """The times of files come last, as copying changes them."""
+    dates = (
+        field(tree.text(f"{folder}/corosync.quorum"), "Date"),
+        field(tree.text(f"{folder}/time.txt"), "Time"),
+        field(tree.text(f"{folder}/crm_mon.txt"), "Last updated"),
+        field(tree.text("description.txt"), "Date"),
+    )
+    wall = next(filter(None, map(wall_time, dates)), None)
+    file = tree.get(f"{folder}/sysstats.txt")
+    written = file.stat.modified if file and file.stat else 0
+    found = re.search(r"LOG_END=(\d{10})\b", tree.text(".env"))
+    end = int(found[1]) if found else 0
+    zone = stated_zone("", journal)
+    if zone is None:
+        zone = zone_between(wall, written, end) if wall else _uptime_zone(file, written)
+    return (wall - zone if wall else end or written), zone
+
+
+def _uptime_zone(sysstats: File | None, written: float) -> int:
+    """A stopped node reports no date, only the time of day."""
+    found = sysstats and re.search(rb" (\d\d):(\d\d):\d\d +up ", sysstats.data)
+    if not found:
+        return 0
+    ahead = (int(found[1]) * 3600 + int(found[2]) * 60 - written + 39600) % 86400 - 39600
+    return zone_between(written + ahead, written)
+
+
+def _own(tree: Tree, folder: str, name: str) -> str:
+    """crmsh replaces files with links to that of the first node even if they differ. Their
+    differences are in analysis.txt. Empty if the node's own file cannot be restored."""
+    path = f"{folder}/{name}"
+    text = tree.text(path)
+    if (
+        not tree.files.get(path, File()).link
+        or sum(map(bool, map(tree.names, tree.names("")))) == 1
+    ):
+        return text
+    analysis = tree.text("analysis.txt")
+    if f"Diff {name}" not in analysis:
+        return ""
+    for title, diff in sections(analysis, r"\+\+\+ (.*)"):
+        if title.partition("\t")[0].strip('"').endswith(f"/{path}"):
+            return _patched(text, diff)
+    return "" if f"/{path} does" in analysis else text
+
+
+def _patched(text: str, diff: str) -> str:
+    """Applies a unified diff that ignores white space; empty if it does not fit."""
+    old, new, position = text.splitlines(), [], 0
+    for line in diff.splitlines():
+        if hunk := re.match(r"@@ -(\d{1,9})", line):
+            start = max(position, int(hunk[1]) - 1)
+            new += old[position:start]
+            position = start
+        elif line.startswith("--- ") or not line.startswith((" ", "+", "-", "\\")):
+            break
+        elif line[0] == "+":
+            new.append(line[1:])
+        elif line[0] != "\\":
+            if position >= len(old) or old[position].split() != line[1:].split():
+                return ""
+            new += [old[position]] if line[0] == " " else []
+            position += 1
+    return "\n".join([*new, *old[position:], ""])
+
+
+# sos report: files at their own paths, and the output of commands in sos_commands/PLUGIN.
+
+_CONVERTED = (
+    "corosync-cmapctl_ chronyc_ date df_ dpkg_-l hostname ip_-[d46s] ip_route ip_rule"
+    " ip_addr ip6?tables_ mount_ nft_ pcs_stonith_history ps_auxw ps_axo_flags"
+    " sh_-c_rpm ss_- systemctl_show_s systemctl_list-unit-files timedatectl uname_"
+).split()
+"""The outputs that this module and `outputs` read."""
+_READS = declared("READS")
+_RECORDED = [name for one in _READS if isinstance(one, Recorded) for name in output_names(one)]
+SOS_FILES = (
+    rf"sos_commands/\w+/(?:{'|'.join(_CONVERTED + _RECORDED)})[^/]*",
+    r"lib|version\.txt|proc/(?:self|net|meminfo|(?:\w+/)?net/ip6?_tables_names)",
+    *(one[1:] for one in _READS if isinstance(one, str) and one.startswith("/")),
+)
+SOS_LOGS = (
+    r"journalctl_--no-pager(?:_--catalog)?(?:_--boot(?:_-1)?|_--since[^/]*)?(?:\.tailed)?",
+    r"var/log/(?:messages|syslog)",
+    r"var\.log\.[\w.]*(?:messages|syslog|pacemaker\.log|corosync\.log)\.tailed",
+)
+REPORT = "sos_commands/pacemaker/crm_report"
+_ALSO_AT = {
+    PACEMAKER_LOG: "var/log/pacemaker.log",
+    COROSYNC_LOG: "var/log/corosync/corosync.log",
+}
+
+
+def read_sos(tree: Tree, label: str) -> Collected:
+    """`label`: the names of the archive and its top folder."""
+    outputs = {
+        path.partition("/")[2]: tree.text(f"sos_commands/{path}")
+        for path in tree.below("sos_commands").paths
+        if path.count("/") == 1
+    }
+    report = tree.below(REPORT)
+    inner = read_cluster_report(report, next(filter(report.names, report.names("")), ""))
+    version = tree.get("version.txt")
+    packed = version.stat if version else None
+    # Someone who unpacks and repacks a report becomes the owner of all files.
+    original = packed is not None and packed.owner == "root"
+    files = {path: one if original else one._replace(stat=None) for path, one in tree.files.items()}
+    moved = {usual: file for usual, other in _ALSO_AT.items() if (file := tree.get(other))}
+    journal = _journal(tree, outputs) or inner.journal
+    status = outputs.get("timedatectl", "")
+    utc = wall_time(outputs.get("date_--utc", "")) or wall_time(field(status, "Universal time"))
+    taken = utc or inner.taken or (packed.modified if packed else 0)
+    zone = stated_zone(status, journal)
+    if zone is None:
+        zone = zone_between(wall_time(outputs.get("date", "")), taken) or inner.zone
+    names = (tree.text("proc/sys/kernel/hostname"), outputs.get("hostname", ""), inner.name)
+    node = Collected(
+        next(filter(None, names), tree.text("etc/hostname")).strip(),
+        "sos report",
+        taken,
+        zone,
+        Tree({**inner.files.files, **moved, **files}),
+        {**inner.outputs, **outputs},
+        journal,
+    )
+    return cleaned.restored(node) if cleaned.is_cleaned(node, label) else node
+
+
+def _journal(tree: Tree, outputs: dict[str, str]) -> str:
+    journals = {name: text for name, text in outputs.items() if name.startswith("journalctl")}
+    boots = sorted((name for name in journals if "--boot" in name), reverse=True)
+    candidates = (
+        *journals.values(),
+        "\n".join(journals[name] for name in boots),
+        tree.text("var/log/messages"),
+        tree.text("var/log/syslog"),
+    )
+    # A journal that is not stored on disk begins after the node was fenced.
+    return max(candidates, key=lambda text: (text.count("corosync["), len(text)))
+
+
+# supportconfig: a text file for each topic, with a section for each command or file.
+
+MARK = "basic-environment.txt"
+_TOPICS = (
+    "basic-environment basic-health-check ha network net ntp systemd rpm sysconfig memory fs-diskio"
+    " env drbd"
+).split()
+SUPPORTCONFIG_FILES = (rf"(?:{'|'.join(_TOPICS)})\.txt",)
+SUPPORTCONFIG_LOGS = (r"messages\.txt",)
+_HEADING = b"#==[ "
+_OF_LOG = re.compile(rb"#==\[ (?:Log|.*\n# (?:/var/log/|\S*journalctl ))")
+
+
+def shortened(content: Iterable[bytes]) -> Iterator[bytes]:
+    """The file of a topic with its logs condensed: `supportconfig -l` includes them in full."""
+    for _, numbered in groupby(_by_section(content), itemgetter(0)):
+        pieces = map(itemgetter(1), numbered)
+        start = b"".join(islice(pieces, 2))
+        if _OF_LOG.match(start) and start.count(b"\n") > 1:
+            heading, title, log = start.split(b"\n", 2)
+            yield b"\n".join((heading, title, condensed(chain([log], pieces))))
+        else:
+            yield from chain([start], pieces)
+
+
+def _by_section(content: Iterable[bytes]) -> Iterator[tuple[int, bytes]]:
+    """Pieces that end with a line, each with the number of its section."""
+    number, rest = 0, b""
+    for chunk in content:
+        data = rest + chunk
+        end = data.rfind(b"\n") + 1 or len(data)
+        (first, *others), rest = (b"\n" + data[:end]).split(b"\n" + _HEADING), data[end:]
+        text = [(first + b"\n")[1:], *(_HEADING + one + b"\n" for one in others)]
+        text[-1] = text[-1][:-1]
+        yield from enumerate(text, number)
+        number += len(others)
+    yield number, rest
+
+
+def read_supportconfig(tree: Tree) -> Collected:
+    files: dict[str, File] = {}
+    outputs: dict[str, str] = {}
+    for topic in _TOPICS:
+        for kind, section in sections(tree.text(f"{topic}.txt"), r"#==\[ (\w+) .*"):
+            title, _, body = section.removeprefix("# ").partition("\n")
+            path, _, remark = title.partition(" - ")
+            body = body.rstrip("\n") + "\n"
+            if kind == "Command" and not body.startswith("ERROR: Command not found"):
+                outputs.setdefault(command_name(title), body)
+            elif kind in ("Configuration", "Log") and "not found" not in remark:
+                files.setdefault(path.lstrip("/"), File(body.encode()))
+    for name, value in re.findall(r"(?m)^(net\.\S+) = (.*)", outputs.get("sysctl_-a", "")):
+        files[f"proc/sys/{name.translate(str.maketrans('./', '/.'))}"] = File(value.encode())
+    journal = tree.text("messages.txt")
+    status = outputs.get("timedatectl") or outputs.get("timedatectl_--no-pager_status", "")
+    zone = stated_zone(status, journal) or 0
+    wall = wall_time(outputs.get("date", "")) or wall_time(field(status, "Local time"))
+    name = "".join(outputs.get("uname_-a", "").split()[1:2]) or outputs.get("hostname", "").strip()
+    return Collected(
+        name, "supportconfig", wall - zone if wall else 0, zone, Tree(files), outputs, journal
+    )
+
+
+LAYOUTS_FILES = (*SOS_FILES, *CLUSTER_REPORT_FILES, *SUPPORTCONFIG_FILES)
+LAYOUTS_LOGS = (*SOS_LOGS, *CLUSTER_REPORT_LOGS, *SUPPORTCONFIG_LOGS)
+"""Patterns for the ends of the paths that are needed."""
+NODES_MAX = 128
+TOGETHER = 900
+"""Seconds within which two bundles are taken to show the same state."""
+
+
+def collected(tree: Tree, path: str) -> Iterator[Collected]:
+    """All nodes in the tree. `path`: where it was read from."""
+    of_sos, of_suse, of_cluster = set(), set(), set()
+    for name in tree.paths:
+        top, within_sos, _ = f"/{name}".partition("/sos_commands/")
+        folder, base = split(name)
+        if within_sos:
+            of_sos.add(top[1:])
+        elif base == MARK:
+            of_suse.add(folder)
+        elif base in MARKS:
+            of_cluster.add(folder)
+    if len(of_sos) + len(of_suse) + len(of_cluster) > NODES_MAX:
+        raise UnpackError(f"contains more than {NODES_MAX} nodes")
+    yield from (read_sos(tree.below(top), f"{split(path)[1]}/{top}") for top in sorted(of_sos))
+    outer = {top: read_supportconfig(tree.below(top)) for top in sorted(of_suse)}
+    yield from outer.values()
+    for top, name in map(split, sorted(of_cluster)):
+        node = read_cluster_report(tree.below(top), name)
+        # supportconfig includes any crm report of the last 30 days.
+        around = outer.get(split(top)[0])
+        if around is None or abs(around.taken - node.taken) <= TOGETHER:
+            yield node

@@ -1,0 +1,165 @@
+"""Reads an archive or folder once, and keeps only the files that a diagnosis uses."""
+
+from __future__ import annotations
+
+import heapq
+import os
+import re
+import stat
+from collections import Counter
+from collections.abc import Iterator
+from itertools import count
+
+from hadoctor.collect.bundle import layouts
+from hadoctor.collect.bundle.tree import LINKS_MAX, File, Tree, condensed
+from hadoctor.collect.inputs.archive import (
+    MIB,
+    SUFFIXES,
+    Budget,
+    Entry,
+    TruncatedError,
+    UnpackError,
+    entries,
+    in_folder,
+    inside,
+    is_archive,
+    is_compressed,
+    tar_entries,
+)
+from hadoctor.collect.probe.file_history import INPUT
+from hadoctor.collect.probe.world import FileStat
+
+FILE_MAX = 64 * MIB
+KEPT_MAX = 256 * MIB
+OVERHEAD = 1024
+"""What a kept file costs besides its content."""
+INPUTS_MAX = 32 * MIB
+"""Of the scheduler's inputs, of which there may be thousands. The latest ones are kept."""
+PATH_MAX = 1024
+NESTING_MAX = 2
+_OF_NODE = re.compile(r"/(?:etc|var|usr|sos_commands)/")
+_INPUT = re.compile(f"/pengine/{INPUT}$")
+_FACTS = re.compile(r"(?:[^/]+/)?[^/]+\.json")
+_FILES, _LOGS, _TOPICS = (
+    re.compile(f"/(?:{'|'.join(one)})$")
+    for one in (layouts.LAYOUTS_FILES, layouts.LAYOUTS_LOGS, layouts.SUPPORTCONFIG_FILES)
+)
+
+
+def load(path: str) -> tuple[Tree, list[str]]:
+    """Also says what could not be read. Raises UnpackError and OSError."""
+    kept = _Kept()
+    if os.path.isdir(path):
+        kept.add(in_folder(path), "", None, 0)
+    elif not stat.S_ISREG(os.stat(path).st_mode):
+        raise UnpackError("not a regular file")
+    else:
+        with open(path, "rb") as file:
+            head, size = file.read(MIB), os.fstat(file.fileno()).st_size
+            file.seek(0)
+            if is_archive(head) or (is_compressed(head) and path.endswith(SUFFIXES)):
+                budget = Budget(size)
+                kept.add(entries(file, budget), "", budget, 0)
+            elif path.endswith(".gpg"):
+                raise UnpackError("the file is encrypted: decrypt it with gpg first")
+            elif path.endswith((".zst", ".7z", ".rar")):
+                raise UnpackError(
+                    "the compression method is not supported: unpack the archive first"
+                )
+            elif size <= FILE_MAX:
+                kept.files[".json"] = File(file.read(FILE_MAX))
+    kept.count(_linked(kept.files))
+    return Tree(kept.files | {name: file for _, name, file in kept.inputs}), kept.problems
+
+
+class _Kept:
+    def __init__(self) -> None:
+        self.files: dict[str, File] = {}
+        self.problems: list[str] = []
+        self.inputs: list[tuple[tuple[float, int, int], str, File]] = []
+        self._order = count()
+        self._size = self._of_inputs = 0
+
+    def add(self, found: Iterator[Entry], prefix: str, budget: Budget | None, depth: int) -> None:
+        """`budget`: None in a folder, where each archive has its own."""
+        try:
+            for entry in found:
+                name = prefix + entry.name
+                if len(name) + len(entry.target) > PATH_MAX:
+                    continue
+                if numbered := _INPUT.search(f"/{name}"):
+                    self._keep_input(entry, name, int(numbered[1]))
+                elif not name.endswith(SUFFIXES):
+                    self._keep(entry, prefix)
+                elif entry.kind == "file" and not _OF_NODE.search(f"/{name}"):
+                    if depth == NESTING_MAX:
+                        raise UnpackError(f"{name} is nested too deeply: unpack the archive first")
+                    own = budget or Budget(entry.size)
+                    self.add(tar_entries(entry.content, own), f"{name}/", own, depth + 1)
+        except TruncatedError as error:
+            self.problems.append(f"{prefix[:-1]}: {error}" if prefix else str(error))
+
+    def _keep(self, entry: Entry, prefix: str) -> None:
+        path = f"/{entry.name}"
+        wanted = _LOGS.search(path) or _FILES.search(path) or _FACTS.fullmatch(entry.name)
+        if not wanted or entry.kind == "folder":
+            return
+        file: File | None
+        if entry.kind == "hard link":
+            file = self.files.get(prefix + inside(entry.target))
+        elif entry.kind == "link":
+            file = File(link=entry.target)
+        elif (data := _needed(entry)) is None:
+            self.problems.append(f"{entry.name} is larger than {FILE_MAX // MIB} MiB")
+            return
+        else:
+            file = _file(entry, data)
+        if file:
+            self.count(OVERHEAD + len(file.data))
+            self.files[prefix + entry.name] = file
+
+    def _keep_input(self, entry: Entry, name: str, number: int) -> None:
+        if entry.kind != "file" or entry.size > MIB:
+            return
+        file = _file(entry, b"".join(entry.content))
+        heapq.heappush(self.inputs, ((entry.modified, number, next(self._order)), name, file))
+        self._of_inputs += OVERHEAD + len(file.data)
+        while self._of_inputs > INPUTS_MAX:
+            self._of_inputs -= OVERHEAD + len(heapq.heappop(self.inputs)[2].data)
+
+    def count(self, size: int) -> None:
+        self._size += size
+        if self._size > KEPT_MAX:
+            raise UnpackError(f"has more than {KEPT_MAX // MIB} MiB of cluster data")
+
+
+def _file(entry: Entry, data: bytes) -> File:
+    state = FileStat("file", entry.mode, entry.owner, entry.group, entry.size, entry.modified)
+    return File(data, state)
+
+
+def _needed(entry: Entry) -> bytes | None:
+    """The content of a file, with logs condensed. None if it is too large."""
+    if _LOGS.search(f"/{entry.name}"):
+        return condensed(entry.content)
+    if not _TOPICS.search(f"/{entry.name}"):
+        return b"".join(entry.content) if entry.size <= FILE_MAX else None
+    data = bytearray()
+    for piece in layouts.shortened(entry.content):
+        data += piece
+        if len(data) > FILE_MAX:
+            return None
+    return bytes(data)
+
+
+def _linked(files: dict[str, File]) -> int:
+    """The most that links can add, as each one may become a copy of a file with its target's name."""
+    sizes: Counter[str] = Counter()
+    links = []
+    for path, file in files.items():
+        name = os.path.basename(path)
+        sizes[name] = max(sizes[name], len(file.data))
+        links += [(name, os.path.basename(os.path.normpath(file.link)))] if file.link else []
+    for name, target in links * LINKS_MAX:
+        sizes[name] = max(sizes[name], sizes[target])
+    return sum(sizes[target] for _, target in links)

@@ -1,0 +1,331 @@
+"""Converts the output of commands in bundles to the forms that the probes ask for."""
+
+from __future__ import annotations
+
+import json
+import re
+import time
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from itertools import pairwise
+from typing import Any
+
+from hadoctor.collect.bundle.tree import NOT_COLLECTED, Collected, command_name, field, sections
+from hadoctor.collect.probe.fencing import newest_first, read_history
+from hadoctor.collect.probe.query import reply
+from hadoctor.collect.probe.systemd import read_show, read_unit_files
+from hadoctor.collect.probe.world import NAME_MAX, ProcessInfo, Ran, Space
+from hadoctor.facts import Unknown
+from hadoctor.facts.logs.events import Event
+from hadoctor.facts.logs.records import wall_time
+from hadoctor.facts.node.fencing import FenceEvent, FenceHistory
+from hadoctor.facts.node.host import Memory
+from hadoctor.facts.node.running import number
+from hadoctor.model.address import Literal, parse
+from hadoctor.model.addresses import BITS, network
+
+# SBD disks and the history of fencing.
+
+EVENT = (
+    r"(reboot|turning off|off|unfencing|turning on|on) of (\S+)(?: by (\S+))?(?: for (\S+))?"
+    r" (?:last )?(success|succeeded|failed|pending)"
+)
+_ACTIONS = {"turning off": "off", "unfencing": "on", "turning on": "on"}
+
+
+def sbd(node: Collected, device: str, action: str) -> Ran | None:
+    """`action`: dump or list. crm report asks for all disks at once."""
+    own = node.outputs.get(command_name(f"sbd -d {device} {action}"))
+    text = own or node.outputs.get("sbd_dump_list", "").partition("\n# crm ")[0]
+    dumps = dict(sections(text, r"==Dumping header on disk (\S+)"))
+    if action == "list":
+        return Ran(0, text, "") if own or len(dumps) == 1 else None
+    if f"disk {device} unreadable" in "".join(node.every("sbd_.*")):
+        return Ran(1, "", "unreadable")
+    if f"disk {device} NOT dumped" in text:
+        return Ran(1, "", "")
+    return Ran(0, dumps[device], "") if "msgwait" in dumps.get(device, "") else None
+
+
+def listed(lines: Iterable[str]) -> FenceHistory:
+    """From the text of crm_mon or stonith_admin, without bullets."""
+    events = []
+    for found in filter(None, (re.match(EVENT, line) for line in lines)):
+        action, target, by, client, status = found.groups("")
+        rest = found.string[found.end() :]
+        values = dict(re.findall(r" ([a-z-]+)='?([^,']*)", rest))
+        when = values.get("completed") or values.get("last-failed") or rest.rpartition(" at ")[2]
+        with suppress(ValueError):
+            when = time.strftime("%Y-%m-%d %H:%M:%S", time.strptime(when))
+        reason = re.match(r" \((?!a later attempt)(.*?)\)(?::| at | \(a later|$)", rest)
+        event = FenceEvent(
+            target,
+            _ACTIONS.get(action, action),
+            status.replace("succeeded", "success"),
+            values.get("delegate", by),
+            values.get("client", client.partition("@")[0]),
+            when[:40] if when[:1].isdigit() else "",
+            reason[1] if reason else "",
+        )
+        # That later attempt is only listed on request.
+        if "a later attempt succeeded" not in rest:
+            events.append(event)
+    return newest_first(dict.fromkeys(events))
+
+
+def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
+    """From crm_mon's XML, from pcs, or from what was logged since Pacemaker started."""
+    _, start, rest = node.outputs.get("crm_mon", "").partition("<pacemaker-result")
+    root = reply("crm_mon", start + rest)
+    if root is not None and root.first("nodes") is not None:
+        return read_history(root)
+    text = node.outputs.get("pcs_stonith_history_show", "")
+    events = list(listed(line.lstrip(" *") for line in text.splitlines()).events)
+    if events or text.startswith("0 events found"):
+        return FenceHistory(tuple(events))
+    for one in sorted(logged, key=lambda event: event.time):
+        if one.kind == "pacemakerd":
+            events.clear()
+        elif one.time and one.kind in ("fenced", "not fenced"):
+            when = time.strftime("%Y-%m-%d %H:%M:%SZ", time.gmtime(one.time))
+            status, values = "success" if one.kind == "fenced" else "failed", dict(one.values)
+            events.append(
+                FenceEvent(
+                    values["target"], values["action"], status, values.get("by", ""), "", when
+                )
+            )
+    # The log does not show whether earlier events have been cleaned up.
+    latest = {one.target: one for one in events}
+    return FenceHistory(tuple(reversed(latest.values()))) if events else NOT_COLLECTED
+
+
+# Processes, packages, disks, memory, sockets and the time service.
+
+_SIZE = re.compile(r"(\d{1,18}(?:\.\d+)?)([KMGTP]?)")
+_MOUNT = re.compile(r"^\S+ on (\S+) type (\S+) \((r[ow])", re.M)
+
+
+def processes(node: Collected) -> Iterator[ProcessInfo]:
+    text = node.output("ps_axo_flags.*", "ps_axwwo_user.*cmd", "ps_axf", "ps_auxw+m?", having="PID")
+    head, *lines = (text or "").strip().split("\n")
+    # The start time has five words.
+    columns = head.replace("STARTED", "STARTED . . . .").split()
+    for line in lines:
+        row = dict(zip(columns, line.split(None, len(columns) - 1), strict=False))
+        words = (row.get("CMD") or row.get("COMMAND", "")).lstrip("|\\_ ").split()
+        state = row.get("STAT", row.get("S", "S"))[0]
+        if words and state != "Z" and (pid := number(row.get("PID"))):
+            wall = wall_time(line) if "STARTED" in row else None
+            name = words[0].rpartition("/")[2].rstrip(":")[:NAME_MAX]
+            yield ProcessInfo(name, pid, tuple(words), state, wall - node.zone if wall else None)
+
+
+def versions(node: Collected, names: Sequence[str]) -> str:
+    """A line with name and version for each package that is listed."""
+    lists = ("dpkg_-l", "sh_-c_rpm.*", "rpm_-qa.*", "sysinfo")
+    text = "\n".join(one for pattern in lists for one in node.every(pattern))
+    version = r"(?:\d+:)?(\d+(?:\.\d+)+)"
+    found = []
+    for name in names:
+        # supportconfig has the distribution, which may end with a number, in the middle.
+        forms = (
+            rf"^(?:[ih]i +)?{name}(?::\w+)?(?:-|[ \t]+){version}",
+            rf"^{name} .* {version}\S*$",
+        )
+        if match := next(filter(None, (re.search(form, text, re.M) for form in forms)), None):
+            found.append(f"{name} {match[1]}\n")
+    return "".join(found)
+
+
+def mounts(node: Collected) -> dict[str, tuple[str, str]]:
+    """The type, and `ro` or `rw`, by mount point."""
+    return {m[1]: (m[2], m[3]) for m in _MOUNT.finditer(node.output("mount(_-l)?") or "")}
+
+
+def spaces(node: Collected) -> dict[str, Space]:
+    """By mount point."""
+    inodes = dict(_df(node.output(r"df_-(al)?i.*")))
+    read_only = {path for path, (_, mode) in mounts(node).items() if mode == "ro"}
+    return {
+        path: Space(total * 1024, free * 1024, *inodes.get(path, (0, 0)), path in read_only)
+        for path, (total, free) in _df(node.output(r"df(_-al(_.*)?|_-hT?|_-Th)?"))
+    }
+
+
+def _df(text: str | None) -> Iterator[tuple[str, tuple[int, int]]]:
+    for words in map(str.split, (text or "").splitlines()):
+        if len(words) >= 5 and words[-2].endswith("%"):
+            matches = filter(None, map(_SIZE.fullmatch, (words[-5], words[-3])))
+            sizes = [int(float(m[1]) * 1024 ** "KMGTP".index(m[2])) for m in matches]
+            if len(sizes) == 2:
+                yield words[-1], (sizes[0], sizes[1])
+
+
+def memory(node: Collected) -> Memory | None:
+    text = node.files.text("proc/meminfo")
+    values = [field(text, name) for name in ("MemTotal", "MemAvailable", "SwapTotal", "SwapFree")]
+    return Memory(*(number(one.split()[0]) * 1024 for one in values)) if all(values) else None
+
+
+def udp_sockets(node: Collected) -> str | None:
+    text = node.output("ss_-(peaonmi|nap|anp)", having="Netid")
+    return text and "\n".join(line[4:] for line in text.splitlines() if line.startswith("udp "))
+
+
+def chrony_tracking(node: Collected) -> str | None:
+    """With commas, like `chronyc -c`."""
+    text = node.output("chronyc_(-n_)?tracking", having="Leap status")
+    reference, _, address = field(text, "Reference ID").partition(" ")
+    seconds, _, direction = field(text, "System time").partition(" ")
+    offset = f"-{seconds}" if "fast" in direction else seconds
+    known = (reference, address.strip("()"), field(text, "Stratum"), "", offset)
+    return text and ",".join((*known, *[""] * 8, field(text, "Leap status")))
+
+
+def chrony_sources(node: Collected) -> str | None:
+    text = node.output("chronyc_-n_sources(_-v)?", "chronyc_sources(_-v)?", having="Stratum")
+    lines = (text or "").splitlines()
+    return text and "\n".join(",".join((*line[:2], *line[2:].split())) for line in lines)
+
+
+# The text of `ip` as the JSON of `ip -j`.
+
+_HEAD = re.compile(r"(\d+): ([^\s:@]+)(?:@[^\s:]+)?: <([^>]*)>")
+_REFUSALS = {
+    "blackhole": "Invalid argument",
+    "prohibit": "Permission denied",
+    "unreachable": "No route to host",
+}
+_STANDARD_RULE = re.compile(r"\d+:\s+from all lookup (?:local|main|default) *")
+
+
+def addresses(node: Collected) -> str | None:
+    return as_json(node.output(r"ip_(-d_)?addr(ess)?(_list|_show)?", having=" mtu ") or "")
+
+
+def as_json(text: str) -> str | None:
+    """From the output of `ip addr`."""
+    found: list[dict[str, Any]] = []
+    for line in text.splitlines():
+        words = line.split()
+        after = dict(pairwise(words))
+        if head := _HEAD.match(line):
+            named = {"ifindex": number(head[1]), "ifname": head[2], "flags": head[3].split(",")}
+            settings = {"mtu": number(after.get("mtu")), "master": after.get("master")}
+            found.append({**named, **settings, "addr_info": [], "altnames": []})
+        elif not found or len(words) < 2:
+            continue
+        elif words[0].startswith("link/"):
+            found[-1].update(link_type=words[0].removeprefix("link/"), address=words[1])
+        elif words[0] == "altname":
+            found[-1]["altnames"].append(words[1])
+        elif words[0] in ("inet", "inet6"):
+            length = number(after.get("peer", words[1]).partition("/")[2])
+            flags: dict[str, Any] = {
+                flag: True for flag in ("dynamic", "secondary", "dadfailed") if flag in words
+            }
+            local = words[1].partition("/")[0]
+            found[-1]["addr_info"].append({"local": local, "prefixlen": length, **flags})
+    return json.dumps(found) if found else None
+
+
+def neighbours(node: Collected) -> str:
+    text = node.output(r"ip_(-s_-s_neigh_show|n_show|-stats_neighbor)") or ""
+    rows = filter(None, map(str.split, text.splitlines()))
+    return json.dumps([{**dict(pairwise(row)), "dst": row[0], "state": row[-1:]} for row in rows])
+
+
+def networks(node: Collected, family: int) -> str | None:
+    text = _table(node, family)
+    routes = _routes(text or "", family)
+    found = [one for one in routes if family == 6 or one.get("scope") == "link"]
+    return None if text is None else json.dumps(found)
+
+
+def route(node: Collected, peer: str) -> Ran | None:
+    """Like `ip route get`. None if routing rules or several next hops take part."""
+    address = parse(peer)
+    if not isinstance(address, Literal):
+        return None
+    text = _table(node, address.family)
+    rules = node.output(r"ip_(-4_)?rule.*" if address.family == 4 else r"ip_-6_rule.*")
+    if not text or not rules or not all(map(_STANDARD_RULE.fullmatch, rules.strip().splitlines())):
+        return None
+    fitting = []
+    for one in _routes(text, address.family):
+        start, _, bits = one["dst"].partition("/")
+        base, most = parse(start), BITS[address.family]
+        length = 0 if start == "default" else min(number(bits), most) if bits else most
+        if not isinstance(base, Literal) or network(base, length) == network(address, length):
+            fitting.append(((length, -number(one.get("metric"))), one))
+    if not fitting:
+        return Ran(2, "", "RTNETLINK answers: Network is unreachable")
+    best = max(fitting, key=lambda pair: pair[0])[1]
+    if best["type"]:
+        return Ran(2, "", f"RTNETLINK answers: {_REFUSALS[best['type']]}")
+    hop = {"dev": best.get("dev"), "gateway": best.get("via", "")}
+    return Ran(0, json.dumps([hop]), "") if hop["dev"] else None
+
+
+def _table(node: Collected, family: int) -> str | None:
+    if family == 6:
+        return node.output(r"ip_-6_route(_show_table_all)?")
+    return node.output(r"ip_route(_show_table_all)?", having=" dev ")
+
+
+def _routes(text: str, family: int) -> Iterator[dict[str, str]]:
+    """Those in the main table."""
+    for words in map(str.split, text.splitlines()):
+        if len(words) < 2 or "table" in words:
+            continue
+        kind = words.pop(0) if words[0] in _REFUSALS else ""
+        base = parse(words[0].partition("/")[0])
+        # Only IPv6 routes have a preference.
+        default = words[0] == "default" and (family == 6 or "pref" not in words)
+        if default or (isinstance(base, Literal) and base.family == family):
+            yield {**dict(pairwise(words)), "dst": words[0], "type": kind}
+
+
+# Answers `systemctl` from the properties of all loaded services and the list of unit files.
+
+
+class Units:
+    def __init__(self, node: Collected) -> None:
+        listed = node.output("systemctl_.*list-unit-files", having=".service") or ""
+        self._files = read_unit_files(listed).states
+        self._loaded = {
+            name: block
+            for text in node.every("systemctl_show_.*")
+            for block in read_show(text)
+            for name in block.get("Names", block.get("Id", "")).split()
+        }
+        self.known = bool(self._files and self._loaded)
+
+    def show(self, names: Sequence[str]) -> str | None:
+        blocks = ("\n".join(map("=".join, self._properties(name).items())) for name in names)
+        return "\n\n".join(blocks) if self.known else None
+
+    def files(self, names: Sequence[str]) -> str | None:
+        lines = (f"{name} {self._files[name]}" for name in names if name in self._files)
+        return "\n".join(lines) if self._files else None
+
+    def processes(self) -> Iterator[ProcessInfo]:
+        """The main processes of the services, for a bundle without the output of ps."""
+        for one in self._loaded.values() if "corosync.service" in self._loaded else ():
+            path = one.get("ExecStart", "").partition("path=")[2].partition(" ")[0]
+            if pid := number(one.get("MainPID")):
+                yield ProcessInfo(path.rpartition("/")[2][:NAME_MAX], pid, (path,))
+
+    def main_pid(self, invocation: str) -> str | None:
+        runs = (one for one in self._loaded.values() if one.get("InvocationID") == invocation)
+        return next((one.get("ExecMainPID") for one in runs), None)
+
+    def _properties(self, name: str) -> dict[str, str]:
+        if name in self._loaded:
+            return self._loaded[name]
+        state = self._files.get(name)
+        if state in (None, "alias"):
+            return {"LoadState": "not-found"}
+        # systemd unloads a unit that is stopped and that nothing refers to.
+        active = "inactive" if state in ("disabled", "masked") else ""
+        return {"LoadState": "loaded", "UnitFileState": state or "", "ActiveState": active}

@@ -1,0 +1,372 @@
+"""What crm_mon would show, from the status section of a CIB.
+
+Few bundles have crm_mon's XML, and the reading machine may have no Pacemaker or an older one.
+Resources in containers (Pacemaker's own "bundles") are left out.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from hadoctor.collect.probe.pacemaker import UNFIT
+from hadoctor.facts.node.cluster import (
+    RESULTS,
+    Attribute,
+    Ban,
+    ClusterState,
+    FailCount,
+    Failure,
+    NodeState,
+    ResourceState,
+    telling,
+)
+from hadoctor.facts.node.membership import Absent, Membership
+from hadoctor.facts.node.running import number
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.values import boolean, score
+from hadoctor.syntax.element import Element
+
+ORIGIN = "cibadmin --query"
+INFINITY = 1_000_000
+COPIES_MAX = 256
+
+
+class Status:
+    def __init__(self, cib: Element, pacemaker: Pacemaker) -> None:
+        self._cib, self._pacemaker = cib, pacemaker
+        self._fencing = pacemaker.fencing is not False
+        self._states = {e.get("uname") or e.id: e for e in _at(cib, "status", "node_state")}
+        self._configured = {
+            e.get("uname") or e.id: e for e in _at(cib, "configuration", "nodes", "node")
+        }
+        self._members = [name for name, e in self._configured.items() if e.get("type") != "remote"]
+        self._histories: dict[str, list[tuple[str, Element, History]]] = {}
+        for name, state in self._states.items():
+            for one in _at(state, "lrm", "lrm_resources", "lrm_resource"):
+                self._histories.setdefault(_plain(one.id), []).append(
+                    (name, one, replay(one, name))
+                )
+        self._nodes = {name: self._member(name) for name in self._members}
+        self._nodes.update({one.name: one for one in self._remotes()})
+        for name in set(self._gone_with_resources()) if self._fencing else ():
+            self._nodes[name] = self._nodes[name]._replace(unclean=True)
+
+    def membership(self) -> Membership:
+        gone = (
+            Absent(
+                name,
+                f"Pacemaker does not see {name} in corosync's ring",
+                f'uname="{name}"',
+                (),
+                False,
+            )
+            for name in self._members
+            if name not in self._states or not _since(self._states[name].get("in_ccm"))
+        )
+        return Membership(len(self._members), tuple(gone), ORIGIN)
+
+    def cluster(self, now: float) -> ClusterState:
+        histories = [
+            (key, history)
+            for key, some in self._histories.items()
+            for name, _, history in some
+            if name in self._nodes and self._nodes[name].online
+        ]
+        resources = (
+            *(c for r in self._pacemaker.primitives for c in self._copies(r)),
+            *self._orphans(),
+        )
+        doomed = {
+            history.failed.node
+            for key, history in histories
+            if history.failed
+            and self._on_fail(self._pacemaker.resources.get(key), history) == "fence"
+        }
+        nodes = tuple(
+            n._replace(unclean=n.unclean or n.name in doomed) for n in self._nodes.values()
+        )
+        pending = tuple(dict.fromkeys(key for key, history in histories if history.pending))
+        return ClusterState(
+            next((one.name for one in nodes if one.id == self._cib.get("dc-uuid")), ""),
+            quorate=bool(boolean(self._cib.get("have-quorum") or "")),
+            mixed=len({one.feature_set for one in nodes if one.online} - {""}) > 1,
+            maintenance=bool(boolean(self._property("maintenance-mode"))),
+            fencing=self._fencing,
+            stopped=bool(boolean(self._property("stop-all-resources"))),
+            no_quorum_policy=self._property("no-quorum-policy") or "stop",
+            nodes=nodes,
+            resources=resources,
+            failures=tuple(one for _, history in histories for one in history.failures),
+            fail_counts=tuple(self._fail_counts(now)),
+            bans=tuple(
+                Ban(one.id, one.get("rsc") or "", node)
+                for one in _at(self._cib, "configuration", "constraints", "rsc_location")
+                if (node := one.get("node")) and (score(one.get("score") or "") or 0) < 0
+            ),
+            pending=pending,
+            unfit=tuple(one for _, history in histories for one in history.unfit),
+            at_work=bool(pending) and not all(one.active for one in resources),
+            attributes=telling(
+                Attribute(node.name, *pair)
+                for node in nodes
+                for pair in sorted(self._attributes(node.name).items())
+                if node.online
+            ),
+        )
+
+    def _property(self, name: str) -> str:
+        setting = self._pacemaker.property(name)
+        return (setting.value or "") if setting else ""
+
+    def _attributes(self, name: str) -> dict[str, str]:
+        owners = (*_at(self._states.get(name), "transient_attributes"), self._configured.get(name))
+        pairs = (pair for one in owners for pair in _at(one, "instance_attributes", "nvpair"))
+        return {pair.get("name") or "": pair.get("value") or "" for pair in pairs}
+
+    def _offline(self, name: str, id_: str) -> NodeState:
+        values = self._attributes(name)
+        health = {value for key, value in values.items() if key.startswith("#health")}
+        return NodeState(
+            name,
+            online=False,
+            standby=bool(boolean(values.get("standby", ""))),
+            maintenance=bool(boolean(values.get("maintenance", ""))),
+            feature_set=values.get("#feature-set", ""),
+            id=id_,
+            health=next((one for one in ("red", "yellow") if one in health), "green"),
+            leaving=values.get("shutdown", "0") != "0",
+        )
+
+    def _member(self, name: str) -> NodeState:
+        node, state = self._offline(name, self._configured[name].id), self._states.get(name)
+        if state is None or state.get("in_ccm") is None:
+            unseen_is_unclean = boolean(self._property("startup-fencing")) is not False
+            return node._replace(unclean=self._fencing and unseen_is_unclean)
+        in_ring, running = _since(state.get("in_ccm")), _since(state.get("crmd"))
+        joined, expected = (state.get(key) == "member" for key in ("join", "expected"))
+        if not self._fencing:
+            crashed = in_ring and not running and expected and not node.leaving
+            return node._replace(online=in_ring and running and joined, unclean=crashed)
+        if node.leaving:
+            return node._replace(online=running)
+        requested = in_ring and _since(self._attributes(name).get("terminate"))
+        if requested or state.get("join") == "banned" or (expected and not (in_ring and running)):
+            return node._replace(online=in_ring, unclean=True)
+        pending = (in_ring or running) and not (joined and expected)
+        return node._replace(online=in_ring, pending=pending, standby=node.standby or pending)
+
+    def _gone_with_resources(self) -> Iterator[str]:
+        for one in self._pacemaker.primitives:
+            for name, _, history in self._histories.get(one.id, ()):
+                node = self._nodes.get(name)
+                if not node or node.online or node.maintenance or history.role == "Stopped":
+                    continue
+                # The connection to a remote node may just be moving.
+                lost = node.type == "member" or any(h.failed for _, _, h in self._active(name))
+                fenced = _since(self._states[name].get("node_fenced"))
+                if lost and not fenced and self._stopped(one, []).managed:
+                    yield name
+
+    def _remotes(self) -> Iterator[NodeState]:
+        for one in self._pacemaker.primitives:
+            remote = one.agent is not None and one.agent.name == "ocf:pacemaker:remote"
+            if name := one.id if remote else _meta(one, "remote-node"):
+                online = any(not history.failed for _, _, history in self._active(name))
+                yield self._offline(name, name)._replace(online=online, type="remote")
+
+    def _active(self, resource: str) -> Iterator[tuple[NodeState, Element, History]]:
+        known = self._pacemaker.resources.get(resource)
+        # Pacemaker does not stop an unmanaged resource when its node leaves.
+        stays = known is not None and not self._stopped(known, []).managed
+        for name, element, history in self._histories.get(resource, ()):
+            node = self._nodes.get(name)
+            if (
+                node
+                and (node.online or node.unclean or node.maintenance or stays)
+                and history.role != "Stopped"
+            ):
+                yield node, element, history
+
+    def _on_fail(self, resource: Resource | None, history: History) -> str:
+        if resource is None or history.failed is None:
+            return ""
+        task = history.failed.task
+        given = (
+            e.get("on-fail")
+            for e in _at(resource.element, "operations", "op")
+            if e.get("name") == task
+        )
+        default = "restart" if task != "stop" else "fence" if self._fencing else "block"
+        return next(filter(None, given), default)
+
+    def _stopped(self, resource: Resource, around: list[Resource]) -> ResourceState:
+        holds = (self._property("maintenance-mode"), _meta(resource, "maintenance"))
+        return ResourceState(
+            resource.id,
+            resource.agent.name if resource.agent else "",
+            "Stopped",
+            target_role=_meta(resource, "target-role"),
+            managed=boolean(_meta(resource, "is-managed")) is not False
+            and not any(map(boolean, holds)),
+            around=around[-1].kind.replace("master", "clone") if around else "",
+            parents=tuple(one.id for one in around),
+            disabled=any(_meta(one, "target-role").lower() == "stopped" for one in around),
+        )
+
+    def _copies(self, resource: Resource) -> list[ResourceState]:
+        around = list(_around(resource))
+        if any(one.kind == "bundle" for one in around):
+            return []
+        stopped, copies = self._stopped(resource, around), []
+        for node, _, history in self._active(resource.id):
+            reaction = self._on_fail(resource, history)
+            copies.append(
+                stopped._replace(
+                    role="Unpromoted"
+                    if resource.promotable and history.role == "Started"
+                    else history.role,
+                    nodes=(node.name,),
+                    failed=reaction not in ("", "ignore"),
+                    ignored=reaction == "ignore",
+                    blocked=reaction == "block",
+                    managed=stopped.managed and not node.maintenance and reaction != "block",
+                )
+            )
+        if resource.clone is not None:
+            wanted = number(_meta(resource.clone, "clone-max") or str(len(self._nodes)))
+            return copies + [stopped] * (min(wanted, COPIES_MAX) - len(copies))
+        worst = max(copies, key=lambda one: one.failed, default=stopped)
+        return [worst._replace(nodes=tuple(name for one in copies for name in one.nodes))]
+
+    def _orphans(self) -> Iterator[ResourceState]:
+        implicit = tuple(f"{one.id}-" for one in self._pacemaker.top if one.kind == "bundle")
+        for key in self._histories:
+            if key in self._pacemaker.resources or key in self._nodes or key.startswith(implicit):
+                continue
+            for node, element, history in self._active(key):
+                agent = ":".join(filter(None, map(element.get, ("class", "provider", "type"))))
+                yield ResourceState(key, agent, history.role, (node.name,), orphaned=True)
+
+    def _fail_counts(self, now: float) -> Iterator[FailCount]:
+        for node in (name for name, one in self._nodes.items() if one.online):
+            counts: Counter[str] = Counter()
+            last: dict[str, int] = {}
+            for name, value in self._attributes(node).items():
+                if name.startswith("last-failure-"):
+                    key = name.removeprefix("last-failure-").partition("#")[0]
+                    last[key] = max(last.get(key, 0), number(value))
+                if name.startswith("fail-count-"):
+                    counts[name.removeprefix("fail-count-").partition("#")[0]] += score(value) or 0
+            for name, count in counts.items():
+                if count and (resource := self._pacemaker.resources.get(_plain(name))):
+                    threshold = score(_meta(resource, "migration-threshold") or "INFINITY")
+                    age = int(now) - last[name] if last.get(name) else None
+                    yield FailCount(name, node, min(count, INFINITY), threshold or 0, age)
+
+
+def _at(element: Element | None, *path: str) -> list[Element]:
+    found = [] if element is None else [element]
+    for tag in path:
+        found = [child for one in found for child in one.all(tag)]
+    return found
+
+
+def _around(resource: Resource) -> Iterator[Resource]:
+    if resource.parent is not None:
+        yield from _around(resource.parent)
+        yield resource.parent
+
+
+def _meta(resource: Resource, name: str) -> str:
+    setting = resource.meta(name)
+    return (setting.value or "") if setting else ""
+
+
+def _plain(instance: str) -> str:
+    return instance.partition(":")[0]
+
+
+def _since(value: str | None) -> bool:
+    """Pacemaker 2.1.7 and later write the time since when it is true."""
+    return value == "online" or number(value) > 0 or bool(boolean(value or ""))
+
+
+# The state of a resource on one node, from its operations in the status section of a CIB.
+
+OK, NOT_RUNNING, PROMOTED, FAILED_PROMOTED = 0, 7, 8, 9
+_DEGRADED = {190: OK, 191: PROMOTED}
+_STATUSES = {"0": "complete", "2": "Timed Out", "3": "NOT SUPPORTED", "7": "Not installed"}
+_PENDING, _CANCELLED = "-1", "1"
+_AFTER = {"stop": "Stopped", "migrate_to": "Stopped", "promote": "Promoted"}
+_DURING = {"start": "Starting", "stop": "Stopping", "promote": "Promoting", "demote": "Demoting"}
+
+
+class History(NamedTuple):
+    role: str = "Stopped"
+    failed: Failure | None = None
+    """The failure that it has not recovered from."""
+    failures: tuple[Failure, ...] = ()
+    unfit: tuple[Failure, ...] = ()
+    pending: bool = False
+
+
+def replay(resource: Element, node: str) -> History:
+    """`resource`: an lrm_resource."""
+    state = History()
+    for operation in sorted(resource.all("lrm_rsc_op"), key=_order):
+        task, status = operation.get("operation") or "", operation.get("op-status") or "0"
+        if status == _PENDING:
+            state = state._replace(pending=True, role=_DURING.get(task, state.role))
+        elif status != _CANCELLED and task != "notify":
+            code = number(operation.get("rc-code"))
+            result = Failure(
+                resource.id,
+                task,
+                node,
+                _DEGRADED.get(code, code),
+                RESULTS.get(code, ""),
+                operation.get("exit-reason") or "",
+                _STATUSES.get(status, "Error"),
+                number(operation.get("interval")),
+            )
+            expected = "".join((operation.get("transition-key") or "").split(":")[2:3])
+            state = _after(state, result, number(expected))
+    return state
+
+
+def _order(operation: Element) -> tuple[bool, int, int, bool]:
+    """A recurring monitor keeps its call ID when it fails."""
+    call, changed = operation.get("call-id"), operation.get("last-rc-change")
+    return call == "-1", number(call), number(changed), "_last_failure_" in operation.id
+
+
+def _after(state: History, result: Failure, expected: int) -> History:
+    monitor = result.task == "monitor"
+    probe = monitor and not result.interval
+    if probe and result.code in UNFIT:
+        unfit = Failure(result.resource, "probe", result.node, result.code, result.meaning)
+        return state._replace(role="Stopped", unfit=(unfit,))
+    fine = (OK, NOT_RUNNING, PROMOTED) if probe else (expected,)
+    if result.code not in fine or result.status != "complete":
+        promoted = result.code in (PROMOTED, FAILED_PROMOTED) or result.task == "promote"
+        role = "Promoted" if promoted else "Started" if state.role == "Stopped" else state.role
+        if result.task in ("stop", "demote"):
+            role = "Started"
+        # The last failure is recorded twice.
+        failures = tuple(dict.fromkeys((*state.failures[-9:], result)))
+        return state._replace(role=role, failed=result, failures=failures)
+    if not monitor:
+        return state._replace(role=_AFTER.get(result.task, "Started"), failed=None)
+    if result.code == NOT_RUNNING:
+        return state._replace(role="Stopped", failed=None)
+    role = "Started" if state.role == "Stopped" else state.role
+    same = state.failed and (state.failed.task, state.failed.interval) == (
+        "monitor",
+        result.interval,
+    )
+    return state._replace(
+        role="Promoted" if result.code == PROMOTED else role, failed=None if same else state.failed
+    )

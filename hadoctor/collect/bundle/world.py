@@ -1,0 +1,169 @@
+"""A node in a bundle as a `World`. What was not collected is unknown, never missing."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Sequence
+from typing import Any, TypeVar
+
+from hadoctor.collect.bundle import outputs, tree
+from hadoctor.collect.bundle.outputs import Units
+from hadoctor.collect.bundle.tree import NOT_COLLECTED, Collected, field, output_names
+from hadoctor.collect.inputs.archive import UnpackError, decompressed
+from hadoctor.collect.probe import tasks
+from hadoctor.collect.probe.files import mount_of
+from hadoctor.collect.probe.gather import Recorded, declared
+from hadoctor.collect.probe.tasks import Excerpt, journal
+from hadoctor.collect.probe.world import (
+    LIMIT,
+    SIZE_MAX,
+    Direct,
+    FileStat,
+    Mounts,
+    ProcessInfo,
+    Ran,
+    Space,
+)
+from hadoctor.facts import Unknown
+from hadoctor.facts.interfaces import Hosts
+from hadoctor.facts.logs.events import Event
+from hadoctor.source import Source
+
+T = TypeVar("T")
+_CONVERTED: dict[str, Callable[[Collected], str | None]] = {
+    "ip -j addr": outputs.addresses,
+    "ip -j neigh": outputs.neighbours,
+    "ip -j -4 route show scope link": lambda node: outputs.networks(node, 4),
+    "ip -j -6 route show": lambda node: outputs.networks(node, 6),
+    "ss -H -a -u -n -p": outputs.udp_sockets,
+    "chronyc -n -c tracking": outputs.chrony_tracking,
+    "chronyc -n -c sources": outputs.chrony_sources,
+    "systemd-detect-virt": lambda node: field(node.output("hostnamectl.*"), "Virtualization"),
+}
+_PROGRAMS = {"/usr/sbin/pacemakerd": "pacemaker", "/usr/sbin/pcs": "pcs"}
+
+
+class BundleWorld(Direct):
+    root = True
+    instant = True
+
+    def __init__(self, node: Collected, events: Sequence[Event]) -> None:
+        self._node = node
+        self.units = Units(node)
+        starts = {one.kind: one.time for one in sorted(events, key=lambda event: event.time)}
+        self._processes = sorted(
+            (
+                one._replace(started=one.started or starts.get(one.name))
+                for one in list(outputs.processes(node)) or self.units.processes()
+            ),
+            key=lambda one: one.pid,
+        )
+        self._spaces = outputs.spaces(node)
+        types = {path: kind for path, (kind, _) in outputs.mounts(node).items()}
+        self._mounts = Mounts({**dict.fromkeys(self._spaces, ""), **types})
+        self._hosts = Hosts(Source("/etc/hosts", node.files.text("etc/hosts").encode()))
+        kernel = "".join(node.outputs.get("uname_-a", "").split()[2:3])
+        self._implied = {
+            "/proc/sys/kernel/hostname": node.name,
+            "/proc/sys/kernel/osrelease": kernel or field(node.output("sysinfo"), "Kernel release"),
+            "/etc/machine-id": field(node.output("hostnamectl.*"), "Machine ID"),
+        }
+
+    def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown:
+        if file := self._node.files.get(path):
+            return file.data[:size]
+        return self._implied.get(path, "").encode()[:size] or NOT_COLLECTED
+
+    def content(self, path: str) -> Iterator[bytes]:
+        """In pieces, and decompressed. Raises OSError."""
+        file = self._node.files.get(path)
+        try:
+            yield from decompressed(iter((file.data,) if file else ()))
+        except UnpackError as error:
+            raise OSError(f"{path}: {error}") from error
+
+    def tail(self, path: str, size: int) -> bytes | Unknown:
+        """The logs of a bundle are read in full, by `logs.events`."""
+        return NOT_COLLECTED
+
+    def stat(self, path: str) -> FileStat | Unknown:
+        """Where owner and mode are lost, they are harmless ones; see `snapshot.undecided`."""
+        if file := self._node.files.get(path):
+            return file.stat or FileStat("file", 0o400, "root", "root", len(file.data), self.now())
+        installed = path in _PROGRAMS and outputs.versions(self._node, [_PROGRAMS[path]])
+        # Probes look at these before they ask systemd or sbd, whose answers then decide.
+        if installed or path == "/run/systemd/system" or path.startswith("/dev/"):
+            return FileStat("other", 0, "root", "root", 0, self.now())
+        return NOT_COLLECTED
+
+    def real(self, path: str) -> str:
+        return path
+
+    def names(self, folder: str) -> tuple[str, ...] | Unknown:
+        # The drop-ins of a unit that is not loaded would look as if systemd had missed them.
+        names = () if folder.endswith(".service.d") else self._node.files.names(folder)
+        return names or NOT_COLLECTED
+
+    def space(self, path: str) -> Space | Unknown:
+        return self._spaces.get(mount_of(path, self._mounts.types), NOT_COLLECTED)
+
+    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+        found = self._answer(command)
+        return Ran(0, found, "") if isinstance(found, str) else found or NOT_COLLECTED
+
+    def _answer(self, command: Sequence[str]) -> Ran | str | None:
+        node, line = self._node, " ".join(command)
+        for one in declared("READS"):
+            if isinstance(one, Recorded) and one.line == line:
+                return node.output(*output_names(one), having=one.having)
+        match command:
+            case ["corosync-cmapctl", "-m", "stats", *prefixes]:
+                text = node.output("corosync-cmapctl_-m_stats", having=") = ")
+                return text and "\n".join(
+                    one for one in text.splitlines() if one.startswith(tuple(prefixes))
+                )
+            case ["ip", "-j", "route", "get", peer, *_]:
+                return outputs.route(node, peer)
+            case ["rpm", "-q", "--qf", _, *names]:
+                return outputs.versions(node, names)
+            case ["sbd", "-d", device, action]:
+                return outputs.sbd(node, device, action)
+            case ["systemctl", "show", _, _, *names]:
+                return self.units.show(names)
+            case ["systemctl", "list-unit-files", *names]:
+                return self.units.files(names)
+        return _CONVERTED[line](node) if line in _CONVERTED else None
+
+    def resolve(self, name: str) -> tuple[str, ...] | Unknown:
+        found = sorted(self._hosts.mappings(name), key=lambda one: not one.literal.loopback)
+        return tuple(dict.fromkeys(str(one.literal) for one in found)) or NOT_COLLECTED
+
+    def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
+        found = tuple(one for one in self._processes if one.name in names)
+        return found if self._processes else NOT_COLLECTED
+
+    def measure(self, kind: type[T]) -> T | Unknown:
+        known = (self._mounts, outputs.memory(self._node))
+        return next((one for one in known if isinstance(one, kind)), NOT_COLLECTED)
+
+    def now(self) -> float:
+        return self._node.taken
+
+    def pause(self, seconds: float) -> None:
+        """Nothing changes in a bundle."""
+
+    def on_node(self, task: Callable[..., T], *arguments: Any) -> T | Unknown:
+        replaced: dict[object, Callable[..., Any]] = {
+            journal: self._last_run,
+            tasks.timed_resolve: lambda _, name: (self.resolve(name), 0.0),
+        }
+        answer: Callable[..., T] = replaced.get(task, task)
+        return answer(self, *arguments)
+
+    def _last_run(self, *arguments: Any) -> Excerpt | Unknown:
+        """What a unit logged in one invocation: the only question to the journal of a bundle."""
+        *_, (match,), most, _ = arguments
+        node, pid = self._node, self.units.main_pid(match.partition("=")[2])
+        if not pid or not node.journal:
+            return NOT_COLLECTED
+        every = tree.records(node, node.journal, {f"[{pid}]: ": 0})
+        return Excerpt(tuple(one for one in every if one.pid == pid)[-most:], node.zone)

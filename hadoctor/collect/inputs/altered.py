@@ -1,0 +1,155 @@
+"""Facts from a text that was altered on its way: one finding names the cause, and the rules check
+what was meant."""
+
+from __future__ import annotations
+
+from hadoctor.collect.inputs import embedded
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS
+from hadoctor.collect.inputs.restore import (
+    SOFT_HYPHEN,
+    Alteration,
+    Typeset,
+    invisible_in_value,
+    restore,
+)
+from hadoctor.facts import Unknown
+from hadoctor.facts.kinds import AlteredConf, PacemakerFile
+from hadoctor.facts.subject import Subject, never
+from hadoctor.finding import Blocks, Edit, Finding, Fix, Severity, guided
+from hadoctor.model.corosync import CorosyncFile
+from hadoctor.model.invalid_text import bad_names
+from hadoctor.phrase import REJECTED
+from hadoctor.source import Source, Span, TooLargeError
+from hadoctor.syntax.corosync import parse
+from hadoctor.target import Target, Targets
+
+_WHY = {CONF: REJECTED, CIB: "it is not valid XML"}
+_AROUND = {Alteration.PROMPT, Alteration.FENCE}
+_BY_HAND = {
+    *(Alteration.GREP, Alteration.DIFF, Alteration.QUOTED, Alteration.HOST, Alteration.HOSTS),
+    *(Alteration.HTML, Alteration.FENCE, Alteration.SURROUNDED),
+}
+"""Lines may be missing from such a text, or a fix would delete what somebody wrote around it."""
+_TITLES = {
+    Alteration.UTF16: "save it as UTF-8 (iconv -f UTF-16 -t UTF-8)",
+    Alteration.UTF32: "save it as UTF-8 (iconv -f UTF-32 -t UTF-8)",
+    Alteration.CR: "use LF as the line end",
+}
+
+
+def rejected(source: Source, target: Target) -> bool:
+    """Whether corosync rejects a text for its form. If not, the text is judged as it is."""
+    file = CorosyncFile(parse(source, target), target)
+    return (
+        any(problem.refused for problem in file.document.problems)
+        or not any(getattr(child, "name", "") == "totem" for child in file.document.root.children)
+        or any(name.fault.refused for name in bad_names(file))
+    )
+
+
+def with_cause(
+    subject: Subject, file: Source, alterations: tuple[Alteration, ...], characters: str = ""
+) -> Subject:
+    """`subject` was read from the restored text of `file`, so the only edit that fits the file is
+    the one that restores it. `characters`: the look-alikes that were replaced."""
+    assert subject.source is not None
+    kind, text = subject.input.kind, subject.source
+    harmful = [one for one in dict.fromkeys(alterations) if one.harms(kind)]
+    if not harmful and not characters:
+        return subject._replace(allows=never)
+    if _BY_HAND.intersection(harmful) or subject.allows is not None:
+        fix = guided("use the original file, or restore its plain text")
+    elif doubt := _doubt(file, text, harmful, characters):
+        fix = guided(doubt)
+    else:
+        title = _TITLES.get(harmful[0]) if len(harmful) == 1 else None
+        edit = Edit(file.whole, text.data.decode("latin-1").lstrip("\r\n"))
+        fix = Fix(title or "restore the plain text", (edit,))
+    why = _WHY.get(kind) or f"{NOTATIONS[kind].rejects} the whole file"
+    finding = Finding(
+        "; ".join(filter(None, (*(one.value for one in harmful), characters))),
+        _first_difference(file, text, shown=Alteration.PROMPT in harmful[:1]),
+        why=f"{why}; the other findings are about the restored text",
+        # How much Pacemaker reads of invalid XML depends on its release.
+        blocks=None if kind == CIB else Blocks.LOAD,
+        severity=Severity.ERROR,
+        fix=fix,
+    )
+    around = _AROUND.issuperset(harmful) and not characters
+    fact = subject.facts.get(PacemakerFile)
+    known: dict[type, object] = (
+        {AlteredConf: AlteredConf("lines" if around else "bytes", finding)}
+        if isinstance(fact, Unknown)
+        else {PacemakerFile: fact._replace(altered=finding)}
+    )
+    return subject._replace(
+        facts=subject.facts.with_(known),
+        read=file.data,
+        allows=lambda edit: edit.span.source is file,
+    )
+
+
+def _doubt(file: Source, text: Source, harmful: list[Alteration], characters: str) -> str:
+    """What to do by hand if the restored text is only a guess; empty if it is certain."""
+    if Alteration.VISIBLE_ENDS in harmful and b"M-" in file.data:
+        return "use the original file: cat -A has rewritten characters that are not ASCII"
+    if not characters:
+        return ""
+    original = restore(file.data).text if harmful else file.text
+    if original.count(SOFT_HYPHEN) > text.text.count(SOFT_HYPHEN):
+        return "type these words again: a soft hyphen may stand for '-' or for nothing"
+    if invisible_in_value(text.text):
+        return "replace them by hand: a quoted value also has an invisible one, which may be meant"
+    lines = original.split("\n")
+    for start, end in text.secrets_within(0, len(text.data)):
+        secret = text.text[start:end].partition("\n")[0].strip("\"'")
+        if secret not in lines[min(text.line_number(start), len(lines)) - 1]:
+            return "replace them by hand: one is in a secret, and may belong to it"
+    return ""
+
+
+def _first_difference(file: Source, text: Source, *, shown: bool) -> Span:
+    """`shown`: point into the file itself, where secrets can be masked only if its lines are plain."""
+    pairs = enumerate(zip(file.data, text.data, strict=False))
+    at = next((n for n, (a, b) in pairs if a != b), min(len(file.data), len(text.data)))
+    return (file if shown else text).span(at, at)
+
+
+def without_look_alikes(data: bytes, kind: str, targets: Targets) -> tuple[bytes, str]:
+    """The text with plain characters in its syntax, and the names of those that were replaced.
+    Unchanged if the real program does not mind them."""
+    text, typeset = data.decode("latin-1"), Typeset()
+    if kind == CONF:
+        return typeset.corosync(text).encode("latin-1"), typeset.cause
+    if kind == CIB:
+        plain = data if _is_well_formed(data) else typeset.xml(text).encode("latin-1")
+        return plain, typeset.cause
+    # A soft hyphen is either a hyphen or nothing: take what makes more sense to the shell.
+    readings = [typeset.crm(text).encode("latin-1")]
+    if not typeset.cause:
+        return data, ""
+    if SOFT_HYPHEN in text:
+        readings.append(Typeset("").crm(text).encode("latin-1"))
+    best = min((data, *readings), key=lambda one: _errors(one, targets))
+    return best, "" if best is data else typeset.cause
+
+
+def _is_well_formed(data: bytes) -> bool:
+    """With a DOCTYPE, which may define anything, the text is left to our own parser."""
+    from pyexpat import ExpatError, ParserCreate
+
+    try:
+        return b"<!DOCTYPE" in data or bool(ParserCreate().Parse(data, True))
+    except (ExpatError, ValueError, LookupError):
+        return False
+
+
+def _errors(data: bytes, targets: Targets) -> int:
+    from hadoctor.model.crm.load import load
+
+    try:
+        parts = embedded.parts_or_whole(Source("", data), CRM)
+        loaded = (load(part.source, targets) for part in parts if part.kind == CRM)
+        return sum(one.refused and not one.missing for text in loaded for one in text.refusals)
+    except TooLargeError:
+        return len(data)

@@ -1,0 +1,349 @@
+"""Reads untrusted tar and zip archives in one pass. Nothing is written, and no link is followed."""
+
+from __future__ import annotations
+
+import bz2
+import io
+import lzma
+import os
+import re
+import stat
+import tarfile
+import zipfile
+import zlib
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from itertools import chain, islice
+from typing import IO, Any, NamedTuple, cast
+
+# Decompresses untrusted data as a stream, with limits that stop decompression bombs.
+
+MIB = 1024 * 1024
+CHUNK = 256 * 1024
+XZ_MEMORY = 160 * MIB
+"""`xz -9` needs 65 MiB; a header can ask for gigabytes."""
+DECOMPRESSORS: dict[bytes, Callable[[], Any]] = {
+    rb"\x1f\x8b\x08": lambda: zlib.decompressobj(zlib.MAX_WBITS | 16),
+    rb"BZh[1-9](?:1AY&SY|\x17rE8P)": bz2.BZ2Decompressor,
+    rb"\xfd7zXZ\x00": lambda: lzma.LZMADecompressor(memlimit=XZ_MEMORY),
+}
+"""By the first bytes of the data."""
+MAGIC_MAX = 10
+
+
+class UnpackError(Exception):
+    """The data is damaged or exceeds a limit. The text is for the user."""
+
+
+class TruncatedError(UnpackError):
+    """What was read before is valid."""
+
+    def __init__(self) -> None:
+        super().__init__("the file is truncated: copy or download it again")
+
+
+def is_compressed(head: bytes) -> bool:
+    return any(re.match(magic, head) for magic in DECOMPRESSORS)
+
+
+def decompress(data: bytes, limit: int) -> bytes:
+    """The content of a gzip, bzip2 or xz file; other data stays as it is."""
+    content = io.BytesIO()
+    for chunk in decompressed(chunks(io.BytesIO(data).read)):
+        if content.tell() + len(chunk) > limit:
+            raise UnpackError(f"larger than {limit // MIB} MiB when decompressed")
+        content.write(chunk)
+    return content.getvalue()
+
+
+def chunks(read: Callable[[int], bytes]) -> Iterator[bytes]:
+    return iter(lambda: read(CHUNK), b"")
+
+
+def decompressed(source: Iterator[bytes]) -> Iterator[bytes]:
+    """Like `decompress`, in small pieces and without a limit."""
+    data = next(source, b"")
+    if not is_compressed(data):
+        yield from chain((data,), source)
+        return
+    # Parallel compressors write several streams in a row.
+    while new := next((n for magic, n in DECOMPRESSORS.items() if re.match(magic, data)), None):
+        decompressor = new()
+        yield from _stream(decompressor, data, source)
+        data = decompressor.unused_data
+        if len(data) < MAGIC_MAX:
+            data += next(source, b"")
+
+
+def _stream(decompressor: Any, data: bytes, source: Iterator[bytes]) -> Iterator[bytes]:
+    while not decompressor.eof:
+        try:
+            chunk = decompressor.decompress(data, CHUNK)
+        except (OSError, zlib.error, lzma.LZMAError) as error:
+            raise UnpackError(f"cannot be decompressed: {str(error).lower()}") from error
+        # Only zlib hands back the input that it has not used yet.
+        data = getattr(decompressor, "unconsumed_tail", b"")
+        if chunk:
+            yield chunk
+        elif not decompressor.eof and not (data := data or next(source, b"")):
+            raise TruncatedError
+
+
+PACKED_MAX = 4096 * MIB
+UNPACKED_MAX = 32768 * MIB
+UNPACKED_FREE = 512 * MIB
+RATIO_MAX = 200
+"""Beyond UNPACKED_FREE, an archive may grow by this factor. Logs reach about 50."""
+ENTRIES_MAX = 1_000_000
+HEADER_MAX = 16 * 1024
+"""Of one entry, with its long names and attributes, which tarfile keeps in memory."""
+ZIP_INDEX_MAX = 32 * MIB
+ZIP = b"PK\x03\x04"
+SUFFIXES = (".tar", ".tar.gz", ".tar.bz2", ".tar.xz", ".tgz", ".tbz", ".tbz2", ".txz")
+
+
+class Entry(NamedTuple):
+    name: str
+    """Relative, without `.` and `..`."""
+    kind: str
+    """file, folder, link or hard link."""
+    size: int
+    content: Iterator[bytes]
+    """Valid until the next entry is taken."""
+    target: str = ""
+    """Of a link, unchecked: never pass it to the file system."""
+    mode: int = 0
+    owner: str = ""
+    """Empty if mode and owner were not recorded."""
+    group: str = ""
+    modified: float = 0.0
+
+
+class Budget:
+    """What an archive of `size` bytes, together with those inside it, may still unpack."""
+
+    def __init__(self, size: int) -> None:
+        if size > PACKED_MAX:
+            raise UnpackError(f"the archive is larger than {PACKED_MAX // MIB // 1024} GiB")
+        self._limit = min(UNPACKED_MAX, UNPACKED_FREE + RATIO_MAX * size)
+        self._bytes = self._entries = 0
+
+    @property
+    def exceeded(self) -> bool:
+        return self._entries > ENTRIES_MAX or self._bytes > self._limit
+
+    def admit(self, size: int) -> None:
+        """Counts an entry before its content is unpacked."""
+        if size < 0:
+            raise UnpackError("the archive is damaged: a file has a negative size")
+        self._entries += 1
+        self._bytes += size
+        if self._entries > ENTRIES_MAX:
+            raise UnpackError(f"contains more than {ENTRIES_MAX:,} files")
+        if self._bytes > self._limit:
+            raise UnpackError(
+                f"unpacks to more than {self._limit // MIB:,} MiB, the limit for an archive of its size"
+            )
+
+
+def is_archive(head: bytes) -> bool:
+    """`head`: at least the first MiB of a file, as bzip2 only decompresses whole blocks."""
+    try:
+        start = next(decompressed(iter((head,))), b"")
+    except UnpackError:
+        return False
+    return head.startswith(ZIP) or start[257:263] in (b"ustar\0", b"ustar ")
+
+
+def entries(file: IO[bytes], budget: Budget) -> Iterator[Entry]:
+    """Leaves out devices, pipes, and names that lead outside the archive."""
+    zipped = file.read(len(ZIP)) == ZIP
+    file.seek(0)
+    return _zip_entries(file, budget) if zipped else tar_entries(chunks(file.read), budget)
+
+
+def tar_entries(source: Iterator[bytes], budget: Budget) -> Iterator[Entry]:
+    """Like `entries`, for a stream, such as the content of another entry."""
+    stream = _Forward(decompressed(source))
+    with (
+        _damage(),
+        tarfile.TarFile(fileobj=cast("Any", stream), tarinfo=_Header, errors="replace") as tar,
+    ):
+        while info := tar.next():
+            budget.admit(info.size if info.size < 0 else tar.offset - info.offset)
+            # tarfile would collect both until the end.
+            cast("Any", tar).members.clear()
+            tar.pax_headers = {}
+            name, kind = inside(info.name), _kind(info)
+            if name and kind:
+                size = info.size if kind == "file" else 0
+                access = (
+                    info.mode & 0o7777,
+                    info.uname or str(info.uid),
+                    info.gname or str(info.gid),
+                )
+                modified = info.mtime if 0 <= info.mtime < 2**33 else 0
+                yield Entry(name, kind, size, stream.take(size), info.linkname, *access, modified)
+            stream.header = 0
+
+
+def in_folder(top: str) -> Iterator[Entry]:
+    """Without owners and modes, as unpacking may have changed them."""
+    todo, budget = [""], Budget(0)
+    while todo:
+        folder = todo.pop()
+        with os.scandir(os.path.join(top, folder)) as listing:
+            for one in listing:
+                budget.admit(0)
+                name, found = folder + one.name, one.stat(follow_symlinks=False)
+                if stat.S_ISLNK(found.st_mode):
+                    yield Entry(name, "link", 0, iter(()), os.readlink(one))
+                elif not os.access(one, os.R_OK):
+                    continue
+                elif stat.S_ISDIR(found.st_mode):
+                    todo.append(f"{name}/")
+                elif stat.S_ISREG(found.st_mode):
+                    content = _content(one.path) if found.st_size else iter(())
+                    yield Entry(name, "file", found.st_size, content, modified=found.st_mtime)
+
+
+def _content(path: str) -> Iterator[bytes]:
+    with open(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as file:
+        yield from chunks(file.read)
+
+
+def inside(name: str) -> str:
+    """The normal form of a name in an archive; empty if it leads outside."""
+    parts = [part for part in name.split("/") if part not in ("", ".")]
+    return "" if ".." in parts else "/".join(parts)
+
+
+def _kind(info: tarfile.TarInfo) -> str:
+    if info.isreg():
+        return "" if info.issparse() else "file"
+    kinds = {tarfile.DIRTYPE: "folder", tarfile.SYMTYPE: "link", tarfile.LNKTYPE: "hard link"}
+    return kinds.get(info.type, "")
+
+
+@contextmanager
+def _damage() -> Iterator[None]:
+    try:
+        yield
+    except (
+        *(tarfile.TarError, zipfile.BadZipFile, zlib.error),
+        *(EOFError, ValueError, IndexError, OverflowError, NotImplementedError),
+    ) as error:
+        raise UnpackError("the archive is damaged or truncated") from error
+
+
+class _Header(tarfile.TarInfo):
+    """tarfile would mistake an invalid header for the end, and silently drop the rest."""
+
+    @classmethod
+    def fromtarfile(cls, tar: tarfile.TarFile) -> _Header:
+        try:
+            return super().fromtarfile(tar)
+        except cast("Any", tarfile).InvalidHeaderError as error:
+            raise tarfile.ReadError from error
+
+
+class _Forward:
+    """The file that tarfile reads headers from. It cannot go back, so no archive can loop."""
+
+    def __init__(self, source: Iterator[bytes]) -> None:
+        self._source = source
+        self._buffer = io.BytesIO()
+        self._position = self.header = 0
+
+    def tell(self) -> int:
+        return self._position
+
+    def seek(self, position: int) -> None:
+        for _ in self.take(position - self._position):
+            pass
+
+    def read(self, size: int) -> bytes:
+        self.header += size
+        if self.header > HEADER_MAX:
+            raise UnpackError(f"a header in the archive is larger than {HEADER_MAX // 1024} KiB")
+        return b"".join(self.take(size))
+
+    def take(self, size: int) -> Iterator[bytes]:
+        if size < 0:
+            raise UnpackError("the archive is damaged: its entries overlap")
+        while size:
+            wanted = min(size, CHUNK)
+            chunk = self._buffer.read(wanted)
+            while len(chunk) < wanted:
+                if not (more := next(self._source, b"")):
+                    raise TruncatedError
+                self._buffer = io.BytesIO(more)
+                chunk += self._buffer.read(wanted - len(chunk))
+            self._position += wanted
+            size -= wanted
+            yield chunk
+
+
+class _SmallReads:
+    """zipfile reads the whole index at once, and needs ten times its size in memory."""
+
+    def __init__(self, file: IO[bytes]) -> None:
+        self._file = file
+        self.seek, self.tell, self.seekable = file.seek, file.tell, file.seekable
+
+    def read(self, size: int = ZIP_INDEX_MAX) -> bytes:
+        if size > ZIP_INDEX_MAX:
+            raise UnpackError(f"the index of the archive is larger than {ZIP_INDEX_MAX // MIB} MiB")
+        return self._file.read(size)
+
+
+def _zip_entries(file: IO[bytes], budget: Budget) -> Iterator[Entry]:
+    with _damage(), zipfile.ZipFile(cast("Any", _SmallReads(file))) as archive:
+        for info in archive.infolist():
+            budget.admit(info.file_size)
+            name, content = inside(info.filename.replace("\\", "/")), _zip_content(archive, info)
+            if name and stat.S_ISLNK(info.external_attr >> 16):
+                target = next(content, b"")[:HEADER_MAX].decode(errors="replace")
+                yield Entry(name, "link", 0, iter(()), target)
+            elif name:
+                yield Entry(name, "folder" if info.is_dir() else "file", info.file_size, content)
+
+
+def _zip_content(archive: zipfile.ZipFile, info: zipfile.ZipInfo) -> Iterator[bytes]:
+    if info.flag_bits & 1:
+        raise UnpackError("the archive is encrypted: unpack it first")
+    # With the other methods, zipfile does not limit what one read unpacks.
+    if info.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
+        raise UnpackError("the compression method is not supported: unpack the archive first")
+    with _damage(), archive.open(info) as member:
+        yield from chunks(member.read)
+
+
+# Configurations in compressed files, and in the archives of `pcs config backup`.
+
+ARCHIVE = "an archive; if it is a support bundle, run: hadoctor diagnose FILE"
+_CONFIGURATIONS = ("corosync.conf", "cib.xml")
+_BACKUP_ENTRIES = 100
+
+
+def unpack(data: bytes, limit: int) -> bytes | dict[str, bytes] | str:
+    """The content of a compressed file, the configurations of a backup by name, or why not."""
+    try:
+        if is_archive(data[:MIB]):
+            return _backup(data, limit) or ARCHIVE
+        return decompress(data, limit)
+    except UnpackError as error:
+        return str(error)
+
+
+def _backup(data: bytes, limit: int) -> dict[str, bytes]:
+    """A backup has its files at the top; a support bundle has them in a folder, and is not read on."""
+    found = {}
+    for entry in islice(entries(io.BytesIO(data), Budget(len(data))), _BACKUP_ENTRIES):
+        if "/" in entry.name and not entry.name.startswith("uidgid.d/"):
+            return {}
+        if entry.kind == "file" and entry.name in _CONFIGURATIONS:
+            if entry.size > limit:
+                raise UnpackError(f"{entry.name} in it is larger than {limit // MIB} MiB")
+            found[entry.name] = b"".join(entry.content)
+    return found

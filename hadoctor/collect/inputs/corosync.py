@@ -1,0 +1,298 @@
+"""Facts from a corosync.conf and the files next to it, and from files in uidgid.d."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from fnmatch import fnmatchcase
+
+from hadoctor.collect.inputs.language import read_bytes, reason
+from hadoctor.facts import Facts, Missing, Unknown, interfaces
+from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.kinds import AlteredConf, AuthkeyFile, DefaultsFile, ServiceFiles, UidgidFile
+from hadoctor.facts.subject import Input, Subject, Template, holds_in_excerpt
+from hadoctor.finding import Finding, Severity
+from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.source import Source
+from hadoctor.syntax.corosync import parse
+from hadoctor.syntax.derived import of_document
+from hadoctor.syntax.tree import Document
+from hadoctor.target import COROSYNC_2, DEFAULT, Target, Targets
+
+ABSENT = {
+    AuthkeyFile: Unknown(
+        "needs the node's key file, as 'authkey' next to corosync.conf", Missing.NOT_GIVEN
+    ),
+    DefaultsFile: Unknown(
+        "needs the node's file 'default/corosync', next to corosync.conf or in the folder above",
+        Missing.NOT_GIVEN,
+    ),
+}
+"""The reason to give when there is no such file next to a configuration."""
+_OF_DEFAULTS = ("COR024", "NET008", "TOT015")
+"""Advice against what pcs does by itself: no node names in 0.9, names as addresses, one link."""
+
+
+def subject(source: Source, target: Target, beside: str | None = None) -> Subject:
+    """`beside`: the folder with the other files that belong to it."""
+    document = parse(source, target)
+    known: dict[type, object] = {**ABSENT, CorosyncFile: CorosyncFile(document, target)}
+    if document.nesting_sure:
+        corosync = Corosync(document, target)
+        known[CorosyncFile] = known[Corosync] = corosync
+    if beside is not None:
+        known.update(companions_beside(beside, target))
+    facts = Facts(known, frozenset((UidgidFile,)))
+    return Subject(
+        Input(source.name, "corosync.conf"),
+        facts,
+        beside,
+        source=source,
+        remarks=of_document(document),
+    )
+
+
+def written_by_pcs(source: Source, targets: Targets, *, corosync_2: bool) -> Subject:
+    """The form of `pcs cluster setup` tells which corosync the file is for."""
+    target = targets.corosync
+    if target.before("3") != corosync_2:
+        target = COROSYNC_2 if corosync_2 else DEFAULT
+    found = subject(source, target)
+    return found._replace(targets=targets._replace(corosync=target), keeps=_is_about_the_commands)
+
+
+def changed_by_pcs(source: Source, targets: Targets) -> Subject:
+    """Some settings of a file that exists on the nodes. Corosync 3 knows all that pcs can change."""
+
+    def keeps(code: str, finding: Finding) -> bool:
+        # The warning of QUO015 is about a setting that the file may have.
+        of_device = code == "QUO015" and finding.severity != Severity.WARNING
+        return of_device or holds_in_excerpt(code, finding)
+
+    return written_by_pcs(source, targets, corosync_2=False)._replace(excerpt=True, keeps=keeps)
+
+
+def _is_about_the_commands(code: str, _finding: Finding) -> bool:
+    return code not in _OF_DEFAULTS
+
+
+def uidgid(source: Source, target: Target) -> Subject:
+    document = parse(source, target)
+    beside = (AuthkeyFile, DefaultsFile, Hosts, Interfaces, ServiceFiles)
+    foreign = frozenset((Corosync, CorosyncFile, AlteredConf, Template, *beside))
+    facts = Facts({UidgidFile: UidgidFile(document)}, foreign)
+    return Subject(Input(source.name, "uidgid.d"), facts, remarks=of_document(document))
+
+
+# The files next to a corosync.conf: authkey, service.d, hosts, ip-addr.json, the old defaults file
+# and the SBD settings.
+
+
+def companions_beside(folder: str, target: Target) -> dict[type, object]:
+    known: dict[type, object] = {}
+    key = os.path.join(folder, "authkey")
+    if os.path.isfile(key):
+        known[AuthkeyFile] = _authkey(key)
+    hosts = _hosts(folder)
+    if hosts is not None:
+        known[Hosts] = hosts
+    addresses = os.path.join(folder, "ip-addr.json")
+    if os.path.isfile(addresses):
+        known[Interfaces] = _interfaces(addresses)
+    for name in settings_near(folder, "corosync"):
+        defaults = os.path.normpath(os.path.join(folder, name))
+        data = read_bytes(defaults) if os.path.isfile(defaults) else None
+        if isinstance(data, bytes):
+            known[DefaultsFile] = DefaultsFile(Source(defaults, data))
+            break
+    known.update(sbd_beside(folder))
+    plugins = os.path.join(folder, "service.d")
+    if os.path.isdir(plugins):
+        known[ServiceFiles] = _services(plugins, target)
+    return known
+
+
+def _services(folder: str, target: Target) -> ServiceFiles | Unknown:
+    try:
+        files = [os.path.join(folder, name) for name in sorted(os.listdir(folder))]
+    except OSError as error:
+        return Unknown(f"{folder}: {reason(error)}")
+    documents: list[Document] = []
+    for file in filter(os.path.isfile, files):
+        data = read_bytes(file)
+        if isinstance(data, Input):
+            return Unknown(f"{file}: {data.error}")
+        documents.append(parse(Source(file, data), target))
+    return ServiceFiles(tuple(documents))
+
+
+SEALS = (
+    b"age-encryption.org/",
+    b"-----BEGIN AGE ",
+    b"-----BEGIN PGP ",
+    b"$ANSIBLE_VAULT;",
+    b"\0GITCRYPT\0",
+)
+
+
+def _authkey(path: str) -> AuthkeyFile:
+    """Its first bytes show whether it is encrypted; they are not kept."""
+
+    try:
+        size = os.path.getsize(path)
+        with open(path, "rb") as stream:
+            head = stream.read(4096)
+    except OSError:
+        return AuthkeyFile(Source(path, b""), 0, in_git=None)
+    sealed = head.startswith(SEALS) or b"ENC[AES256_GCM," in head
+    # Git stores only the name of a symbolic link's target.
+    in_git = not os.path.islink(path) and exposed(path)
+    return AuthkeyFile(Source(path, b""), size, sealed, in_git)
+
+
+def _interfaces(path: str) -> Interfaces | Unknown:
+    data = read_bytes(path)
+    if isinstance(data, Input):
+        return Unknown(f"{path}: {data.error}")
+    return interfaces.read(Source(path, data))
+
+
+def _hosts(folder: str) -> Hosts | None:
+    """`hosts` next to the file, or in the folder above if that is an (unpacked) /etc."""
+    places = [os.path.join(folder, "hosts")]
+    if os.path.basename(folder) == "corosync":
+        places.append(os.path.join(os.path.dirname(folder), "hosts"))
+    elif folder in ("", ".") and _here() == "corosync":
+        places.append(os.path.join("..", "hosts"))
+    for place in places:
+        data = read_bytes(place) if os.path.isfile(place) else None
+        if isinstance(data, bytes):
+            return Hosts(Source(place, data))
+    return None
+
+
+def _here() -> str:
+    try:
+        return os.path.basename(os.getcwd())
+    except OSError:
+        return ""
+
+
+# The SBD settings next to a configuration. In a module of its own because a Pacemaker
+# configuration needs no other neighbouring file.
+
+SETTINGS = ("default", "sysconfig")
+"""The folders of `Distribution.settings`. Repeated so that a plain `check` need not import that
+table; a test compares them."""
+
+
+def settings_near(folder: str, service: str) -> list[str]:
+    """Where the environment file of a service can be, relative to the folder of a configuration."""
+    names = [f"{name}/{service}" for name in SETTINGS]
+    inside_etc = os.path.basename(os.path.abspath(folder)) == "corosync"
+    return names + [f"../{name}" for name in names if inside_etc]
+
+
+def sbd_beside(folder: str) -> dict[type, object]:
+    """The SBD settings next to a corosync.conf or a Pacemaker configuration."""
+    for name in ("sbd", *settings_near(folder, "sbd")):
+        path = os.path.normpath(os.path.join(folder, name))
+        data = read_bytes(path) if os.path.isfile(path) else None
+        if isinstance(data, bytes):
+            from hadoctor.facts.kinds import SbdFile
+            from hadoctor.model.pacemaker.fencing import read
+
+            return {SbdFile: SbdFile(read(Source(path, data)))}
+    return {}
+
+
+# Whether a file is in a Git working tree that would add it. Only looks at files; git itself is
+# never run.
+
+_MOST = 256 * 1024
+"""Larger ignore files are not evaluated."""
+
+
+def exposed(path: str) -> bool | None:
+    """True if git would add the file, False if it is ignored or not in a working tree.
+
+    None if uncertain: patterns with a backslash, or a filter that may encrypt.
+    """
+    try:
+        folder, name = os.path.split(os.path.abspath(path))
+    except OSError:
+        return None
+    above: list[str] = []
+    while not os.path.lexists(os.path.join(folder, ".git")):
+        folder, part = os.path.split(folder)
+        if not part:
+            return False
+        above.insert(0, part)
+    parts = [*above, name]
+    try:
+        ignored = _ignored(folder, parts)
+        filtered = any(b"filter=" in line for line, _ in _lines(folder, parts, ".gitattributes"))
+    except OSError:
+        return None
+    if ignored is False and filtered:
+        return None
+    return None if ignored is None else not ignored
+
+
+def _ignored(root: str, parts: list[str]) -> bool | None:
+    """An excluded folder excludes its content; otherwise the last matching pattern decides."""
+    patterns = [(_text(line), depth) for line, depth in _lines(root, parts, ".gitignore")]
+    for end in range(1, len(parts) + 1):
+        verdict: bool | None = False
+        for pattern, depth in patterns:
+            if depth < end:
+                no = pattern.startswith("!")
+                fits = _fits(pattern.removeprefix("!"), parts[depth:end], end < len(parts))
+                verdict = None if fits is None else not no if fits else verdict
+        if verdict is not False:
+            return verdict
+    return False
+
+
+def _fits(pattern: str, parts: list[str], folder: bool) -> bool | None:
+    """Whether a pattern matches this path, relative to the folder of the pattern's file."""
+    if "\\" in pattern:
+        return None if _fits(pattern.replace("\\", ""), parts, folder) is not False else False
+    if pattern.endswith("/"):
+        if not folder:
+            return False
+        pattern = pattern.rstrip("/")
+    words = pattern.removeprefix("/").split("/")
+    if len(words) == 1 and not pattern.startswith("/"):
+        return fnmatchcase(parts[-1], pattern)
+    if words.count("**") > 1:
+        return None
+    if "**" not in words:
+        return len(words) == len(parts) and all(map(fnmatchcase, parts, words))
+    at = words.index("**")
+    tail = len(words) - at - 1
+    if len(parts) < at + max(tail, 1):
+        return False
+    return all(map(fnmatchcase, parts[:at], words[:at])) and all(
+        map(fnmatchcase, parts[len(parts) - tail :], words[at + 1 :])
+    )
+
+
+def _lines(root: str, parts: list[str], name: str) -> Iterator[tuple[bytes, int]]:
+    """The lines of all ignore files that may apply to a path, the strongest last, each with the
+    number of folders between it and the root."""
+    files = [(os.path.join(root, *parts[:depth], name), depth) for depth in range(len(parts))]
+    inside = "exclude" if name == ".gitignore" else "attributes"
+    for file, depth in [(os.path.join(root, ".git", "info", inside), 0), *files]:
+        if os.path.isfile(file):
+            with open(file, "rb") as stream:
+                data = stream.read(_MOST + 1)
+            if len(data) > _MOST:
+                raise OSError("too large to decide")
+            for line in data.splitlines():
+                if line.strip() and not line.startswith(b"#"):
+                    yield line, depth
+
+
+def _text(line: bytes) -> str:
+    return os.fsdecode(line).rstrip(" \r")

@@ -1,0 +1,122 @@
+"""Configurations within other files: scripts, documents and playbooks.
+
+Each reader takes the configurations out of its kind of file, as texts in a plain notation that know
+their places in that file (`syntax/derived.py`). Nothing is ever executed.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from importlib import import_module
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.collect.inputs.foreign import SOURCES
+from hadoctor.collect.inputs.restore import is_pcs_output
+from hadoctor.source import Source, TooLargeError
+
+if TYPE_CHECKING:
+    from hadoctor.finding import Finding
+    from hadoctor.syntax.derived import Remark
+
+MOST_PARTS = 200
+DOCUMENTS = (".md", ".markdown", ".mdx", ".adoc", ".asciidoc", ".rst")
+YAML = (".yml", ".yaml", ".sls")
+WITH_COMMENTS = (*YAML, *".ini .toml .tf .env Dockerfile Makefile Vagrantfile".split())
+"""In files with these names, `#` begins a comment, not a prompt."""
+_TASK = rb"[\s{.](?:command|shell|raw|cmd\.run):\s"
+_OF_ROLE = rb"|ha_cluster_(?:resource_|constraints_|cluster_prop|alerts|node_options|stonith_lev)"
+
+
+class Part(NamedTuple):
+    """One configuration in a file."""
+
+    source: Source
+    kind: str
+    """Its row in `NOTATIONS`."""
+    remarks: tuple[Remark, ...] = ()
+    """Comments for hadoctor in the text around it."""
+    keeps: Callable[[str, Finding], bool] | None = None
+    example: str = ""
+    """These two are explained in `Subject`."""
+
+
+class Container(NamedTuple):
+    """A kind of file that may have configurations in it."""
+
+    detect: Callable[[Source], object]
+    """A quick look at the name and the content: every input goes through it."""
+    reader: str
+    """A module of this package with a function `parts(source)`, imported on first use."""
+
+
+def container(source: Source) -> str:
+    """The row of `CONTAINERS` that a file may be, if any."""
+    return next((name for name, one in CONTAINERS.items() if one.detect(source)), "")
+
+
+def parts(source: Source) -> list[Part]:
+    """The configurations in a file; none if it is a plain one, or something else."""
+    if not (name := container(source)):
+        return []
+    found: list[Part] = import_module(f"{__name__}.{CONTAINERS[name].reader}").parts(source)
+    return found
+
+
+def parts_or_whole(source: Source, kind: str) -> list[Part]:
+    """The configurations in a file, or else the file as one of this `kind`. Raises TooLargeError."""
+    found = parts(source) or [Part(source, kind)]
+    if len(found) > MOST_PARTS:
+        raise TooLargeError(
+            f"too large: {len(found):,} configurations in one file; the limit is {MOST_PARTS}"
+        )
+    return found
+
+
+def has_markup(source: Source) -> bool:
+    """Whether it is a document or a playbook, of which only the reader knows what to check."""
+    return bool(_is_document(source) or _is_playbook(source))
+
+
+def _is_document(source: Source) -> bool:
+    return source.name.lower().endswith(DOCUMENTS)
+
+
+def _is_playbook(source: Source) -> object:
+    begins = source.data.startswith((b"---", b"- "))
+    return (begins or source.name.endswith(YAML)) and re.search(_TASK + _OF_ROLE, source.data)
+
+
+def is_script(source: Source) -> bool:
+    """Whether a text is for a shell to run, rather than a session or notes."""
+    return source.data.startswith(b"#!") or source.name.endswith((".sh", ".bash"))
+
+
+def _has_commands(source: Source) -> object:
+    data = source.data
+    named = any(name in data for name in (b"pcs", b"crm", b"PCS", b"CRM"))
+    writes_conf = b"totem" in data and (b"<<" in data or is_script(source))
+    if not (named or writes_conf):
+        return False
+    if source.name.lower().endswith(SOURCES) or re.match(rb"\s*<[?!A-Za-z_][\w-]*[\s>]", data):
+        return False
+    if data.startswith(b"#!") and re.match(rb".*(?:python|perl|ruby|node)", data):
+        return False
+    if writes_conf:
+        return True
+    if not is_script(source) and is_pcs_output(source.text):
+        return False
+    command = rb"""(?:pcs|crm)[ \t"'\\)}\xc2]|[=/](?:pcs|crm)\s|\$\{?(?:PCS|CRM)"""
+    if not re.search(command, data):
+        return False
+    # A plain configuration may mention commands in its comments.
+    code = re.sub(rb"(?m)^[ \t]*#.*", b"", data)
+    return re.search(command, code) or not re.match(rb"\s*(?:totem|node|primitive) ", code)
+
+
+CONTAINERS = {
+    "document": Container(_is_document, "document"),
+    "playbook": Container(_is_playbook, "playbook"),
+    # The first row that fits is taken, so this one, which looks least at the name, comes last.
+    "script": Container(_has_commands, "script"),
+}

@@ -1,0 +1,393 @@
+"""The configurations in the code blocks of a document.
+
+All commands are one script. Each other configuration is an example on its own.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from html import unescape
+from itertools import pairwise
+from typing import NamedTuple
+
+from hadoctor.collect.inputs.embedded import Part
+from hadoctor.collect.inputs.embedded.script import Step, as_script, compatible
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS
+from hadoctor.facts.subject import holds_in_excerpt
+from hadoctor.finding import Finding
+from hadoctor.source import Source, Span
+from hadoctor.syntax.derived import Derived, Piece, Remark, added, copy
+
+Line = tuple[int, int]
+"""The offsets of a line, with those that continue it."""
+
+OF_A_MOMENT = frozenset({"CON002", "PCM004", "PCM005", "RES007", "RES022"})
+"""The rules about what was left behind or not finished. A guide shows such steps on purpose."""
+
+_TOOL = r"(?:sudo(?: +-\S+)* +)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t]"
+_PROMPT = re.compile(
+    r"[ \t]*(?:(?:\[[^\]\n]{1,80}\] ?[$#]|[\w.-]{1,40}[@:][\w.@~:/()-]{1,80} ?[$#>])[ \t]*"
+    r"|(?:[\w.~/-]{1,40} {0,8})?[$#](?:[ \t]+|(?=pcs |crm ))|[%>] (?=pcs |crm |sudo ))"
+)
+_SHOWS = re.compile(r"\b(?:cat|less|more|vim?|nano|show|config|cibadmin|cib|constraint)\b")
+_CUTS = re.compile(r"\||\b(?:head|tail|grep)\b")
+_GAP = re.compile(r"(?i)[\s#(\[<!-]*(?:\.{3}|\xe2\x80\xa6|snip\b|truncated\b|omitted\b)[^{}=]*\Z")
+_QUOTED = r""""[^"]*"|'[^']*'|\{\{[^{}]*\}\}|\s# .*"""
+_SYNOPSIS = re.compile(r"\s\[[^\s\]]|\.\.\.|\xe2\x80\xa6|\s[{<(]?[\w-]+\|[\w|-]+[}>)]")
+_PROSE = re.compile(r"(?i)\s(?:is|are|the|to|an?|will|which|that|you|of|and)\s|[.:,?!]\s*\Z|`")
+_TYPED = re.compile(rf"{_TOOL}|(?:cat|cibadmin|vim?) [-/]|(?:crm_|corosync-)\w|systemctl |export ")
+_NO_OUTPUT = re.compile(r"\s*(?:crm\(|# ?hadoctor:)")
+_STATEMENT = re.compile(
+    r"(?:node|primitive|group|clone|ms|(?:co)?location|order|property|\w+_\w+) "
+)
+_OF_CIB = re.compile(
+    r"(?:<[?!][^>]*>\s*)*<(?:cib|crm_config|primitive|(?:group|clone|master) id="
+    r"|rsc_(?:order|location|colocation|defaults)"
+    r"|(?:configuration|resources|constraints)>\s*<(?:crm_config|primitive|group|clone|master|rsc_))"
+)
+_TO_REPLACE = re.compile(
+    r"(?i)(?=.*[a-z])(?:(?:\d{1,3}|([a-z])\1{0,2})\.){3}(?:\d{1,3}|([a-z])\2{0,2})(?:/\w+)?"
+    r"|your[\w.-]+|(?-i:(?:[A-Z\d]+_)*(?:V?IP|ADDRESS)(?:_[A-Z\d]+)*)"
+)
+"""A value for which readers put in their own: `10.0.x.x`, `your_ip`, `VIRTUAL_IP`."""
+_OTHER_LANGUAGES = "diff patch json yaml yml python py ruby puppet go c perl mermaid".split()
+
+
+def parts(source: Source) -> list[Part]:
+    return _of_blocks(source, _marked(source)) or _of_blocks(source, list(_unmarked(source)))
+
+
+def commands(source: Source) -> tuple[Source, list[Step]]:
+    """The code of a document, and the commands in each of its blocks."""
+    code, steps, _ = _code(source, _marked(source) or list(_unmarked(source)))
+    return code, [(own, False) for own, _ in steps]
+
+
+def _marked(source: Source) -> list[Block]:
+    name, text = source.name.lower(), lines(source)
+    find = restructured if name.endswith(".rst") else markdown
+    found = (asciidoc if name.endswith((".adoc", ".asciidoc")) else find)(text)
+    return [one for one in found if one.pieces]
+
+
+def _code(source: Source, blocks: Sequence[Block]) -> tuple[Source, list[Step], list[Part]]:
+    """The blocks as one text, with their commands and their examples."""
+    pieces: list[Piece] = []
+    ranges, size = [], 0
+    for block in blocks:
+        if block.language not in _OTHER_LANGUAGES:
+            pieces += *block.pieces, added("\n\n", block.pieces[-1].end)
+            length = sum(len(piece.text) for piece in block.pieces) + 2
+            ranges.append((size, size := size + length))
+    code = Derived(source, pieces)
+    steps: list[Step] = []
+    examples = []
+    for start, end in ranges:
+        lines, shown = _in_block(code, start, end)
+        steps.append(([copy(code, *line) for line in lines], True))
+        examples += shown
+    return code, steps, examples
+
+
+def _of_blocks(source: Source, blocks: Sequence[Block]) -> list[Part]:
+    code, steps, examples = _code(source, blocks)
+    places = [(one.pieces[0].start, one.pieces[-1].end) for one in blocks]
+    fits = compatible(source, places)
+
+    def keeps(code: str, finding: Finding) -> bool:
+        made_up = _TO_REPLACE.fullmatch(finding.at.text[:200].rpartition("=")[2].strip("\"'"))
+        return code not in OF_A_MOMENT and not made_up and fits(code, finding)
+
+    found = [one._replace(keeps=keeps, example=source.name) for one in as_script(code, steps)]
+    for number, one in enumerate(examples):
+        found.append(one._replace(keeps=one.keeps or keeps, example=f"{source.name} {number}"))
+    remarks = tuple(_remarks(source, places))
+    return [one._replace(remarks=remarks) for one in found[:1]] + found[1:]
+
+
+def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part]]:
+    """The commands in a block, without their prompts and output, and the examples."""
+
+    def text(line: Line) -> str:
+        return copy(code, *line).text
+
+    lines = list(_logical_lines(code, start, end))
+    prompts = _prompts(list(map(text, lines)))
+    if not any(prompts):
+        example = _example(code, lines, cut=False)
+        return ([], [example]) if example else ([n for n in lines if not _is_synopsis(text(n))], [])
+    starts = [number for number, prompt in enumerate(prompts) if prompt]
+    commands, examples = [one for one in lines[: starts[0]] if _NO_OUTPUT.match(text(one))], []
+    for number, following in pairwise((*starts, len(lines))):
+        command = lines[number][0] + prompts[number], lines[number][1]
+        typed, output = text(command), lines[number + 1 : following]
+        commands += [] if _is_synopsis(typed) else [command]
+        commands += (one for one in output if "<<" in typed or _NO_OUTPUT.match(text(one)))
+        if "<<" not in typed and _SHOWS.search(typed):
+            examples.append(_example(code, output, cut=bool(_CUTS.search(typed))))
+    return commands, [one for one in examples if one]
+
+
+def _logical_lines(source: Source, start: int, end: int) -> Iterator[Line]:
+    line = re.compile(rb"(?:\\[ \t\r]*\n(?![ \t\r]*\n)|.)+\n?|\n")
+    return (one.span() for one in line.finditer(source.data, start, end))
+
+
+def _prompts(lines: Sequence[str]) -> list[int]:
+    """For each line, the length of its prompt; 0 if it has none."""
+    # A `#` alone begins a comment, unless it is in front of all the commands.
+    comments = any(re.match(rf"#!|[ \t]*(?:\$ |{_TOOL})", line) for line in lines)
+
+    def length(line: str) -> int:
+        found = _PROMPT.match(line)
+        if found is None or (comments and found[0].strip() == "#"):
+            return 0
+        doubtful = re.fullmatch(r"[\w.~/ \t-]*[#$][ \t]*", found[0]) and found[0].strip() != "$"
+        return found.end() if not doubtful or _TYPED.match(line, found.end()) else 0
+
+    return list(map(length, lines))
+
+
+def _is_synopsis(line: str) -> bool:
+    """Whether a command shows its syntax, as in `pcs resource create <id> <agent> [options]`."""
+    if not re.match(rf"\s*(?:{_TOOL}|crm\()", line):
+        return False
+    line = re.sub(_QUOTED, "x", line)
+    general = re.search(r"\s<[^<>=]+>(?!\S)", line) and not re.search(r"\w=[^\s<]", line)
+    return bool(general or _SYNOPSIS.search(line))
+
+
+def _joined(code: Source, lines: Sequence[Line]) -> Source:
+    return Derived(code, [copy(code, *line) for line in lines])
+
+
+def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> Part | None:
+    """The configuration that these lines are, if any. `cut`: whether some are known to be missing."""
+    kept = [line for line in lines if not _GAP.match(copy(code, *line).text)]
+    source = _joined(code, kept)
+    text = source.data.decode("latin-1")
+    cut = cut or len(kept) < len(lines)
+    bare = re.sub(r"(?m)^[ \t]*#.*", "", text).strip()
+    if _SYNOPSIS.search(re.sub(_QUOTED, "x", bare)):
+        return None
+    if bare.startswith("<"):
+        return Part(source, CIB) if not cut and _OF_CIB.match(bare) and _closes(bare) else None
+    if re.match(r"(?:\w+:.*\n\s*)?\w+\s*\{", bare):
+        sections = set(re.findall(r"(?m)^[ \t]*(totem|nodelist|quorum)\s*\{", bare))
+        if sections == {"totem", "nodelist", "quorum"} and not cut:
+            return Part(source, CONF)
+        balanced = bare.count("{") == bare.count("}")
+        return Part(source, CONF, keeps=holds_in_excerpt) if sections and balanced else None
+    if re.search(rf"(?m)^[ \t]*(?:{_TOOL}|crm\()|<<", bare):
+        return None
+    if _STATEMENT.match(bare):
+        defines = re.search(r"(?m)^primitive .* (?:params|op|meta) ", bare)
+        return Part(source, CRM) if defines or NOTATIONS[CRM].detect(text) else None
+    printed = (kind for kind in NOTATIONS if kind not in (CONF, CIB, CRM, PCS))
+    return next((Part(source, kind) for kind in printed if NOTATIONS[kind].detect(text)), None)
+
+
+def _closes(xml: str) -> bool:
+    """Whether each element is closed: a guide often shows only the beginning."""
+    tags = re.findall(r"<(/?)[a-z][^<>]*?(/?)>", xml)
+    return sum(-1 if closing else 0 if empty else 1 for closing, empty in tags) == 0
+
+
+def _unmarked(source: Source) -> Iterator[Block]:
+    """In notes without code blocks: the paragraphs that consist of commands."""
+    first = True
+    for start, end in _logical_lines(source, 0, len(source.data)):
+        line = copy(source, start, end).text
+        prompt = _PROMPT.match(line)
+        is_command = re.match(rf"[ \t]*{_TOOL}", line[prompt.end() if prompt else 0 :])
+        if first and is_command and not _PROSE.search(re.sub(_QUOTED, "x", line)):
+            yield Block([copy(source, start, end)])
+        else:
+            first = line.rstrip()[-1:] in ":." or line.startswith(("#", "===", "---"))
+
+
+def _remarks(source: Source, blocks: Sequence[tuple[int, int]]) -> Iterator[Remark]:
+    """A comment applies to the next block."""
+    for text, at in comments(source):
+        number = bisect_left(blocks, (at.start, 0))
+        if number == 0 or blocks[number - 1][1] <= at.start:
+            lines = source.span(*blocks[number]) if number < len(blocks) else at
+            yield Remark(text, at, lines.line, lines.last.line)
+
+
+# Finds the code blocks in Markdown, AsciiDoc and reStructuredText.
+
+_FENCE = re.compile(r"([ \t>]*(?:(?:[-*+]|\d{1,3}[.)])[ \t]+)?)(`{3,}|~{3,}(?!~))([^`]*)\Z")
+_ITEM = re.compile(r"[ \t]*(?:[-*+]|\d{1,3}[.)])[ \t]{1,4}(?=\S)|(?=!!! |\?\?\?\+? |=== \")")
+_QUOTE = re.compile(r"(?: {0,3}> ?)*")
+_SPAN = re.compile(r"[ \t]*(`{1,3})([^`]+)\1\s*\Z")
+_HTML = re.compile(r"</?(?:pre|code|span|b|i|em|strong|a|br)\b[^<>]*>|&#?\w{2,8};")
+_DIRECTIVE = re.compile(r"[ \t]*\.\. +(?:code-block|code|sourcecode|parsed-literal):: *(\S*)")
+_CALLOUT = re.compile(r"(?<![ \t])[ \t]+(?:# ?)?<(?:\d+|\.)>(?= *(?:<\d+> *)*\s*\Z)")
+_REMARK = re.compile(r"[ \t>]*(?:<!--|//|\.\.)[ \t]*(hadoctor:[^\n]*)")
+
+
+class Block(NamedTuple):
+    pieces: Sequence[Piece]
+    """Its text, without the markup and the indentation."""
+    language: str = ""
+
+
+def lines(source: Source) -> list[Piece]:
+    start = 3 if source.data.startswith(b"\xef\xbb\xbf") else 0
+    found = re.compile(rb"[^\n]*\n|[^\n]+").finditer(source.data, start)
+    return [copy(source, *line.span()) for line in found]
+
+
+def after(line: Piece, width: int) -> Piece:
+    return Piece(line.text[width:], line.start + width, line.end)
+
+
+def comments(source: Source) -> Iterator[tuple[str, Span]]:
+    """The comments for hadoctor, in any of the three languages."""
+    for line in lines(source) if b"hadoctor:" in source.data else ():
+        if found := _REMARK.match(line.text):
+            at = source.span(line.start + found.start(1), line.start + len(line.text.rstrip()))
+            yield found[1].partition("-->")[0].strip(), at
+
+
+def markdown(text: Sequence[Piece]) -> Iterator[Block]:
+    number, margins, in_paragraph = 0, [0], False
+    while number < len(text):
+        line = _unquoted(text[number]).text
+        indent, end = _indent(line), number + 1
+        while line.strip() and indent < margins[-1] and (not in_paragraph or _ITEM.match(line)):
+            margins.pop()
+        was_paragraph, in_paragraph = in_paragraph, False
+        if fence := _FENCE.match(text[number].text):
+            block, end = _fenced(text, number, fence)
+            yield block
+        elif line.strip() and not was_paragraph and indent >= margins[-1] + 4:
+            while end < len(text) and _within(_unquoted(text[end]).text, margins[-1] + 4):
+                end += 1
+            yield Block(_dedented([_unquoted(one) for one in text[number:end]]))
+        elif line.lstrip().startswith("<!--"):
+            end = _next(text, number, "-->") + 1
+        elif pre := re.match(r"[ \t]*(?:<\w[^<>]*>)*?<pre[ >]", line):
+            end = _next(text, number, "</pre>") + 1
+            first = after(_unquoted(text[number]), pre.end() - len("<pre>"))
+            yield Block(list(_without_html([first, *text[number + 1 : end]])))
+        elif (span := _SPAN.match(line)) and len(span[2].split()) > 3:
+            start = _unquoted(text[number]).start
+            yield Block([Piece(span[2], start + span.start(2), start + span.end(2))])
+        else:
+            if item := _ITEM.match(line):
+                margins.append(len(item[0].expandtabs(4)) or indent + 4)
+            in_paragraph = bool(line.strip()) and not re.match(r" {0,3}(?:#|===|---)", line)
+        number = end
+
+
+def asciidoc(text: Sequence[Piece]) -> Iterator[Block]:
+    number, before = 0, ""
+    while number < len(text):
+        line, end = text[number].text.rstrip(), number + 1
+        style = re.match(r"\[(?:source|listing|literal)\b[, ]*([\w-]*)", before)
+        language = style[1] if style else ""
+        underlines = before[:1].isalnum() and abs(len(before) - len(line)) <= 2
+        if fence := _FENCE.match(line) if line.startswith("`") else None:
+            block, end = _fenced(text, number, fence)
+            yield block
+        elif re.fullmatch(r"-{4,}|\.{4,}|/{4,}", line) and not underlines:
+            while end < len(text) and text[end].text.rstrip() != line:
+                end += 1
+            if line[0] != "/":
+                yield Block(list(_without_callouts(text[number + 1 : end])), language)
+            end += 1
+        elif line and not re.match(r"\.\w|\[", line) and (style or _is_literal(line, before)):
+            while end < len(text) and text[end].text.strip():
+                end += 1
+            yield Block(_dedented(text[number:end]), language)
+        number, before = end, line if end == number + 1 else ""
+
+
+def _is_literal(line: str, before: str) -> bool:
+    return line[0] in " \t" and before in ("", "+") and not _ITEM.match(line)
+
+
+def restructured(text: Sequence[Piece]) -> Iterator[Block]:
+    number = 0
+    while number < len(text):
+        line, end = text[number].text.rstrip(), number + 1
+        directive, explicit = _DIRECTIVE.match(line), line.lstrip().startswith(".. ")
+        comment = explicit and "::" not in line
+        if directive or comment or (line.endswith("::") and not explicit):
+            item = _ITEM.match(line)
+            margin = (item.end() if item else _indent(line)) + 1
+            while end < len(text) and _within(text[end].text, margin):
+                end += 1
+            body = [one for one in text[number + 1 : end] if not re.match(r"\s+:[\w-]+:", one.text)]
+            if not comment:
+                yield Block(_dedented(body), directive[1] if directive else "")
+        number = end
+
+
+def _fenced(text: Sequence[Piece], number: int, fence: re.Match[str]) -> tuple[Block, int]:
+    """The block, and the number of the line after it."""
+    depth, marks = fence[1].count(">"), fence[2]
+    quote = re.compile(rf"(?:[ \t]*> ?){{{depth}}}")
+    body, end = [], number + 1
+    while end < len(text) and (prefix := quote.match(text[end].text)):
+        line = after(text[end], prefix.end())
+        end += 1
+        content = line.text.rstrip()
+        if content.endswith(marks):  # people also put it behind the last command
+            content = content.rstrip(marks[0])
+            body.append(Piece(content, line.start, line.start + len(content)))
+            break
+        body.append(line)
+    language = re.match(r"[\w-]*", fence[3].strip())
+    return Block(_dedented(body), language[0].lower() if language else ""), end
+
+
+def _next(text: Sequence[Piece], number: int, mark: str) -> int:
+    return next((n for n in range(number, len(text)) if mark in text[n].text), len(text))
+
+
+def _unquoted(line: Piece) -> Piece:
+    quote = _QUOTE.match(line.text)
+    return after(line, quote.end() if quote else 0)
+
+
+def _indent(line: str) -> int:
+    return len(line[: len(line) - len(line.lstrip(" \t"))].expandtabs(4))
+
+
+def _within(line: str, margin: int) -> bool:
+    return not line.strip() or _indent(line) >= margin
+
+
+def _dedented(text: Sequence[Piece]) -> list[Piece]:
+    widths = [len(one.text) - len(one.text.lstrip(" \t")) for one in text]
+    least = min((n for n, one in zip(widths, text, strict=True) if one.text.strip()), default=0)
+    return [after(one, min(least, width)) for one, width in zip(text, widths, strict=True)]
+
+
+def _without_callouts(text: Sequence[Piece]) -> Iterator[Piece]:
+    for line in text:
+        if found := _CALLOUT.search(line.text[-200:]):
+            length = max(0, len(line.text) - 200) + found.start()
+            yield Piece(line.text[:length], line.start, line.start + length)
+            yield Piece("\n", line.start + length, line.end)
+        else:
+            yield line
+
+
+def _without_html(text: Sequence[Piece]) -> Iterator[Piece]:
+    for line in text:
+        done = 0
+        for found in _HTML.finditer(line.text):
+            start, end = line.start + found.start(), line.start + found.end()
+            yield Piece(line.text[done : found.start()], line.start + done, start)
+            if found[0] == "</pre>":
+                return
+            plain = unescape(found[0]) if found[0][0] == "&" else "\n" * ("<br" in found[0])
+            yield Piece(plain.replace("\xa0", " ").encode().decode("latin-1"), start, end)
+            done = found.end()
+        yield after(line, done)

@@ -1,0 +1,515 @@
+"""Follows a shell text without running it: which programs it would call, with which arguments, and
+under which conditions. Work is bounded: beyond a budget, variables stay as they are written."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from hadoctor.source import Source
+from hadoctor.syntax.derived import Derived, Piece, added
+from hadoctor.syntax.shell import Bit, Compound, Kind, Line, Parser, SimpleCommand, Step, Word
+
+Branch = tuple[int, int]
+"""The number of an `if` or a `case`, and of one of its branches."""
+_DEEPEST = 60
+_LONGEST_VALUE = 4096
+_DECLARES = ("export", "local", "declare", "readonly", "typeset")
+_CHANGES = ("read", "unset", "getopts", "mapfile", "readarray", "let", "printf")
+_ASSIGNED = re.compile(r"\b(\w+)(?:[-+]?=|\+\+)")
+_READ = ("pcs", "crm", "cat", "tee")
+
+
+class Input(NamedTuple):
+    """A here-document. `literal`: the shell expands nothing in it."""
+
+    content: Argument
+    literal: bool
+    line: Piece
+
+
+class Call(NamedTuple):
+    program: Program
+    lead: Piece
+    """From the prompt to the end of the command."""
+    comment: Piece | None
+    input: Input | None
+    outputs: Sequence[tuple[str, bool]]
+    """The files that it writes, and whether it appends to them."""
+    branches: tuple[Branch, ...]
+    certain: bool
+    """Whether it always runs, and is expected to succeed."""
+
+
+class Other(NamedTuple):
+    """A comment, or a line that is not for the shell."""
+
+    kind: str
+    piece: Piece
+
+
+class Flow:
+    def __init__(self, source: Source, verbatim: re.Pattern[str]) -> None:
+        self.source, self.verbatim = source, verbatim
+        self.found: list[Call | Other] = []
+        self.variables: dict[str, Value | None] = {}
+        self.scope = Scope(Text(source), self.variables)
+        self.trail: list[tuple[str, Value | None]] = []
+        """The earlier values of the variables that were assigned."""
+        self.locals: list[tuple[str, Value | None]] = []
+        self.functions: dict[str, tuple[Compound, Text]] = {}
+        self.called: set[str] = set()
+        self.active: set[str] = set()
+        self.branches: tuple[Branch, ...] = ()
+        self.choices = self.doubts = self.depth = 0
+        self.budget = 100_000 + 3 * len(source.data)
+
+    def finish(self) -> list[Call | Other]:
+        """Functions without a call may be called by a computed name, or from another file."""
+        for name in list(self.functions):
+            if name not in self.called:
+                with self._perhaps():
+                    self._call(name, None)
+        return self.found
+
+    def follow(self, steps: Sequence[Step], piped: Input | None = None) -> None:
+        """`piped`: the standard input of the first command."""
+        self.depth += 1
+        for at, (node, after) in enumerate(steps if self.depth < _DEEPEST else ()):
+            if isinstance(node, Line):
+                self.found.append(Other(node.kind, self.scope.text.piece(node.start, node.end)))
+                continue
+            may_fail = any(one.after == "||" for one in steps[at + 1 : at + 2])
+            with self._perhaps(runs=after not in ("&&", "||"), succeeds=not may_fail):
+                if isinstance(node, Compound):
+                    self._compound(node)
+                else:
+                    piped = self._command(node, piped if after == "|" or not at else None)
+        self.depth -= 1
+
+    @contextmanager
+    def _perhaps(self, *, runs: bool = False, succeeds: bool = False) -> Iterator[None]:
+        """After something that may not run, the variables that it assigns are unknown."""
+        mark, doubt = len(self.trail), not (runs and succeeds)
+        self.doubts += doubt
+        yield
+        self.doubts -= doubt
+        if not runs:
+            self._forget(self._undo(mark))
+
+    def _assign(self, name: str, value: Value | None) -> None:
+        self.trail.append((name, self.variables.get(name)))
+        self.variables[name] = value
+
+    def _undo(self, mark: int) -> list[str]:
+        undone = self.trail[mark:]
+        del self.trail[mark:]
+        self.variables.update(reversed(undone))
+        return [name for name, _ in undone]
+
+    def _forget(self, names: Sequence[str]) -> None:
+        for name in set(names):
+            self._assign(name, None)
+
+    def _compound(self, node: Compound) -> None:
+        mark = len(self.trail)
+        if node.keyword == "function":
+            self.functions[node.name] = node, self.scope.text
+        elif node.keyword in ("{", "("):
+            self.follow(node.bodies[0])
+            if node.keyword == "(":
+                self._undo(mark)
+        elif node.keyword in ("if", "case"):
+            self._choice(node)
+        else:
+            self._loop(node)
+
+    def _choice(self, node: Compound) -> None:
+        self.choices += 1
+        outer, choice, changed = self.branches, self.choices, []
+        self.doubts += 1
+        for number in range(0, len(node.bodies), 2):
+            mark = len(self.trail)
+            self.follow(node.bodies[number])
+            self.branches = (*outer, (choice, number))
+            self.follow(node.bodies[number + 1])
+            self.branches = outer
+            changed += self._undo(mark)
+        self.doubts -= 1
+        self._forget(changed)
+
+    def _loop(self, node: Compound) -> None:
+        items = self._arguments(node.words)
+        literal = all(one.known and not re.search(r"[*?\[]", one.text) for one in items)
+        if literal and 0 < len(items) <= MOST_ITEMS and self.budget > 0:
+            for item in items:
+                self._assign(node.name, Value(item.text))
+                self.follow(node.bodies[1])
+                self.budget -= node.end - node.start
+                if self.budget <= 0:
+                    break
+            return
+        self._forget([node.name, *_ASSIGNED.findall(self.scope.text.text, node.start, node.end)])
+        with self._perhaps():
+            for body in node.bodies:
+                self.follow(body)
+
+    def _within_budget(self) -> Scope:
+        return self.scope if self.budget > 0 else Scope(self.scope.text, {})
+
+    def _arguments(self, words: Sequence[Word]) -> list[Argument]:
+        found: list[Argument] = []
+        for word in words:
+            for one in self._within_budget().arguments(word):
+                found.append(one)
+                self.budget -= len(one.text) + 1
+        return found
+
+    def _whole(self, word: Word) -> Argument:
+        # In slices, so that a word with thousands of variables cannot exceed the budget by much.
+        found = Argument([], [])
+        for at in range(0, len(word), 50):
+            part = self._within_budget().whole(word[at : at + 50])
+            self.budget -= len(part.text)
+            found.written.extend(part.written)
+            found.value.extend(part.value)
+            found = found._replace(known=found.known and part.known)
+        return found
+
+    def _command(self, node: SimpleCommand, given: Input | None) -> Input | None:
+        """Returns what the command passes on to a pipe, if that is known."""
+        text = self.scope.text
+        for steps in (bit.steps for word in node.words for bit in word if bit.steps):
+            mark = len(self.trail)
+            with self._perhaps(runs=True):
+                self.follow(steps)
+            self._undo(mark)
+        if self._assignments(node.words):
+            return None
+        found = program(self._arguments(node.words))
+        lead = text.piece(node.lead, node.end)
+        if node.document:
+            given = Input(self._whole(node.document.bits), node.document.literal, lead)
+        outputs = [
+            (self._whole(word).text, operator == ">>")
+            for operator, word in node.redirections
+            if operator in (">", ">>", ">|")
+        ]
+        if found.name == SHELL:
+            self._shell(found.arguments, given)
+        elif found.name in self.functions and found.name not in _READ:
+            self._call(found.name, found.arguments)
+        elif found.name in _CHANGES:
+            self._forget([one.text.partition("=")[0] for one in found.arguments])
+        elif found.name == "shift":
+            rest = None if found.arguments or self.doubts else self.scope.parameters
+            self.scope = self.scope._replace(parameters=rest and rest[1:])
+        comment = node.comment and text.piece(node.comment.start, node.comment.end)
+        self.found.append(
+            Call(found, lead, comment, given, outputs, self.branches, not self.doubts)
+        )
+        if found.name == "echo" and found.arguments:
+            pieces = _joined([one for one in found.arguments if one.text not in ("-e", "-n")])
+            return Input(Argument(pieces, pieces), literal=True, line=lead)
+        return given if found.name in ("cat", "tee") else None
+
+    def _assignments(self, words: Sequence[Word]) -> bool:
+        """Carries out a command that only assigns variables."""
+        text = self.scope.text.text
+        first = text[words[0][0].start : words[0][-1].end] if words else ""
+        names = [ASSIGNMENT.match(text, word[0].start, word[-1].end) for word in words]
+        if not words or (first not in _DECLARES and not all(names)):
+            return False
+        for word, name in zip(words, names, strict=True):
+            key = name[1] if name else text[word[0].start : word[-1].end]
+            if first == "local":
+                self.locals.append((key, self.variables.get(key)))
+            if name:
+                whole = self._whole(word)
+                value = Value(whole.text[len(name[0]) :], whole.known)
+                self._assign(key, None if name[2] or len(value.text) > _LONGEST_VALUE else value)
+            elif first == "local":
+                self._assign(key, None)
+        return True
+
+    def _call(self, name: str, parameters: Sequence[Argument] | None) -> None:
+        node, text = self.functions[name]
+        if name in self.active or (self.budget <= 0 and name in self.called):
+            return
+        self.budget -= node.end - node.start
+        self.called.add(name)
+        self.active.add(name)
+        outer = self.scope, self.locals
+        if sum(len(one.text) + 1 for one in parameters or ()) > _LONGEST_VALUE:
+            parameters = None
+        self.scope, self.locals = Scope(text, self.scope.variables, parameters), []
+        self.follow(node.bodies[0])
+        for variable, value in reversed(self.locals):
+            self._assign(variable, value)
+        self.scope, self.locals = outer
+        self.active.remove(name)
+
+    def _shell(self, script: Sequence[Argument], given: Input | None) -> None:
+        """Another shell. What ours has left unknown stays so, as it has no variables of ours."""
+        pieces = _joined(script) if script else given.content.value if given else []
+        if not pieces or self.budget <= 0:
+            return
+        inner = Derived(self.source, pieces)
+        self.budget -= len(inner.data)
+        steps = Parser(inner.text, (0, len(inner.data)), self.verbatim).steps()
+        outer = self.scope, self.variables, self.trail
+        self.variables, self.trail = {}, []
+        self.scope = Scope(Text(self.source, inner), self.variables)
+        self.follow(steps, given if script else None)
+        self.scope, self.variables, self.trail = outer
+
+
+def _joined(arguments: Sequence[Argument]) -> list[Piece]:
+    pieces = (piece for one in arguments for piece in (*one.value, added(" ", one.written[-1].end)))
+    return list(pieces)
+
+
+# Turns the words of a shell into the arguments of a program, as far as their values are known.
+
+MOST_ITEMS = 32
+"""Of a loop or a brace expansion."""
+_VARIABLE = re.compile(r"\$\{?(\w+|[@*])(:?)", re.ASCII)
+_BRACES = re.compile(r"\{(?:(0|[1-9]\d{0,3})\.\.([1-9]\d{0,3})|([\w.-]*(?:,[\w.-]*)+))\}")
+_BEGINS_COMMAND = re.compile(r"(?:\S*/)?(?:sudo|ssh|pcs|crm|docker|podman) ")
+
+
+class Value(NamedTuple):
+    """Unless it is `known`, the text has parts that stay as they were written."""
+
+    text: str
+    known: bool = True
+
+
+class Argument(NamedTuple):
+    """`written` has its quotes, and `value` is what the program gets."""
+
+    written: list[Piece]
+    value: list[Piece]
+    known: bool = True
+
+    @property
+    def text(self) -> str:
+        return "".join(piece.text for piece in self.value)
+
+
+class Text(NamedTuple):
+    """Shell text: the source itself, or what it passes to another shell."""
+
+    source: Source
+    inner: Derived | None = None
+
+    @property
+    def text(self) -> str:
+        return (self.inner or self.source).text
+
+    def piece(self, start: int, end: int) -> Piece:
+        """A part of this text, with its place in the source."""
+        place = self.inner.in_base(start, end)[1:] if self.inner else (start, end)
+        return Piece(self.text[start:end], *place)
+
+
+class Scope(NamedTuple):
+    """What words are expanded with. `parameters`: those of a function, if they are known."""
+
+    text: Text
+    variables: Mapping[str, Value | None]
+    parameters: Sequence[Argument] | None = None
+
+    def arguments(self, word: Word) -> Iterator[Argument]:
+        """A word may become several arguments, or none."""
+        written = self.text.text[word[0].start : word[-1].end] if len(word) <= 3 else ""
+        if self.parameters is not None and written in ('"$@"', '"${@}"'):
+            yield from self.parameters
+            return
+        braces = any(map(self._opens, word))
+        for one in self._split(word):
+            yield from _with_braces(one) if braces else [one]
+
+    def _opens(self, bit: Bit) -> bool:
+        return bit.kind is Kind.TEXT and not bit.quoted and self.text.text[bit.start] == "{"
+
+    def whole(self, word: Word) -> Argument:
+        """Without splitting, as in an assignment or a here-document."""
+        return next(self._split([bit._replace(quoted=True) for bit in word]), Argument([], []))
+
+    def _split(self, word: Word) -> Iterator[Argument]:
+        found = Argument([], [])
+        for bit in word:
+            piece = self.text.piece(bit.start, bit.end)
+            value = self._value(piece.text, bit) if bit.kind is Kind.VARIABLE else None
+            if value is None:
+                found = _extended(found, bit, piece)
+                continue
+            texts = [value.text] if bit.quoted else re.split(r"[ \t\n]+", value.text)
+            for number, text in enumerate(texts):
+                if number and found.written:
+                    yield found
+                    found = Argument([], [])
+                if text:
+                    written = _escaped(text, quoted=bit.quoted) if value.known else text
+                    found.written.append(piece._replace(text=written))
+                    found.value.append(piece._replace(text=text))
+                    found = found._replace(known=found.known and value.known)
+        if found.written:
+            yield found
+
+    def _value(self, written: str, bit: Bit) -> Value | None:
+        found = _VARIABLE.match(written)
+        assert found is not None
+        name = found[1]
+        value = self.variables.get(name)
+        if name.isdigit() and len(name) < 3 and 0 < int(name) <= len(self.parameters or ()):
+            given = (self.parameters or ())[int(name) - 1]
+            value = Value(given.text, given.known)
+        elif name in "@*" and self.parameters is not None:
+            known = all(one.known for one in self.parameters)
+            value = Value(" ".join(one.text for one in self.parameters), known)
+        if value is None or (found[2] and not value.text):
+            return None
+        if not bit.quoted and "IFS" in self.variables:
+            return None
+        # PCS="pcs -f $FILE" says enough to find the commands.
+        return value if value.known or _BEGINS_COMMAND.match(value.text) else None
+
+
+def _extended(found: Argument, bit: Bit, piece: Piece) -> Argument:
+    if bit.kind is Kind.STRAY:
+        # A reader must not take it for the beginning of a quotation that ends in another command.
+        found.written.append(piece._replace(text=f"\\{piece.text}"))
+    elif bit.kind is not Kind.MARK or not piece.text.startswith("\\"):
+        found.written.append(piece)
+    if bit.kind is Kind.ESCAPE:
+        found.value.append(Piece(piece.text[1:], min(piece.start + 1, piece.end), piece.end))
+    elif bit.kind is not Kind.MARK:
+        found.value.append(piece)
+    return found._replace(known=False) if bit.kind in (Kind.VARIABLE, Kind.UNKNOWN) else found
+
+
+def _escaped(text: str, *, quoted: bool) -> str:
+    return re.sub(r'[$`"\\]' if quoted else r"""[$`"'\\#]""", r"\\\g<0>", text)
+
+
+def _with_braces(one: Argument) -> list[Argument]:
+    """node{1..3} and node{a,b}, with one pair of braces."""
+    text = one.text
+    found = _BRACES.search(text)
+    if not found or not re.fullmatch(r"[\w.:/=-]*", text[: found.start()] + text[found.end() :]):
+        return [one]
+    items = found[3].split(",") if found[3] else range(int(found[1]), int(found[2]) + 1)
+    if not 0 < len(items) <= MOST_ITEMS:
+        return [one._replace(known=False)]
+    texts = (f"{text[: found.start()]}{item}{text[found.end() :]}" for item in items)
+    pieces = (Piece(text, one.written[0].start, one.written[-1].end) for text in texts if text)
+    return [Argument([piece], [piece]) for piece in pieces]
+
+
+# Programs that run another one: sudo, ssh, a shell and the like.
+
+SHELL = "sh"
+ASSIGNMENT = re.compile(r"([A-Za-z_]\w*)(\+|\[.{0,80}\])?=", re.ASCII)
+
+
+class _Wrapper(NamedTuple):
+    with_value: str = ""
+    """The letters of its options that take a value."""
+    operands: int = 0
+    """The arguments between its options and the command."""
+    shell: bool = False
+    """Whether a shell reads the command again."""
+
+
+_CONTAINER = _Wrapper("euw", 2)
+_WRAPPERS = {
+    **dict.fromkeys(("command", "exec", "nohup", "time", "setsid"), _Wrapper()),
+    **dict.fromkeys(("docker", "podman", "lxc", "incus", "multipass"), _CONTAINER),
+    "sudo": _Wrapper("CDghpRrTtUu"),
+    "doas": _Wrapper("Cu"),
+    "env": _Wrapper("Cu"),
+    "nice": _Wrapper("n"),
+    "timeout": _Wrapper("ks", 1),
+    "chroot": _Wrapper("", 1),
+    "sshpass": _Wrapper("dfpP"),
+    "eval": _Wrapper(shell=True),
+    "ssh": _Wrapper("BbcDEeFIiJLlmOoPpQRSWw", 1, shell=True),
+    "pdsh": _Wrapper("fglRtuwx", shell=True),
+    "clush": _Wrapper("fgltuwx", shell=True),
+}
+_SHELLS = ("sh", "bash", "dash", "ksh", "zsh", "su", "runuser", "vagrant")
+_LONG_WITH_VALUE = ("--user", "--group", "--env", "--workdir", "--signal", "--kill-after")
+_BY_VARIABLE = re.compile(
+    r"(?i)\$\{?_?(pcs|crm|sudo|ssh)(?:_?(?:bin|cmd|command|exe|exec|path))?(?::?[-=].*)?\}?"
+    r"|(?:\$\(|`)(?:which|command -v|type -p) (pcs|crm)[)`]"
+)
+
+
+class Program(NamedTuple):
+    """For SHELL, the arguments are its script; without any, it reads standard input."""
+
+    name: str
+    arguments: Sequence[Argument]
+    word: Argument | None = None
+
+
+def program(words: Sequence[Argument]) -> Program:
+    """What a command runs in the end."""
+    at, wrapped = 0, False
+    while at < len(words):
+        word, name = words[at], _name(words[at].text)
+        at += 1
+        if name in _SHELLS:
+            return _shell(words[at:])
+        if wrapper := _WRAPPERS.get(name):
+            if wrapper is _CONTAINER and [one.text for one in words[at : at + 1]] != ["exec"]:
+                return Program(name, words[at:], word)
+            at, wrapped = _after_options(words, at, wrapper), name in ("sudo", "chroot")
+            if wrapper.shell:
+                return Program(SHELL, _remote(words[at:]))
+        elif not ASSIGNMENT.match(word.text) and (word.known or name in ("pcs", "crm")):
+            return Program(name, words[at:], word)
+        elif not word.known and not ASSIGNMENT.match(word.text) and "echo" in name.lower():
+            break
+    return Program(SHELL if wrapped else "", ())
+
+
+def _name(text: str) -> str:
+    found = _BY_VARIABLE.fullmatch(text)
+    return (found[1] or found[2]).lower() if found else text.rpartition("/")[2]
+
+
+def _after_options(words: Sequence[Argument], at: int, wrapper: _Wrapper) -> int:
+    operands = wrapper.operands
+    while at < len(words):
+        text = words[at].text
+        if text.startswith("--"):
+            at += text in _LONG_WITH_VALUE
+        elif text.startswith("-"):
+            letters = [n for n, letter in enumerate(text) if letter in wrapper.with_value]
+            at += letters[:1] == [len(text) - 1]
+        elif operands:
+            operands -= 1
+        else:
+            break
+        at += 1
+    return at
+
+
+def _remote(words: Sequence[Argument]) -> Sequence[Argument]:
+    """In `ssh $OPTIONS $HOST pcs …`, the first operand was not the host."""
+    for at, word in enumerate(words[:3]):
+        if word.known and not re.fullmatch(r"[\w.-]+@[\w.-]+", word.text):
+            return words[at:] if re.match(r"\s*(?:sudo|pcs|crm)\b", word.text) else words
+    return words
+
+
+def _shell(words: Sequence[Argument]) -> Program:
+    for at, word in enumerate(words):
+        if re.fullmatch(r"-[a-z]*c|--command", word.text):
+            return Program(SHELL, words[at + 1 : at + 2])
+    return Program(SHELL, ())

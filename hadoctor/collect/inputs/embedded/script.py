@@ -1,0 +1,397 @@
+"""The configurations in a shell script or a pasted session: its crm commands, its pcs commands, and
+each corosync.conf that it writes.
+
+Branches that exclude each other cannot be one configuration. The first that changes something belongs
+to the main part, and each other one is a part of its own.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_right
+from collections.abc import Callable, Iterable, Iterator, Sequence
+
+from hadoctor.collect.inputs.embedded import WITH_COMMENTS, Part, is_script
+from hadoctor.collect.inputs.embedded.flow import Branch, Call, Flow, Input, Other
+from hadoctor.collect.inputs.foreign import without_comments
+from hadoctor.collect.inputs.language import CONF, CRM, NOTATIONS, PCS
+from hadoctor.collect.inputs.restore import plain_pieces
+from hadoctor.finding import Finding
+from hadoctor.model.crm.session import COMMANDS, CRM_PROMPT, KEYWORDS, statement_of
+from hadoctor.source import Source
+from hadoctor.syntax.derived import MARK, Derived, Piece, added, copy, origin
+from hadoctor.syntax.shell import PROMPT, Parser
+
+_MAIN = (0, 0)
+_STATEMENT = rf"(?:{'|'.join(sorted(KEYWORDS))})[ \t]"
+_IN_SCRIPT = (
+    rf"(?P<crm>(?i:{CRM_PROMPT}))|(?P<control>(?:\{{%.{{0,300}}%\}}|<%[^=].{{0,300}}%>)\s*?$)"
+)
+_IN_SESSION = (
+    rf"{_IN_SCRIPT}|(?P<loose>(?i:{_STATEMENT}(?![$#%>] |[ \t]*=|\S+[ \t]*\{{\s)|configure\b))"
+)
+_TAG_LINE = r"[ \t]*\{%.{0,300}%\}[ \t]*\n"
+_NEEDLESS_BACKSLASH = rf"[&|;] \\(?=\n{_TAG_LINE})"
+_ANSWERS = r"(?i)(?:(?:y|yes|n|no)(?:\\n|\s|\Z))+"
+_BARE = r"[a-z_-]{4,14} (?:[^<\n\\]|\\[\s\S])*"
+_RUNS = r"(?:sudo (?:-\S+ )?)?(?:/usr/s?bin/)?(?:pcs|crm)[ \t(]"
+_PCS_TOPIC = re.compile(
+    r"(?:acl|alert|booth|cluster|constraint|host|node|property|quorum|resource|stonith|tag)\b"
+    r"|config (?:checkpoint )?restore|cib element|(?:dr|qdevice) (?:set-recovery-site|setup|destroy)"
+)
+_PCS_SHOWS = re.compile(
+    r"(?!cluster config u)\S+(?: (?:op|defaults|location|order|colocation|ticket|level|group|device|sbd))*"
+    r"(?: (?:show|config|status|list|describe|ref|help|agents|providers|standards)\b.*)?"
+    r"|resource (?:cleanup|refresh|restart|failcount|debug-\w+)\b.*|stonith (?:fence|history)\b.*"
+    r"|cluster (?:start|stop|enable|disable|auth|sync|reload|verify|corosync)\b.*"
+    r"|host (?!auth .* addr=).*"
+)
+_PCS_CHANGES = re.compile(r"(?!cluster (?:cib|destroy)|host )")
+_DELETES = re.compile(
+    r"(?:delete|erase|rm|remove)\b|cluster destroy"
+    r"|(?:resource|stonith|constraint|tag|alert|acl|quorum) (?:\S+ ){0,2}?"
+    r"(?:delete|remove|rm|clear|unclone|ungroup)\b"
+)
+_DEFINES = re.compile(
+    r"(?:(?:resource|stonith) create|primitive|group|clone|ms|location|colocation|order) (\S+)"
+    r"|(cluster setup)|(?:constraint|stonith level|resource (?:clone|promotable|master|op add)) .*"
+)
+
+
+def parts(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> list[Part]:
+    flow = followed(source, blocks)
+    found = _Found(flow.source, notes=not blocks and not is_script(source))
+    for one in flow.finish():
+        found.add(one)
+    return list(found.parts())
+
+
+def followed(source: Source, blocks: Sequence[tuple[int, int]] = ()) -> Flow:
+    """`blocks`: the ranges of the text that have commands, if not all of it does. Variables keep their
+    values from one to the next, but a quote or here-document ends with its block."""
+    alone = not blocks
+    blocks = blocks or [(3 * source.data.startswith(b"\xef\xbb\xbf"), len(source.data))]
+    text, blocks = _retyped(_with_tags_joined(source), blocks)
+    flow = Flow(text, re.compile(_IN_SCRIPT, re.MULTILINE))
+    script = alone and is_script(source)
+    comments = script or (alone and source.name.endswith(WITH_COMMENTS))
+    for start, end in blocks:
+        session = not script and not text.text.startswith("#!", start)
+        verbatim = re.compile(_IN_SESSION if session else _IN_SCRIPT, re.MULTILINE)
+        root = _has_root_prompts(text.text[start:end], comments=comments, alone=alone)
+        flow.follow(Parser(text.text, (start, end), verbatim, session=session, root=root).steps())
+    return flow
+
+
+def _with_tags_joined(source: Source) -> Source:
+    """Ansible drops the line end after a control tag, so a continued command goes on behind it. The
+    text keeps its length."""
+    if b"{%" not in source.data:
+        return source
+    blanks = [one.end() - 1 for one in re.finditer(_NEEDLESS_BACKSLASH, source.text)]
+    for command in re.finditer(rf"(?m)^.*(?<![&|;] )\\\n(?:.*\\\n|{_TAG_LINE})*", source.text):
+        ends = [one.end() - 1 for one in re.finditer(f"(?m)^{_TAG_LINE}", command[0])]
+        opened, closed = (
+            re.findall(rf"\{{%-? *{word}", command[0]) for word in ("(?:if|for)", "end")
+        )
+        blanks += (command.start() + end for end in ends if len(opened) == len(closed))
+    pieces: list[Piece] = []
+    done = 0
+    for at in sorted(blanks):
+        pieces += copy(source, done, at), Piece(" ", at, done := at + 1)
+    return Derived(source, [*pieces, copy(source, done, len(source.data))]) if pieces else source
+
+
+def _retyped(
+    source: Source, blocks: Sequence[tuple[int, int]]
+) -> tuple[Source, Sequence[tuple[int, int]]]:
+    """The text with plain quotes and dashes in its pcs commands. Those in crm text are a finding."""
+    if source.data.isascii() or b"pcs" not in source.data:
+        return source, blocks
+    pieces: list[Piece] = []
+    moved, size = [], 0
+    for block in blocks:
+        start = size
+        for line in re.compile(r"(?:.*\\[ \t]*\r?\n)*.*\n?").finditer(source.text, *block):
+            whole = Piece(line[0], *line.span())
+            retyped = "pcs" in line[0] and not line[0].isascii()
+            for piece in plain_pieces(whole) if retyped else [whole]:
+                pieces.append(piece)
+                size += len(piece.text)
+        moved.append((start, size))
+    return Derived(source, pieces), moved
+
+
+def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
+    """Whether `#` before a command is a prompt. It is a comment where other commands do without it, and
+    in a configuration. `comments`: the file's own language has such comments."""
+    marked = re.findall(rf"(?m)^[ \t]*#[ \t]+({_RUNS})", text)
+    if not marked or text.startswith("#!"):
+        return False
+    rest = without_comments(re.sub(r"\\[ \t]*\r?\n", " ", text))
+    if re.search(rf"(?m)^[ \t]*(?:{PROMPT.pattern})?{_RUNS}", rest):
+        return False
+    if not alone:
+        return True
+    if (comments and rest.strip()) or NOTATIONS[CONF].detect(rest) or NOTATIONS[CRM].detect(rest):
+        return False
+    if any("pcs" in one for one in marked):
+        return True
+    return len(marked) > 1 and not re.search(rf"(?im)^[ \t]*{_STATEMENT}", rest)
+
+
+class _Commands:
+    """The commands of one program, sorted into the main part and its alternatives."""
+
+    def __init__(self) -> None:
+        self.texts: dict[Branch, list[Piece]] = {_MAIN: []}
+        self.changed: set[Branch] = set()
+        self.chosen: dict[int, int] = {}
+        self.defined: dict[tuple[Branch, str], Call] = {}
+        self.seen: set[tuple[int, str]] = set()
+        self.reset = False
+        """Whether a command that may delete something was left out."""
+
+    def line(self, pieces: Sequence[Piece], part: Branch = _MAIN) -> None:
+        if pieces:
+            self.texts.setdefault(part, []).extend((*pieces, added("\n", pieces[-1].end)))
+
+    def place(self, call: Call, words: str) -> Branch | None:
+        """The part for a command that changes the configuration; None if it is to be left out."""
+        if _DELETES.match(words):
+            if not call.certain:
+                self.reset = True
+                return None
+            self.seen.clear()
+            self.defined.clear()
+        part = _MAIN
+        for choice, number in call.branches:
+            part = part if self.chosen.setdefault(choice, number) == number else (choice, number)
+        if defines := _DEFINES.match(words):
+            if (call.lead.start, words) in self.seen:
+                return None  # The same command again, as in a loop over the nodes.
+            self.seen.add((call.lead.start, words))
+            earlier = self.defined.setdefault((part, defines[1] or defines[0]), call)
+            if earlier is not call and (self.reset or not (call.certain and earlier.certain)):
+                return call.branches[-1] if call.branches else (-1, call.lead.start)
+        return part
+
+
+class _Found:
+    """`notes`: lines between the commands may be crm statements."""
+
+    def __init__(self, source: Source, *, notes: bool) -> None:
+        self.source, self.notes = source, notes
+        self.programs = {CRM: _Commands(), PCS: _Commands()}
+        self.remarks: list[Piece] = []
+        self.files: dict[str, list[Piece] | None] = {}
+        """What is written to each file; None if that is not known."""
+        self.confs: list[list[Piece]] = []
+        self.runs_crm = False
+        self.loaded: list[tuple[int, int]] = []
+        """The files with crm text. `crm configure load` replaces what an earlier one has defined."""
+
+    def parts(self) -> Iterator[Part]:
+        keeps = compatible(self.source, self.loaded) if self.loaded else None
+        for kind, commands in self.programs.items():
+            for part, pieces in commands.texts.items():
+                text = Derived(self.source, pieces)
+                shown = kind == CRM and self.runs_crm and NOTATIONS[CRM].detect(text.text)
+                if part in commands.changed or shown:
+                    yield Part(text, kind, keeps=keeps)
+        for pieces in (*self.confs, *filter(None, self.files.values())):
+            text = Derived(self.source, pieces)
+            if re.search(r"(?m)^[ \t]*totem\s*\{", text.text):
+                yield Part(text, CONF)
+
+    def add(self, one: Call | Other) -> None:
+        crm = self.programs[CRM]
+        if isinstance(one, Call):
+            self._call(one)
+        elif one.kind == "control":
+            for commands in self.programs.values():
+                commands.line([one.piece])
+        elif one.kind != "comment":
+            self.runs_crm |= one.kind == "crm"
+            self._write(CRM, _MAIN, [one.piece], changes=False)
+        elif MARK.decode() in one.piece.text:
+            self.remarks.append(one.piece)
+        elif self.notes and not one.piece.text.rstrip().endswith("\\"):
+            crm.line([one.piece])
+
+    def _write(self, kind: str, part: Branch, pieces: Sequence[Piece], *, changes: bool) -> None:
+        commands = self.programs[kind]
+        for remark in self.remarks:
+            commands.line([remark], part)
+        self.remarks.clear()
+        commands.line(pieces, part)
+        if changes:
+            commands.changed.add(part)
+
+    def _call(self, call: Call) -> None:
+        name = call.program.name
+        if call.comment and MARK.decode() in call.comment.text:
+            self.remarks.append(call.comment)
+        if name == PCS:
+            self._pcs(call)
+        elif name.lower() == CRM:
+            self._crm(call)
+        elif call.outputs or name == "tee":
+            self._files(call)
+        elif self.notes and name not in COMMANDS and re.fullmatch(_BARE, call.lead.text):
+            self.programs[CRM].line([call.lead])  # It may be a misspelt statement.
+
+    def _pcs(self, call: Call) -> None:
+        texts = [one.text for one in call.program.arguments]
+        words = " ".join(
+            text
+            for before, text in zip(("", *texts), texts, strict=False)
+            if before != "-f" and not text.startswith("-")
+        )
+        if _PCS_SHOWS.fullmatch(words) or "-h" in texts or "--help" in texts:
+            return
+        # Other lines are prose, unless they look like `pcs resorce create`.
+        if not _PCS_TOPIC.match(words) and not re.match(r"\S+ (?:create|set|setup) ", words):
+            return
+        if (part := self.programs[PCS].place(call, words)) is not None:
+            changes = bool(_PCS_TOPIC.match(words) and _PCS_CHANGES.match(words))
+            assert call.program.word is not None
+            start = call.program.word.written[0].start
+            self._write(PCS, part, list(self._line(PCS, call, start)), changes=changes)
+
+    def _crm(self, call: Call) -> None:
+        self.runs_crm = True
+        pieces = list(self._line(CRM, call, call.lead.start))
+        words = statement_of(" ".join((CRM, *(one.text for one in call.program.arguments))))
+        if words.startswith("- "):
+            return  # A list of commands, each with its description.
+        changes = bool(words) and words.split()[0].lower() not in COMMANDS
+        # With a statement among its arguments, crm reads only the answers to its questions.
+        asks = call.input and (
+            re.match(_STATEMENT, words) or re.fullmatch(_ANSWERS, call.input.content.text)
+        )
+        if call.input and not asks:
+            if call.input.line.start < call.lead.start:
+                pieces = [Piece(CRM, call.input.line.start, call.lead.end)]  # the whole pipeline
+            self._statements(call, call.input, pieces)
+        elif not changes:
+            self.programs[CRM].line(pieces)
+            self.programs[CRM].reset |= bool(_DELETES.match(words))
+        elif (part := self.programs[CRM].place(call, words)) is not None:
+            self._write(CRM, part, pieces, changes=True)
+
+    def _statements(self, call: Call, given: Input, command: Sequence[Piece]) -> None:
+        """A here-document for the crm shell."""
+        # An escaped `$` stays so, to tell it from the `$role` that the shell removes.
+        pieces = [
+            piece._replace(text="\\$") if piece.text == "$" and not given.literal else piece
+            for piece in given.content.value
+        ]
+        text = "".join(piece.text for piece in pieces)
+        changes = bool(re.search(rf"(?im)^[ \t]*(?:configure[ \t]+)?{_STATEMENT}", text))
+        part = self.programs[CRM].place(call, "") if changes else _MAIN
+        if pieces and part is not None:
+            marker = added(" <<'EOF'\n" if given.literal else " <<EOF\n", command[-1].end)
+            end = added("EOF" if text.endswith("\n") else "\nEOF", pieces[-1].end)
+            self._write(CRM, part, [*command, marker, *pieces, end], changes=changes)
+
+    def _files(self, call: Call) -> None:
+        name, given, outputs = call.program.name, call.input, call.outputs
+        if name == "tee":
+            texts = [one.text for one in call.program.arguments]
+            appends = "-a" in texts or "--append" in texts
+            outputs = [(text, appends) for text in texts if not text.startswith("-")]
+        content = given.content if given and name in ("cat", "tee") else None
+        for path, appends in outputs[:1]:
+            if given and content and _is_crm_file(path, content.text):
+                self._statements(call, given, [given.line._replace(text=CRM)])
+                self.loaded.append((content.value[0].start, content.value[-1].end))
+            elif not appends:
+                self.confs += filter(None, [self.files.get(path)])
+                self.files[path] = list(content.value) if content else None
+            elif (
+                content
+                and call.certain
+                and (earlier := self.files.setdefault(path, [])) is not None
+            ):
+                earlier += content.value
+            else:
+                self.files[path] = None
+
+    def _line(self, name: str, call: Call, start: int) -> Iterable[Piece]:
+        assert call.program.word is not None
+        end = call.program.word.written[-1].end
+        yield Piece(name, min(start, end), end)
+        for argument in call.program.arguments:
+            start = argument.written[0].start
+            gap = self.source.text[end:start] if start - end < 80 else ""
+            yield Piece(gap if gap and not gap.strip(" \t") else " ", min(end, start), start)
+            yield from map(_for_crm, argument.written) if name == CRM else argument.written
+            end = argument.written[-1].end
+        if call.comment and re.match("#[a-z]", call.comment.text):
+            # The reader reports #uname, which the shell drops.
+            yield from (added(" ", call.comment.start), call.comment)
+
+
+def _is_crm_file(path: str, text: str) -> bool:
+    if text.startswith("#!") or path.endswith((".md", ".sh")):
+        return False
+    named = re.search(r"\bcrm\b", path) and re.search(rf"(?m)^[ \t]*{_STATEMENT}", text)
+    return bool(named or NOTATIONS[CRM].detect(text))
+
+
+def _for_crm(piece: Piece) -> Piece:
+    """crm text is read line by line: it reports an unclosed quote, and a line end ends a statement."""
+    stray = piece.end - piece.start == 1 and piece.text in ("\\'", '\\"')
+    return piece._replace(text=piece.text[1:] if stray else piece.text.replace("\n", " "))
+
+
+# Statements that exclude each other are not a mistake if they are in different blocks, tasks or files.
+
+CONTRADICTIONS = frozenset(
+    "CON005 FEN012 FEN015 FEN044 OPS004 PCM011 PCM018 PCM023 RES011 RES035".split()
+)
+"""The rules about statements that exclude each other."""
+
+
+def compatible(source: Source, ranges: Sequence[tuple[int, int]]) -> Callable[[str, Finding], bool]:
+    """A filter for findings, which drops the contradictions between one of these ranges of a text and
+    any other place."""
+    borders = sorted(
+        origin(source.span(offset, offset)).start for both in ranges for offset in both
+    )
+
+    def keeps(code: str, finding: Finding) -> bool:
+        places = (finding.at, *(note.at for note in finding.notes))
+        numbers = {bisect_right(borders, at.start) for at in places}
+        return code not in CONTRADICTIONS or len({n if n % 2 else 0 for n in numbers}) == 1
+
+    return keeps
+
+
+# Places in a file that need not apply together: the blocks of a guide, tasks with conditions.
+
+Step = tuple[Sequence[Piece], bool]
+"""Some commands, and whether they may be left out."""
+
+
+def as_script(source: Source, steps: Iterable[Step]) -> list[Part]:
+    """The configurations in some steps."""
+    text, ranges = joined(source, steps)
+    return parts(text, ranges) if ranges else []
+
+
+def joined(source: Source, steps: Iterable[Step]) -> tuple[Source, list[tuple[int, int]]]:
+    """One script, and the range of each step in it."""
+    # After an empty line, a step that begins with `#!` does not decide for the others.
+    pieces, ranges, size = [added("\n", 0)], [], 1
+    for own, optional in steps:
+        text = "".join(piece.text for piece in own)
+        if not text.strip():
+            continue
+        # In a condition, a variable would lose its known value.
+        wrapped = optional and not re.search(r"(?m)\A#!|^[ \t]*(?:export )?\w+=", text)
+        before, after = ("if maybe; then\n", "\n\nfi\n") if wrapped else ("", "\n\n")
+        pieces += added(before, own[0].start), *own, added(after, own[-1].end)
+        ranges.append((size, size := size + len(before + text + after)))
+    return Derived(source, pieces), ranges

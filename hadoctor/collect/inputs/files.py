@@ -1,0 +1,317 @@
+"""Facts from files, folders and standard input."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
+
+from hadoctor.collect.inputs import folders
+from hadoctor.collect.inputs.configuration import configuration
+from hadoctor.collect.inputs.embedded import has_markup, is_script
+from hadoctor.collect.inputs.folders import (
+    Chosen,
+    Search,
+    Unread,
+    look_at,
+    set_aside,
+    tracked,
+    walk,
+)
+from hadoctor.collect.inputs.foreign import COMPANIONS, SOURCES, binary, structured
+from hadoctor.collect.inputs.heuristics import Guesser
+from hadoctor.collect.inputs.language import (
+    BACKUP,
+    CIB,
+    CONF,
+    CRM,
+    FACTS,
+    NOTATIONS,
+    by_name,
+    is_template,
+    read_bytes,
+    recognise,
+    too_large,
+)
+from hadoctor.facts.subject import Input, Subject, counted, not_counting, with_guesses
+from hadoctor.source import Source
+from hadoctor.target import Targets
+
+# Facts from files and standard input.
+#
+# A corosync.conf and the files next to it (authkey, service.d, hosts, ip-addr.json) form one set of
+# facts; crm text or a CIB forms another.
+
+PASTED_MAX = 2 * 1024 * 1024
+_PASTED = rb"(?m)^[> \t*]{0,40}(?:[A-Z.\[(<\xe2]|\d|[\w.-]{1,80}@)|\d\d:\d\d:\d\d"
+"""No line of a plain configuration begins like this."""
+
+
+def subjects(
+    paths: list[str],
+    targets: Targets,
+    unread: list[Unread] | None = None,
+    search: Search = Search(),  # noqa: B008 an immutable value
+) -> Iterator[Subject | Input]:
+    """Facts for each file, folder by folder; just an Input if there is nothing to check. `unread`
+    collects files that look like configurations but were skipped."""
+    unread = [] if unread is None else unread
+    for path in paths:
+        if os.path.isdir(path) or (search.hook and os.path.lexists(path)):
+            yield from found_in(path, partial(_file, targets=targets), unread, search)
+        else:
+            yield from _file(path, targets)
+
+
+def is_companion(path: str, paths: Sequence[str]) -> bool:
+    """Whether a file is read anyway, with a configuration next to it, as in `hadoctor check *`."""
+    folder, name = os.path.split(path)
+    if name not in COMPANIONS or not os.path.isfile(path):
+        return False
+    owners = (CONF, ".crm", ".xml") if name == "sbd" else CONF
+    return any(os.path.dirname(other) == folder and other.endswith(owners) for other in paths)
+
+
+def given(
+    name: str, data: bytes, targets: Targets, beside: str | None = None
+) -> Iterator[Subject | Input]:
+    """What a text contains: one configuration, those of a backup, or the saved facts of a node."""
+    found = recognise(name, data)
+    if found.kind == BACKUP:
+        for member, content in found.members:
+            inside = recognise(member, content)._replace(compressed=True)
+            yield configuration(f"{name}/{member}", inside, targets, None)
+        return
+    if found.kind != FACTS:
+        yield configuration(name, found, targets, beside)
+        return
+    from hadoctor.collect.inputs.snapshot import installed, load
+    from hadoctor.collect.inputs.snapshot import subjects as of_node
+    from hadoctor.facts.serialize import LoadError
+
+    try:
+        node = load(found.restored)
+    except LoadError as error:
+        yield Input(name, FACTS, str(error))
+        return
+    if why := too_large(CONF, getattr(node.texts.get(CONF), "data", b"")):
+        yield Input(name, FACTS, why)
+        return
+    yield from of_node(node, installed(node, targets), name)
+
+
+def from_bytes(
+    name: str, data: bytes, targets: Targets, beside: str | None = None, kind: str = ""
+) -> Subject | Input:
+    """One configuration from memory. `beside`: the folder with the other files that belong to it;
+    `kind`: its language, if already known."""
+    return configuration(name, recognise(name, data, kind), targets, beside)
+
+
+def _file(path: str, targets: Targets) -> Iterator[Subject | Input]:
+    data = read_bytes(path)
+    yield from [data] if isinstance(data, Input) else at_path(path, data, targets)
+
+
+def at_path(path: str, data: bytes, targets: Targets) -> Iterator[Subject | Input]:
+    """What a file contains, or would contain if `data` were saved to it."""
+    folder = os.path.dirname(path)
+    if os.path.basename(folder) == "uidgid.d":
+        from hadoctor.collect.inputs.corosync import uidgid
+
+        why = too_large(CONF, data)
+        yield Input(path, "uidgid.d", why) if why else uidgid(Source(path, data), targets.corosync)
+    else:
+        yield from given(path, data, targets, folder)
+
+
+def maybe_pasted(found: Subject | Input, stdin: bytes | None = None) -> Source | None:
+    """The text of an input that may have output, prose or gaps in it. A quick look spares other
+    inputs the search; a file with the name of a configuration is one, however damaged."""
+    path, kind, _ = found if isinstance(found, Input) else found.input
+    if by_name(os.path.basename(path)) or is_template(path) or path.endswith(SOURCES):
+        return None
+    if isinstance(found, Input):
+        again = kind == "unknown" and stdin is None and os.path.isfile(path)
+        data = read_bytes(path) if again else stdin
+    elif found.source is None or found.saved or kind not in NOTATIONS or kind == CIB:
+        return None
+    else:
+        data = stdin or found.read or found.source.file.data
+    if not isinstance(data, bytes) or len(data) > PASTED_MAX or binary(data):
+        return None
+    text = Source(path, data)
+    if is_script(text) or has_markup(text) or structured(text.text):
+        return None
+    return text if isinstance(found, Input) or re.search(_PASTED, data) else None
+
+
+# Reads the configurations in a folder, and marks those that do not count.
+
+Read = Callable[[str], Iterable[Subject | Input]]
+
+_MAY_ONLY_QUOTE = (folders.DOCUMENTS, folders.SCRIPTS)
+"""If nothing is found in such a file, it is unrelated. The report of an earlier run is an example."""
+
+
+def found_in(
+    path: str, read: Read, unread: list[Unread], search: Search
+) -> Iterator[Subject | Input]:
+    """`path`: a folder, or a file that a hook has passed."""
+    if not os.path.isdir(path):
+        for one in _sifted([path], read, ".", unread, search):
+            yield one._replace(apart=True) if isinstance(one, Subject) else one
+        return
+    found, before = False, len(unread)
+    files = tracked(path) if search.hook else walk(path)
+    for one in _sifted(files, read, path, unread, search):
+        found = found or _is_whole(one)
+        yield one
+    if not found and not search.hook:
+        which = " that can be checked" if unread[before:] else ""
+        yield Input(path, "folder", f"no cluster configuration in this folder{which}")
+
+
+def _is_whole(one: Subject | Input) -> bool:
+    return (one.input if isinstance(one, Subject) else one).kind != "uidgid.d"
+
+
+def _sifted(
+    files: Iterable[str | Unread | Input],
+    read: Read,
+    root: str,
+    unread: list[Unread],
+    search: Search,
+) -> Iterator[Subject | Input]:
+    """First the files that always count, as they decide about the others."""
+    guesser = Guesser(root)
+
+    def guessed(chosen: Chosen) -> Iterator[Subject | Input]:
+        for one in read(chosen.path):
+            yield _doubted(guesser.marked(one, chosen), chosen) if isinstance(one, Subject) else one
+
+    def always(chosen: Chosen) -> Iterator[Subject | Input]:
+        for one in guessed(chosen):
+            if isinstance(one, Subject) and _quotes_conf(one):
+                why = "notes with a corosync.conf; give it by name to check it"
+                unread.append(Unread(chosen.path, why))
+            else:
+                yield from _partly(_on_its_own(one, chosen), chosen, search)
+
+    named = {os.path.realpath(path) for path in search.named if os.path.isfile(path)}
+    later, spare = [], {}
+    alone, empty = not search.hook, not search.hook
+    for file in files:
+        chosen = look_at(file) if isinstance(file, str) else file
+        if chosen is None:
+            continue
+        alone = alone and not _was_read(chosen)
+        if isinstance(chosen, Unread):
+            unread.append(chosen)
+        elif isinstance(chosen, Input):
+            yield chosen
+        elif named and os.path.realpath(chosen.path) in named:
+            empty = False
+            yield from read(chosen.path)
+        elif why := set_aside(chosen.path, root):
+            spare[chosen] = why
+        elif chosen.kind:
+            later.append(chosen)
+        else:
+            for one in always(chosen):
+                empty = empty and not _is_whole(one)
+                yield one
+    kinds = {*search.counted, *(folders.IF_ALONE if alone else ())}
+    for chosen in later:
+        if chosen.kind in kinds or search.uncounted:
+            for one in _further(chosen, guessed(chosen), unread, counts=chosen.kind in kinds):
+                empty = False
+                yield one
+        elif chosen.sure:
+            what = "a " + chosen.kind.removesuffix("s")
+            unread.append(Unread(chosen.path, f"{what}; to check it: --count {chosen.kind}"))
+    for chosen, why in spare.items():
+        if empty and not chosen.kind:
+            yield from always(chosen)  # Release 0.1 read it, and a folder without any file fails.
+        elif chosen.sure:
+            unread.append(Unread(chosen.path, why))
+
+
+def _doubted(subject: Subject, chosen: Chosen) -> Subject:
+    named = not chosen.kind and by_name(os.path.basename(chosen.path))
+    if named or subject.saved or subject.source is None or subject.input.kind == "uidgid.d":
+        return subject
+    from hadoctor.collect.inputs.heuristics import doubts
+
+    return with_guesses(subject, (*subject.guesses, *doubts(subject, chosen, subject.source.file)))
+
+
+def _was_read(file: Chosen | Unread | Input) -> bool:
+    """Whether release 0.1 read it. The folder may then have passed, if only with a baseline."""
+    if isinstance(file, Chosen):
+        return bool(file.notation)
+    name = os.path.basename(file.path)
+    return name == CONF or by_name(name) == CRM
+
+
+def _on_its_own(subject: Subject | Input, chosen: Chosen) -> Subject | Input:
+    """Files such as `conf_templates/udpu.conf` are alternatives, not the copies of several nodes."""
+    folder, name = os.path.split(chosen.path)
+    is_choice = folder.endswith("templates") and chosen.notation == CONF and CONF not in name
+    if isinstance(subject, Subject) and is_choice:
+        return subject._replace(example=chosen.path)
+    return subject
+
+
+def _partly(subject: Subject | Input, chosen: Chosen, search: Search) -> Iterable[Subject | Input]:
+    """A file that always counts may have parts that do not."""
+    if isinstance(subject, Input) or subject.saved or folders.SCRIPTS in search.counted:
+        return [subject]
+    marked = [not_counting(subject, folders.further(subject, chosen.notation))]
+    return marked if search.uncounted else counted(marked, [])
+
+
+def _quotes_conf(subject: Subject) -> bool:
+    """Whether a text file has several lines that are neither a setting nor the edge of a section."""
+    name, source = os.path.basename(subject.input.path), subject.source
+    if subject.input.kind != CONF or source is None or not name.endswith(".txt") or CONF in name:
+        return False
+    return len(re.findall(r"(?m)^[ \t]*[^\s#{}:][^\n{}:]*$", source.text)) > 2
+
+
+def _is_notes(subject: Subject) -> bool:
+    """Whether a file has several lines that are nothing like crm statements."""
+    from hadoctor.facts.kinds import PacemakerFile
+    from hadoctor.facts.subject import Template
+    from hadoctor.model.refusal import Stage
+
+    template = subject.facts.get(Template)
+    if isinstance(template, Template) and template.readings:
+        subject = template.readings[0].subject
+    file = subject.facts.get(PacemakerFile)
+    if not isinstance(file, PacemakerFile) or file.notation != CRM:
+        return False
+    return sum(one.stage is Stage.SYNTAX and not one.near for one in file.refusals) > 2
+
+
+def _by_content(subject: Subject, chosen: Chosen) -> bool:
+    """Whether only some lines suggest that the whole file is crm text."""
+    if chosen.kind != folders.COUNTING_TEMPLATES:
+        return chosen.kind == folders.CONFIGURATIONS
+    plain = subject.source is not None and subject.source.file is subject.source
+    return plain and not by_name(os.path.splitext(os.path.basename(chosen.path))[0])
+
+
+def _further(
+    chosen: Chosen, found: Iterable[Subject | Input], unread: list[Unread], *, counts: bool
+) -> Iterator[Subject | Input]:
+    for one in found:
+        if isinstance(one, Subject) and _by_content(one, chosen) and _is_notes(one):
+            unread.append(Unread(chosen.path, "notes with crm text; give it by name to check it"))
+        elif isinstance(one, Subject):
+            yield one if counts else not_counting(one, folders.notations(one))
+        elif counts and one.kind != "unknown":
+            yield one
+        elif one.kind != "unknown" or (chosen.sure and chosen.kind not in _MAY_ONLY_QUOTE):
+            unread.append(Unread(one.path, one.error))

@@ -1,0 +1,347 @@
+"""Which files in a folder are read, and which only look like configurations."""
+
+from __future__ import annotations
+
+import os
+import re
+import stat
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+from hadoctor.collect.inputs import embedded, foreign, language
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, FACTS, TEMPLATES, reason
+from hadoctor.facts.subject import Input, Subject
+from hadoctor.source import Source
+
+# Which findings in a folder affect the exit code.
+#
+# Release 0.1 read only plain configurations with usual names, and crm commands. A pipeline that passes
+# with it must not fail because of other files, so their findings count only if the user asks for that.
+
+SCRIPTS = "scripts"
+PLAYBOOKS = "playbooks"
+CONFIGURATIONS = "configurations"
+"""Those with an unusual name, or in a notation that is new."""
+DOCUMENTS = "documents"
+COUNTING_TEMPLATES = "templates"
+KINDS = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS, DOCUMENTS, COUNTING_TEMPLATES)
+IF_ALONE = (SCRIPTS, PLAYBOOKS, CONFIGURATIONS)
+"""These count in a folder in which release 0.1 found nothing: there, the check has always failed."""
+
+ALWAYS = (CONF, CRM, CIB, FACTS)
+"""The notations of release 0.1."""
+
+_WAS_SKIPPED = (
+    rb"(?m)^[ \t]*(?:(?:sudo )?pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
+    rb"|Resource: \S+ \(class=|Cluster Name:.*\n(?:.*\n){0,3}?.*Nodes:|Cluster Properties:"
+    rb"|(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:)"
+)
+
+
+def was_read(name: str, kind: str, head: bytes) -> bool:
+    """Whether release 0.1 read a file that is found by its content. This must never accept more."""
+    if kind not in ALWAYS or (name.lower().endswith(".sh") and kind != CRM):
+        return False
+    if kind == CRM and re.search(rb"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", head):
+        return False
+    may_be_pcs = any(sign in head for sign in (b"pcs ", b"(class=", b"Cluster ", b" Constraints:"))
+    return kind in (CIB, FACTS) or not (may_be_pcs and re.search(_WAS_SKIPPED, head))
+
+
+class Search(NamedTuple):
+    """How the files of a folder are chosen."""
+
+    hook: bool = False
+    """The paths come from a pre-commit hook, and nobody has chosen them one by one."""
+    counted: Collection[str] = ()
+    """The further kinds of files that count."""
+    uncounted: bool = False
+    """Also read the files that do not count, instead of only listing them."""
+    named: Collection[str] = ()
+    """The paths of the whole run. A file among them counts, even if a folder has it too."""
+
+
+def notations(subject: Subject) -> frozenset[str]:
+    return frozenset(one.input.kind for one in (subject, *subject.parts))
+
+
+def further(subject: Subject, known: str) -> frozenset[str]:
+    """In a file that always counts because of the notation `known`: the notations that do not."""
+    if not subject.parts and (subject.source is None or subject.source.file is subject.source):
+        return frozenset()
+    return notations(subject) - {known}
+
+
+_HEAD = 65536
+_LOOKED_INTO = (".conf", ".xml", ".json", ".txt", ".sh", ".cib")
+_SIZES = {".json": 1024} | dict.fromkeys((*embedded.DOCUMENTS, *embedded.YAML, ".sh"), 1 << 20)
+"""How much of a file is searched, if not `_HEAD`. In a long guide, the cluster may be the last chapter."""
+_NEVER = {
+    *foreign.SOURCES,
+    *".log .patch .diff .cpp .cs .css .java .jsx .php .po .rs .tsx .vue .map .lock .svg".split(),
+    *".pot .exp .feature .tex".split(),
+    *".class .deb .gif .ico .jar .jpeg .jpg .o .pdf .png .pyc .rpm .so .woff2 .zip".split(),
+}
+_SIGNS = (
+    *(b"pcs", b"crm", b"totem", b"nodelist", b"primitive ", b"stonith", b"<cib", b"(class="),
+    b"ha_cluster_",
+)
+"""Nearly every configuration has one of these. Other files get no closer look."""
+_SIGNS_IF_USUAL = (
+    *_SIGNS,
+    *(b"primitive\t", b"property", b"_defaults", b"location", b"rsc_template", b"fencing_topology"),
+    *(b"facts", b"\0", b"cluster ", b"quorate:", b"local node id", b"current dc: ", b") = "),
+)
+"""The same in lower case, with the signs of fragments, saved facts, UTF-16 and the output of tools."""
+_SPECIAL = re.compile(r"(?i)corosync|cib|pe-|crm|configure_show|\A(?:ha|sysstats|version)\.txt")
+_OF_CONTAINERS = {
+    "script": SCRIPTS,
+    "playbook": PLAYBOOKS,
+    "document": DOCUMENTS,
+}
+_COPIED = "a copy or an example"
+_PRIVATE = ("lost+found", "nssdb", "qdevice", "qnetd")
+"""Folders that only root can read, and that never hold a configuration."""
+_LIKELY = re.compile(
+    # corosync.conf.node2, old-corosync.conf, cib-5.raw, cib.txt.gz, pe-input-12.bz2, web.crm.bak
+    r"corosync[\w.-]*\.conf|(?:\b|_)cib\b[\w.-]*\.(?:xml|raw|txt|bz2|gz|xz)\b|\bpe-(?:input|warn|error)-\d"
+    r"|\.crm\b",
+    re.IGNORECASE,
+)
+_PLAIN_COPY = (
+    r"(?i)(?:~|\.(?:bak|old|orig|save|saved|example|sample|dist|rpm\w+|dpkg-\w+|ucf-\w+|sw[a-p]|tmp)"
+    r"|[.-]\d{6}[\w.:-]*)$"
+)
+"""The copies that no release has read."""
+COPY = re.compile(
+    rf"{_PLAIN_COPY}|[._-](?:backups?|bak|bc?kp?|old|orig|original)[\d_.-]{{0,20}}(?:\.conf)?$"
+    r"|(?<=\.conf)\.(?:example|sample)\.\w+$"
+)
+_OF_TESTS = (
+    r"(?:^|/)(?:tests|(?:unit|func|pcs)[_-]?tests?|test[_-]?(?:data|cases|files)|_*fixtures?_*|spec"
+    r"|test/(?:data|features|resources))/|(?:^|/)test/[^/]*(?:test|fake|mock)[^/]*$"
+)
+"""`test` alone is often the name of a real environment."""
+_CONFIGURES = re.compile(
+    rb"\bcrm (?:-\S+ ){0,5}configure (?!show)\w|\btotem \{"
+    rb"|\bpcs (?:-f \S+ )?(?:\w+ create|constraint \w+ \S|property set|cluster setup)"
+)
+_HISTORY = re.compile(r"(?:cib-\d+\.raw|pe-(?:input|warn|error)-\d+)\b", re.IGNORECASE)
+_OF_BUNDLES = {
+    "ha.txt": "basic-environment.txt",
+    "sysstats.txt": "sysinfo.txt",
+    "version.txt": "sos_commands",
+}
+"""A file of a support bundle, and what is next to it there."""
+
+
+class Unread(NamedTuple):
+    """A file that looks like a configuration but was not read, with the reason."""
+
+    path: str
+    why: str
+
+
+class Chosen(NamedTuple):
+    """A file to read."""
+
+    path: str
+    kind: str = ""
+    """One of `counting.KINDS`; empty if it always counts."""
+    notation: str = ""
+    """If release 0.1 read it: for which notation."""
+    sure: bool = True
+    """False if it may only mention a cluster."""
+
+
+def walk(path: str) -> Iterator[str | Unread | Input]:
+    """The files in a folder and its subfolders, in order, without hidden folders. An Input is a
+    folder that cannot be read."""
+    errors: list[OSError] = []
+    inside = os.path.join(os.path.realpath(path), "")
+    for folder, folders, files in os.walk(path, onerror=errors.append):
+        folders[:] = sorted(f for f in folders if not f.startswith("."))
+        yield from map(os.path.join(folder, "").__add__, sorted(files))
+        for link in filter(os.path.islink, (os.path.join(folder, name) for name in folders)):
+            if not os.path.join(os.path.realpath(link), "").startswith(inside):
+                yield Unread(link, "a link to another folder; give it by name to check it")
+    for error in errors:
+        name = str(error.filename)
+        private = name != path and os.path.basename(name) in _PRIVATE
+        yield Unread(name, reason(error)) if private else Input(name, "folder", reason(error))
+
+
+def tracked(path: str) -> Iterator[str | Input]:
+    """The files of `walk` that Git tracks, or would after the next commit."""
+    import subprocess
+
+    # The file system monitor is a program that the repository's settings name.
+    command = ("git", "-c", "core.fsmonitor=", "--literal-pathspecs", "ls-files", "-z", "--", path)
+    try:
+        done = subprocess.run(command, capture_output=True, check=False)
+    except OSError as error:
+        yield Input(path, "folder", f"git: {reason(error)}")
+        return
+    if done.returncode:
+        yield Input(path, "folder", f"git: {os.fsdecode(done.stderr).strip()}")
+    files = {os.path.split(name) for name in os.fsdecode(done.stdout).split("\0") if name}
+    for folder, name in sorted(files, key=lambda file: (file[0].split("/"), file[1])):
+        file = os.path.join(folder, name)
+        hidden = re.search(r"(?:^|/)\.[^./]", os.path.relpath(folder or ".", path))
+        if not hidden and os.path.lexists(file) and not os.path.isdir(file):
+            yield file
+
+
+def look_at(file: str) -> Chosen | Unread | None:
+    """What to do with a file in a folder; None if it has nothing to do with a cluster."""
+    name = file[file.rfind(os.sep) + 1 :]
+    if _SPECIAL.search(name) or "uidgid.d" in file:
+        return _by_name(file, name)
+    ending = name[name.rfind(".") :].lower()
+    if ending in _NEVER:
+        return None
+    usual = ending in _LOOKED_INTO
+    try:
+        head = head_of(file, _SIZES.get(ending, _HEAD))
+    except OSError as error:
+        return Unread(file, reason(error)) if usual and isinstance(error, PermissionError) else None
+    text = head.lower() if usual else head
+    for sign in _SIGNS_IF_USUAL if usual else _SIGNS:  # faster than a regex, and than any()
+        if text.find(sign) >= 0:
+            return _by_content(file, name, head, usual=usual)
+    return None
+
+
+def set_aside(file: str, root: str) -> str:
+    """Why a file is probably not a configuration in use, by its path below `root`; may be empty."""
+    name = os.path.basename(file)
+    if _LIKELY.search(name) and COPY.search(name) and not name.endswith(".crm"):
+        return _COPIED
+    path = os.path.relpath(file, root).lower()
+    is_test = any(word in path for word in ("test", "fixture", "spec")) and re.search(
+        _OF_TESTS, path
+    )
+    return "test data; give it by name to check it" if is_test else ""
+
+
+def _by_name(file: str, name: str) -> Chosen | Unread | None:
+    """For the few files whose name may say something."""
+    if name in _OF_BUNDLES and os.path.lexists(file.removesuffix(name) + _OF_BUNDLES[name]):
+        return Unread(file, "part of a support bundle; run: hadoctor diagnose FOLDER")
+    if os.path.basename(os.path.dirname(file)) == "uidgid.d":
+        return Unread(file, "a template") if name.endswith(TEMPLATES) else Chosen(file)
+    named = "" if name.startswith(CONF) and name != CONF else language.by_name(name)
+    named = named if named in ALWAYS else ""
+    likely = not named and _LIKELY.search(name) is not None
+    if likely and _HISTORY.match(name):
+        return Unread(file, "an earlier state of the cluster")
+    if likely and re.search(_PLAIN_COPY, name):
+        return Unread(file, _COPIED)
+    if likely and name.endswith(TEMPLATES):
+        return Chosen(file, COUNTING_TEMPLATES)
+    usual = likely or name.lower().endswith(_LOOKED_INTO)
+    if not named and not usual and os.path.splitext(name)[1].lower() in _NEVER:
+        return None
+    try:
+        head = head_of(file, _SIZES.get(os.path.splitext(name)[1], _HEAD))
+    except OSError as error:
+        # Reading it will fail the run, as it does for a file that is given by name.
+        if named or (likely and isinstance(error, PermissionError)):
+            return Chosen(file)
+        denied = usual and isinstance(error, PermissionError)
+        return Unread(file, reason(error)) if likely or denied else None
+    if named:
+        return _named(file, named, head)
+    if likely and foreign.is_packed(head):
+        return Unread(file, "compressed; give it by name to check it")
+    found = _by_content(file, name, head, usual=usual)
+    if found or not likely:
+        return found
+    return Unread(file, language.recognise("", head).why or "not clearly a configuration")
+
+
+def _named(file: str, kind: str, head: bytes) -> Chosen | Unread:
+    """The daemon reads its own file whatever it contains."""
+    if is_own_conf(file):
+        return Chosen(file, notation=kind)
+    if language.misnamed(kind, head):
+        return Unread(file, "only named like a configuration; give it by name to check it")
+    return Chosen(file, COUNTING_TEMPLATES if _has_tags(file, kind, head) else "", kind)
+
+
+def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | Unread | None:
+    if foreign.is_packed(head) or (b"\0" in head and not usual):
+        return None
+    kind = language.clearly(name, head[:_HEAD]) if usual else ""
+    if was_read(name, kind, head[:_HEAD]):
+        return Chosen(file, COUNTING_TEMPLATES if _has_tags(file, kind, head) else "", kind)
+    container = embedded.container(Source(name, head))
+    if container != "document" and foreign.structured(head[:_HEAD].decode("latin-1")):
+        return None
+    if container in ("document", "playbook") or (container and _CONFIGURES.search(head)):
+        kind = language.PCS
+    elif not any(sign in head for sign in _SIGNS) and not name.endswith(".txt"):
+        return None
+    else:
+        # Here the content decides: corosync.conf.sh is a script.
+        kind, why, *_ = language.recognise(name.removeprefix(CONF), head[:_HEAD])
+        if not kind:
+            is_output = name.endswith(".txt") and foreign.printed(head.decode("latin-1"))
+            return Unread(file, why) if is_output else None
+    if COPY.search(name):
+        return Unread(file, _COPIED)
+    if kind == language.CIB and embedded.is_script(Source(name, head)):
+        return Unread(file, "a script with XML in it; give it by name to check that")
+    if name.endswith(TEMPLATES) or (container in ("", "script") and _has_tags(name, kind, head)):
+        return Chosen(file, COUNTING_TEMPLATES)
+    if container:
+        category = DOCUMENTS if name.endswith(".html") else _OF_CONTAINERS.get(container)
+        sure = _CONFIGURES.search(head) is not None
+        return Chosen(file, category or CONFIGURATIONS, sure=sure)
+    if kind in (CONF, language.CRM) and not language.clearly(name, head[:_HEAD]):
+        return Unread(file, "may be a configuration; give it by name to check it")
+    return Chosen(file, CONFIGURATIONS)
+
+
+def _has_tags(file: str, kind: str, head: bytes) -> bool:
+    """Whether it has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these files, so
+    they do not count. In crm text and XML, braces can also be part of a value."""
+    if not any(tag in head for tag in (b"{{", b"{%", b"<%")):
+        return False
+
+    def has(pattern: bytes) -> bool:
+        return any(found[1] for found in re.finditer(rb"(?m)^[ \t]*#.*|" + pattern, head))
+
+    if kind == CONF or file.endswith(TEMPLATES):
+        return has(rb"(\{\{|\{%|<%)")
+    value = rb"(?:passw\w*|secret)=[\"'].*?[\"']|(\{\{ ?\w[^{}\n]*\}\}|<%=)"
+    return has(rb"^[ \t]*(\{%|<%)") or has(value)
+
+
+def head_of(file: str, size: int) -> bytes:
+    """The beginning of a file. Pipes and the files in /proc could block."""
+    status = os.stat(file)
+    if not stat.S_ISREG(status.st_mode):
+        raise OSError("not a regular file")
+    if not status.st_size:
+        return b""
+    handle = os.open(file, os.O_RDONLY)  # a file object would double the time of a search
+    try:
+        return os.read(handle, min(size, status.st_size))
+    finally:
+        os.close(handle)
+
+
+# The files that this node's daemons read. They take them literally, whatever they contain.
+
+CONFS = ("/etc/corosync/corosync.conf", "/etc/pve/corosync.conf")
+_OF_PACEMAKER = "/var/lib/pacemaker/"
+
+
+def is_own_conf(path: str) -> bool:
+    return os.path.realpath(path) in map(os.path.realpath, CONFS)
+
+
+def is_own(path: str) -> bool:
+    """Whether it is one of these files, or a copy or an earlier state next to it."""
+    return os.path.realpath(path).startswith((*CONFS, _OF_PACEMAKER))

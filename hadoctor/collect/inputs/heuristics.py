@@ -1,0 +1,426 @@
+"""What a search has to guess about the files that it finds, and which findings rest on each guess.
+
+A file that the user names is taken as it is. `engine/run.py` weighs the findings.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
+
+from hadoctor.collect.inputs import embedded, folders
+from hadoctor.collect.inputs.embedded import is_script
+from hadoctor.collect.inputs.folders import COPY, Chosen, head_of, is_own
+from hadoctor.collect.inputs.foreign import without_comments
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, NOTATIONS, PCS_CONFIG, by_name
+from hadoctor.defect import Dated
+from hadoctor.facts.subject import Guess, Subject, holds_in_excerpt, never, with_guesses
+from hadoctor.finding import Finding, Reach, Reported
+from hadoctor.source import Source, Span, shown, suggest
+
+SYNTAX = frozenset({"COR002", "COR003", "COR019", "COR038", "PCM001"})
+WITHOUT_FENCING = frozenset({"FEN001", "FEN027", "QUO005"})
+_REMARK = "COR004"
+_OLD_PCS = "PCM271"
+_UNDEFINED = frozenset({"CON001", "PCM012"})
+_TOGETHER = "if both files are in use together"
+_AS_IT_IS = "if this text is complete and used as it is"
+
+_NO_COMMAND = r"(?m)^(?!(?:sudo )?(?:pcs|crm) )[^\s#]"
+_TEMPLATE = r"(?i)te?mpl|tpl"
+_NEXT_COMMAND = r"\b(?:pcs|crm)[ \t(]|```"
+_GAP = re.compile(r"(?m)^[ \t]*[\[(<]?(?:\.{3,}|\xe2\x80\xa6)[\])>]?[ \t\r]*$")
+_CAPITALS = re.compile(r"(?m)^[ \t]*(?:#|subsys:).*|INFINITY|([A-Z]{2})")
+_SUBSTITUTION = re.compile(
+    r"""(?:\bs[/|#@,!%~:]|\b(?:replace|g?sub!?)\( ?["']|\bregexp[:=] ?["']?)[\\<%@_{\[]{0,4}"""
+    r"([A-Z][A-Z\d_]{2,80})(?![a-z])"
+)
+_GUESSES_PROGRAMS = (
+    ".sh",
+    ".bash",
+    ".yml",
+    ".yaml",
+    ".py",
+    "Dockerfile",
+    "Makefile",
+    "Vagrantfile",
+)
+_OF_PROGRAMS = ("", "bin", "scripts", "tasks")
+_MOST_PROGRAMS = 100
+
+
+class Guesser:
+    """For the files below one folder."""
+
+    def __init__(self, root: str) -> None:
+        self._root = os.path.join(os.path.abspath(root), "")
+        self._programs: dict[str, list[tuple[str, str]]] = {}
+
+    def marked(self, subject: Subject, chosen: Chosen) -> Subject:
+        if subject.saved or subject.source is None or is_own(chosen.path):
+            return subject
+        file = subject.source.file
+        of_text = (*_excerpt(subject, file), *self._filled_in(file))
+        guesses = (*of_text, *_by_kind(subject, chosen, file), *self._related(chosen))
+        # A fix would rest on the same guess.
+        return with_guesses(subject._replace(allows=never) if of_text else subject, guesses)
+
+    def _filled_in(self, file: Source) -> Iterator[Guess]:
+        """A script that names the file may replace some of its words, as with `sed s/NODES/…/`."""
+        name = os.path.basename(file.name)
+        if name.endswith(_GUESSES_PROGRAMS) or not any(
+            one[1] for one in _CAPITALS.finditer(file.text)
+        ):
+            return
+        code = re.sub(r"(?m)^[ \t]*#.*", "", file.text)
+        for program, text in self._nearby(file.name):
+            replaced = _SUBSTITUTION.findall(text) if name in text else ()
+            if words := {one for one in replaced if one in code}:
+                why = f"{program} fills in {', '.join(sorted(words)[:5])}"
+                whole_lines = any(line.strip() in words for line in code.split("\n"))
+                yield Guess(why, _depends_on(words, whole_lines=whole_lines), refuted=True)
+
+    def _nearby(self, path: str) -> Iterator[tuple[str, str]]:
+        """The names and texts of the programs with a substitution, up to two folders higher."""
+        folder = os.path.abspath(path)
+        for _ in range(3):
+            folder = os.path.dirname(folder)
+            if not os.path.join(folder, "").startswith(self._root):
+                return
+            if folder not in self._programs:
+                places = (os.path.join(folder, name) for name in _OF_PROGRAMS)
+                self._programs[folder] = [one for place in places for one in _programs(place)]
+            yield from self._programs[folder]
+
+    def _related(self, chosen: Chosen) -> Iterator[Guess]:
+        """Only the names and places of two files suggest that they are in use together."""
+        *folders, name = os.path.abspath(chosen.path).removeprefix(self._root).split(os.sep)
+        plain = os.path.join(os.path.dirname(chosen.path), CONF)
+        # Unlike corosync-udpu.conf, corosync.conf.node2 is evidently the file of another node.
+        variant = chosen.notation == CONF and name != CONF and not re.search(r"\d", name)
+        if chosen.kind or (variant and os.path.lexists(plain)):
+            yield Guess(_TOGETHER, spans_files)
+        elif copies := {one for one in folders if COPY.search(f".{one}")}:
+            yield Guess(_TOGETHER, _leaves(copies))
+
+
+def _by_kind(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
+    """The less we know about how a text is used, the less of it an error may depend on."""
+    printed = subject.input.kind in (CIB, PCS_CONFIG)
+    is_document = chosen.kind == folders.DOCUMENTS
+    is_template = re.search(_TEMPLATE, os.path.basename(chosen.path))
+    if not is_template and (not chosen.kind or (printed and not is_document)):
+        return
+    yield Guess(
+        "written for pcs 0.9, and so for Pacemaker 1",
+        lambda code, finding: code != _OLD_PCS and _is_of_pacemaker_1(finding),
+        refuted=True,
+        shown_by=_has_oldest_pcs,
+        of_release=True,
+    )
+    yield Guess("unless it is for another release", lambda _c, _f: True, of_release=True)
+    if is_document or (
+        chosen.kind == folders.SCRIPTS and not is_script(file) and re.search(_NO_COMMAND, file.text)
+    ):
+        yield Guess(_AS_IT_IS, lambda code, finding: not _is_wrong_in_any_guide(code, finding))
+        return
+    yield Guess("if it is not defined elsewhere", lambda code, _: code in _UNDEFINED)
+    yield Guess(_AS_IT_IS, lambda code, finding: not _is_wrong_in_any_script(code, finding))
+    if chosen.kind == folders.CONFIGURATIONS:
+        # Only its content says that it is a configuration at all.
+        yield Guess(_AS_IT_IS, lambda _, finding: finding.reach is Reach.STATEMENT)
+
+
+def _is_of_pacemaker_1(finding: Finding) -> bool:
+    return isinstance(finding.data, Dated) and finding.data.program == "pacemaker"
+
+
+def _has_oldest_pcs(found: Sequence[Reported]) -> bool:
+    return any(one.code == _OLD_PCS and _is_of_pacemaker_1(one.finding) for one in found)
+
+
+def _is_wrong_in_any_guide(code: str, finding: Finding) -> bool:
+    """A guide has alternatives, remarks and values to replace. None of them explains a word that has
+    a correction, or two statements of one block that contradict each other."""
+    if finding.reach is Reach.WORD:
+        return finding.fix is not None and code not in (*SYNTAX, _REMARK)
+    return finding.reach is Reach.PLACES and bool(finding.notes) and not _joins_commands(finding)
+
+
+def _is_wrong_in_any_script(code: str, finding: Finding) -> bool:
+    """Other steps may add to a script, and some of its commands may never run. But one that turns
+    fencing off says so itself; `doubts.py` looks for a step that turns it on again."""
+    if code in WITHOUT_FENCING or finding.reach is Reach.WORD:
+        return True
+    return holds_in_excerpt(code, finding) and not _joins_commands(finding)
+
+
+def _joins_commands(finding: Finding) -> bool:
+    """Whether another command or block begins between its places."""
+    starts = [at.start for at in _places(finding)]
+    between = finding.at.source.text[min(starts) : max(starts) + len("pcs ")]
+    return re.search(_NEXT_COMMAND, between[1:]) is not None
+
+
+def _excerpt(subject: Subject, file: Source) -> Iterator[Guess]:
+    """The gap itself is still reported: the file cannot be used like this."""
+    if subject.input.kind not in (CONF, CRM) or not (gap := _GAP.search(file.text)):
+        return
+    if subject.source is file:
+        why = f"an excerpt: line {file.line_number(gap.start())} marks omitted lines"
+        yield Guess(why, _may_be_in_gap, refuted=True)
+        yield Guess("unless this is an excerpt", lambda code, _: code in SYNTAX)
+
+
+def _may_be_in_gap(code: str, finding: Finding) -> bool:
+    """The omitted lines may be part of a statement."""
+    is_there = code in SYNTAX or code in WITHOUT_FENCING
+    return not is_there and finding.reach in (Reach.STATEMENT, Reach.FILE)
+
+
+def _depends_on(words: set[str], *, whole_lines: bool) -> Callable[[str, Finding], bool]:
+    """`whole_lines`: a word represents lines, so nothing is known to be missing."""
+
+    def depends(code: str, finding: Finding) -> bool:
+        lines = (at.source.line_bytes(at.line).decode("latin-1") for at in _places(finding))
+        shown = "\n".join((finding.message, *lines))
+        missing = whole_lines and not holds_in_excerpt(code, finding)
+        return missing or any(word in shown for word in words)
+
+    return depends
+
+
+def _places(finding: Finding) -> tuple[Span, ...]:
+    return finding.at, *(note.at for note in finding.notes)
+
+
+def spans_files(_code: str, finding: Finding) -> bool:
+    return len({at.source.name for at in _places(finding)}) > 1
+
+
+def _leaves(folders: set[str]) -> Callable[[str, Finding], bool]:
+    """Whether a finding has places inside and outside the folders with these names."""
+
+    def leaves(_code: str, finding: Finding) -> bool:
+        paths = (os.path.abspath(at.source.name).split(os.sep) for at in _places(finding))
+        return len({folders.issubset(path) for path in paths}) > 1
+
+    return leaves
+
+
+def _programs(folder: str) -> Iterator[tuple[str, str]]:
+    try:
+        names = sorted(name for name in os.listdir(folder) if name.endswith(_GUESSES_PROGRAMS))
+    except OSError:
+        return
+    for name in names[:_MOST_PROGRAMS]:
+        try:
+            text = head_of(os.path.join(folder, name), 65536).decode("latin-1")
+        except OSError:
+            continue
+        if _SUBSTITUTION.search(text):
+            yield name, text
+
+
+# Signs that a text in a folder is not what its author gives to the real program.
+#
+# They apply to scripts, playbooks, templates, documents and notes, never to a plain configuration or to a
+# file that the user names. A finding that one of them touches is listed as not checked.
+
+FLOOD = 6
+"""Nobody leaves so many syntax errors in a file that is in use."""
+
+_PLAIN = (".conf", ".xml", ".cib", ".json", ".pcs")
+_OF_WHOLE_COMMAND = frozenset({"FEN043", "PCM001", "RES002"})
+_LONGEST = 2000
+_MOST_FILES = 1000
+
+_MARKUP = (
+    r"&(?:quot|amp|lt|gt|nbsp);|</?(?:b|br|code|em|p|pre|span|strong)\b|\*\*\w|\w\\_|%\{|\$\$\w"
+)
+_QUOTED = r""""[^"]*"|'[^']*'|(?:^|\s)#(?!\s*(?:pcs|crm|sudo) ).*"""
+_ANNOTATION = r"\s(?://|<-+|<=+|-+>|;)\s*\w|\s\(\w+ [^()=]*\)|[^\W\0-\x7f]|[←-⇿　-〿！-￯]"
+_STAND_IN = (
+    r"(?!INFINITY)[A-Z][A-Z_]+[A-Z\d_]*|[A-Za-z]+(?:[/|][A-Za-z]+)+|[\dxX.]*\.[xX]{1,3}(?:\.[\dxX.]+)?"
+    r"|(?i:your[\w.-]+|score|interval|value)"
+)
+_REJECTED = r"\s*(?:Error|ERROR|usage): "
+_CALLED_WRONG = r"(?i)\W*(?:wrong|bad|incorrect|don't|do not)\b|\W*❌"
+_GOES_ON = r"\s*(?:[\w-]+=|(?:op|params|meta|-?inf:) |--\w)"
+_TURNS_ON = r"""stonith-enabled=["']?(?:(?i:true|yes|on)\b|[{$<])|property unset stonith-enabled"""
+_DOUBTS_PROGRAMS = (".sh", ".bash", ".pcs", ".yml", ".yaml", ".j2")
+
+
+def doubts(subject: Subject, chosen: Chosen, file: Source) -> Iterator[Guess]:
+    name = os.path.basename(chosen.path)
+    printed = subject.input.kind in (CIB, PCS_CONFIG) and not embedded.has_markup(file)
+    plain = by_name(name) or name.endswith(_PLAIN) or ".conf" in name
+    if printed or (
+        plain and chosen.kind != folders.COUNTING_TEMPLATES and not embedded.container(file)
+    ):
+        return
+
+    def doubt(why: str, touches: Callable[[str, Finding], object]) -> Guess:
+        return Guess(why, lambda c, f: f.at.source.name == file.name and bool(touches(c, f)), True)
+
+    yield doubt("many lines are not understood", _any)._replace(shown_by=_is_flood)
+    yield doubt("the line has markup or another language in it", _has_markup)
+    yield doubt("the value looks like one to fill in", _is_stand_in)
+    elsewhere = cache(lambda: _turned_on_nearby(chosen.path))
+    yield doubt(
+        "a later step turns fencing on",
+        lambda code, one: code in WITHOUT_FENCING and (_turned_on_below(one.at) or elsewhere()),
+    )
+    yield doubt("the text has several versions of a resource", _mixes_attempts)
+    yield doubt("the commands only operate the cluster", _is_operation)
+    if chosen.kind == folders.COUNTING_TEMPLATES:
+        yield doubt("a template is not compared with other files", spans_files)
+    is_run = embedded.is_script(file) or chosen.kind in (
+        folders.PLAYBOOKS,
+        folders.COUNTING_TEMPLATES,
+    )
+    if not is_run and not plain:
+        yield doubt("the text also shows how to turn fencing on", _shows_both)
+        yield doubt("the line has a remark in it", _is_annotated)
+        yield doubt("the line is prose, or belongs to another program", _is_foreign)
+        yield doubt("the text shows this as a mistake", _is_known_mistake)
+        yield doubt("the command seems to continue in the next line", _is_wrapped)
+
+
+def _line(at: Span, offset: int = 0) -> str:
+    """The line of a place, or one near it."""
+    number = at.line + offset
+    exists = 0 < number <= len(at.source.line_starts)
+    return shown(at.source.line_bytes(number)[:_LONGEST]) if exists else ""
+
+
+def _next_line(at: Span) -> str:
+    """The line after a command."""
+    continued = (n for n in range(50) if not _line(at, n).rstrip().endswith("\\"))
+    return _line(at, next(continued, 0) + 1)
+
+
+def _is_operation(code: str, finding: Finding) -> bool:
+    """A script that defines no resource sets maintenance mode or standby on purpose."""
+    defines = r"\bprimitive |\bresource create "
+    return code in ("PCM004", "PCM005") and not re.search(defines, finding.at.source.text)
+
+
+def _any(_code: str, _finding: Finding) -> bool:
+    return True
+
+
+def _is_flood(found: Sequence[Reported]) -> bool:
+    """A word that the shell removes is understood, however often it occurs."""
+    places = (one.finding.at for one in found if one.code in SYNTAX)
+    return len({at.line for at in places if not at.text.startswith(("$", "#"))}) >= FLOOD
+
+
+def _has_markup(_code: str, finding: Finding) -> object:
+    return re.search(_MARKUP, re.sub(r"\s#.*", "", _line(finding.at)))
+
+
+def _is_stand_in(_code: str, finding: Finding) -> object:
+    """Whether it is about a value such as `VIP_ADDRESS` or `yes/no`, or one that the script replaces."""
+    at, whole = finding.at, finding.at.source.text
+    if re.search(r"(?i)\b(?:class|standard):provider:", _line(at)):
+        return True
+    if finding.fix and finding.fix.edits:
+        return False  # It is known what was meant.
+    if name := re.match(r"""(?:[\w-]*=)?["']?\$\{?(\w+)""", whole[at.start : at.start + 200]):
+        assigned = re.search(rf"""\b{name[1]}=["']?([^\s"']*)""", whole)
+        return assigned and (not assigned[1] or re.fullmatch(_STAND_IN, assigned[1]))
+    text, before = at.text[:200], whole[max(0, at.start - 4) : at.start]
+    if "=" not in text and ":" not in text and not re.search(r"""(?:=|:\s+)["']?\Z""", before):
+        return False
+    value = re.split(r"=|:\s", text)[-1].strip("\"' ")
+    replaced = value and re.search(rf"\bsed\b.{{0,40}}\bs[/|#@]{re.escape(value)}[/|#@]", whole)
+    compared = (
+        finding.notes and "_" not in value
+    )  # Names such as the SID of SAP are in capitals, too.
+    return replaced or (not compared and re.fullmatch(_STAND_IN, value))
+
+
+def _is_annotated(_code: str, finding: Finding) -> object:
+    line = _line(finding.at)
+    command = re.search(r"\b(?:pcs|crm)[ (].*", line)
+    code = re.sub(r"^crm\(.*?#", "", command[0]) if command else line
+    found = re.search(_ANNOTATION, re.sub(_QUOTED, "", code))
+    # The remark must be in the finding's place, or be a part of the same value.
+    return found and (found[0][-1] in finding.at.text or not finding.at.text)
+
+
+def _is_foreign(code: str, finding: Finding) -> bool:
+    """Whether a line that does not parse was never meant for the program."""
+    if code not in SYNTAX or re.search(r"\bcrm\b", line := _line(finding.at)):
+        return False
+    from hadoctor.model.crm.session import KEYWORDS
+    from hadoctor.model.options import OPTIONS
+
+    known = sorted(KEYWORDS) if code == "PCM001" else [option.key for option in OPTIONS]
+    first = re.split(r"[\s:{=]", line.strip())[0]
+    if first in known or suggest(first, known):
+        return code == "PCM001" and not _is_among_crm(finding.at)
+    return not re.fullmatch(r"\s*[a-z_\d{}]+\s*", line) and not re.match(_GOES_ON, line)
+
+
+def _is_among_crm(at: Span) -> bool:
+    """Whether its paragraph has something that only the crm shell has: haproxy also knows `group`."""
+    lines = [_line(at)]
+    for step in (-1, 1):
+        for offset in range(step, 30 * step, step):
+            if not (line := _line(at, offset)).strip():
+                break
+            lines.append(line)
+    text = "\n".join(lines)
+    return bool(NOTATIONS[CRM].detect(text) or re.search(r"\bcrm\b|\bocf:|\binf:", text))
+
+
+def _is_known_mistake(_code: str, finding: Finding) -> object:
+    at = finding.at
+    return re.match(_REJECTED, _next_line(at)) or re.match(_CALLED_WRONG, _line(at, -1))
+
+
+def _is_wrapped(code: str, finding: Finding) -> object:
+    return code in _OF_WHOLE_COMMAND and re.match(_GOES_ON, _next_line(finding.at))
+
+
+def _turned_on_below(at: Span) -> object:
+    """Setups turn fencing off until they have created the devices."""
+    return re.search(_TURNS_ON, at.source.text[at.end :])
+
+
+def _shows_both(code: str, finding: Finding) -> object:
+    """A guide that turns fencing off after it has created the devices shows an alternative."""
+    text, start = finding.at.source.text, finding.at.start
+    return code in WITHOUT_FENCING and (
+        re.search(rf"property (?:set )?(?:{_TURNS_ON})", text) or "stonith create " in text[:start]
+    )
+
+
+def _mixes_attempts(code: str, finding: Finding) -> bool:
+    """pcs refuses to create an id again, so such a text is not run from top to bottom."""
+    if code not in ("CON005", "CON008"):
+        return False
+    ids = re.findall(r"resource create ([\w.-]+)\s", without_comments(finding.at.source.text))
+    return len(set(ids)) < len(ids)
+
+
+def _turned_on_nearby(path: str) -> bool:
+    """The same for the other programs of its folder, or of the other roles."""
+    from glob import escape, glob
+
+    folder = os.path.dirname(os.path.abspath(path))
+    roles = os.path.dirname(os.path.dirname(folder))
+    pattern = f"{escape(roles)}/*/*/*" if roles.endswith("/roles") else f"{escape(folder)}/*"
+    others = (one for one in sorted(glob(pattern)) if one != os.path.abspath(path))
+    for other in [one for one in others if one.endswith(_DOUBTS_PROGRAMS)][:_MOST_FILES]:
+        try:
+            code = without_comments(head_of(other, 65536).decode("latin-1"))
+        except OSError:
+            continue
+        if "cluster setup" not in code and re.search(_TURNS_ON, code):
+            return True
+    return False

@@ -1,0 +1,493 @@
+"""The table of notations, and which one an input is in: by its content, or by its name if the content
+is ambiguous. Anything else but saved facts is foreign, and is neither checked nor changed."""
+
+from __future__ import annotations
+
+import os
+import re
+import stat
+import sys
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.collect.inputs import embedded, foreign
+from hadoctor.collect.inputs.foreign import is_packed
+from hadoctor.collect.inputs.restore import is_pcs_output
+from hadoctor.facts.subject import Input
+from hadoctor.source import Source, suggest
+from hadoctor.syntax.element import scaled
+
+if TYPE_CHECKING:
+    from hadoctor.collect.inputs.restore import Alteration
+
+CONF = "corosync.conf"
+CRM = "crm"
+CIB = "cib"
+PCS = "pcs"
+PCS_CONFIG = "pcs-config"
+FACTS = "facts"
+BACKUP = "backup"
+SIZE_MAX = 64 * 1024 * 1024
+"""Larger files are rejected: no configuration is that large, and input may be hostile."""
+SAVED = "hadoctor-facts"
+"""The beginning of the format name of saved facts."""
+
+_HEAD = 65536
+_ENDS = 512 * 1024
+"""The language shows in so many bytes at either end of a text."""
+# Patterns are compiled on demand: most inputs need only one or two.
+_KEYWORD = (
+    r"(?:primitive|rsc_template|group|clone|ms|master|bundle|location|colocation|collocation|order"
+    r"|rsc_ticket|property|rsc_defaults|op_defaults|fencing_topology|role|acl_target|acl_group|user"
+    r"|tag|alert|monitor|node|xml)"
+)
+_COMMAND = (
+    # crm configure primitive …, crm(live)configure# primitive …
+    r"(?i)\bcrm(?:\([^)\n]{0,80}\)[\w/ ]{0,80}#|\s[^\n]{0,80}?\bconf\w*)"
+    r"(?:[ \t]*<<[^\n]{1,80})?[\s\\]+"
+    rf"{_KEYWORD}[ \t]+[^\s=]"
+)
+_CRM_ONLY = (
+    # Many other files have lines that begin with these words, but not with what follows them here.
+    r"(?im)^[ \t]*(?:(?:primitive|rsc_template)[ \t]+\S+[ \t]+(?:[\w-]+:\S|@|params[ \t]|op[ \t]|meta[ \t])"
+    r"|(?:property|rsc_defaults|op_defaults)[ \t][^\n]*?[\w-]=|fencing_topology[ \t]+\S"
+    r"|(?:colocation|collocation)[ \t]+\S+[ \t]+(?:[+-]?\w+:|\w+[ \t]*$))"
+)
+_PCS = r"(?m)^[ \t]*pcs(?: -f \S+| -(?!f )\S+)* (?:resource|stonith|constraint|property|cluster) "
+_STATEMENT = rf"(?i)[ \t]*{_KEYWORD}[ \t]+(?!\{{)[^\s=]"
+_SECTION = (
+    r"(?m)^[ \t]*(?:totem|nodelist|quorum|aisexec|amf|logger_subsys|uidgid)[\s:]*\{(?!\{ ?\w)"
+)
+_ANY_SECTION = r"(?m)^[ \t]*([A-Za-z_]\w*)[\s:]*(?:\{[ \t]*)?\{[^\n{}:]*$"
+_SHARED_SECTION = (
+    # Other programs have these sections, too, so their first line must be a corosync option.
+    r"(?m)^[ \t]*(?:logging|interface|service|system|resources|device|nozzle|node)[\s:]*\{[ \t]*\r?\n"
+    r"(?:[ \t]*(?:#[^\n]*)?\n)*[ \t]*([\w.]+)[ \t]*:"
+)
+_PAIR = r"(?m)^[ \t]*([a-z]+\d?_[a-z_]+)[ \t]*:"
+_BRACE = r"(?m)(?:[{]|^[ \t]*[}])[ \t\r]*$"
+_OWN_SECTIONS = ("totem", "nodelist", "quorum")
+_ALTERED = (
+    # No line of a plain configuration begins or ends like this.
+    rb"\n[ \t]*[-+>|$`~\d\[(&]|\n[\w./-]+(?:@|:[~/]|\.\w+[:$#]| [A-Z]:)|\n\{[cn]o|\nlines \d"
+)
+_TRACES = (b"\0", b"\x1b", b"$\n", b"<pre", b"<code", b"<br", b"\xc2\xa0", b"\xe2\x94")
+TEMPLATES = (".j2", ".jinja", ".jinja2", ".erb", ".epp", ".tmpl", ".tpl")
+
+
+class Notation(NamedTuple):
+    """A way to write a configuration. `NOTATIONS`, at the end of this file, has a row for each."""
+
+    detect: Callable[[str], object]
+    """Whether a text has something that no other notation has."""
+    programs: tuple[str, ...]
+    """The programs whose releases decide what the text means."""
+    rejects: str
+    """How a report begins for a file with a blocking finding."""
+    names: tuple[str, ...] = ()
+    """The endings of file names that only this notation has."""
+    commands: bool = False
+    """Whether it is also read from scripts and documents."""
+    output: bool = False
+    """Whether a program prints it. To change such a text would change nothing."""
+
+
+class Recognised(NamedTuple):
+    """`kind` is one of the above or empty; if it is empty, `why` says what the input is and what to
+    do."""
+
+    kind: str
+    why: str = ""
+    data: bytes = b""
+    """The content, decompressed."""
+    restored: bytes = b""
+    """The same without the alterations."""
+    alterations: tuple[Alteration, ...] = ()
+    compressed: bool = False
+    members: tuple[tuple[str, bytes], ...] = ()
+    """The configurations in a backup, with their names."""
+
+
+def recognise(name: str, data: bytes, kind: str = "") -> Recognised:
+    """Detect what an input is. `kind`: its language, if already known."""
+    if not foreign.is_packed(data):
+        return _unpacked(name, data, kind)
+    from hadoctor.collect.inputs.archive import unpack
+
+    content = unpack(data, SIZE_MAX)
+    if isinstance(content, str):
+        return Recognised("", content)
+    if isinstance(content, dict):
+        return Recognised(BACKUP, members=tuple(content.items()))
+    return _unpacked(re.sub(r"\.(?:gz|bz2|xz)$", "", name), content, kind)._replace(compressed=True)
+
+
+def _unpacked(name: str, data: bytes, kind: str) -> Recognised:
+    if why := foreign.binary(data) or too_large("", data):
+        return Recognised("", why)
+    found = Recognised(kind, "", data, data)
+    if b"\0" not in data and embedded.has_markup(Source(name, data)):
+        kind = kind or _within(name, data.decode("latin-1"))
+        return found._replace(kind=kind) if kind else Recognised("", foreign.NO_CODE)
+    if _may_be_altered(data) and not foreign.structured(_text(data[:_HEAD])):
+        from hadoctor.collect.inputs.restore import restore
+
+        text, alterations = restore(data)
+        if alterations:
+            found = found._replace(restored=text.encode("latin-1"), alterations=alterations)
+    if not kind:
+        kind, why, *_ = _identify(name, _text(found.restored))
+    why = why or too_large(kind, found.restored)
+    return Recognised("", why) if why else found._replace(kind=kind)
+
+
+def too_large(kind: str, data: bytes) -> str:
+    """The limit that a text exceeds, if any."""
+    if len(data) < _HEAD:
+        return ""
+
+    return exceeded(kind, data)
+
+
+def _may_be_altered(data: bytes) -> bool:
+    """A quick look that spares plain files the work of restoring."""
+    ends = data if len(data) < 2 * _HEAD else data[:_HEAD] + b" " + data[-_HEAD:]
+    bare = ends.strip()
+    return (
+        any(trace in ends for trace in _TRACES)
+        or b"\n" not in bare
+        or re.match(rb"[\w.-]+: ", bare) is not None
+        or (SAVED.encode() in ends and bare[:1] + bare[-1:] != b"{}")
+        or (b"<configuration" in ends and bare[:1] + bare[-1:] != b"<>")
+        or re.search(_ALTERED, b"\n" + ends) is not None
+    )
+
+
+def may_be_typeset(found: Recognised) -> bool:
+    """Whether look-alikes of ASCII characters may be in the syntax. In a corosync.conf, only those at
+    the beginning of a line are restored."""
+    if found.data.isascii():
+        return False
+    return found.kind != CONF or bool(re.search(rb"(?m)^[ \t]*\w*[\xc2\xe2\xe3\xef]", found.data))
+
+
+def is_template(path: str) -> bool:
+    """Whether the name of a file says that its placeholders are filled in later."""
+    *folders, name = path.split("/")
+    named = name.endswith((*TEMPLATES, ".in")) or re.search(r"[._-](?:template|tmpl)", name)
+    return bool(named or {"template", "templates"}.intersection(folders))
+
+
+def may_have_placeholders(data: bytes, kind: str) -> bool:
+    """A quick look that spares other files the search."""
+    if kind not in (CONF, CRM, CIB, PCS):
+        return False
+    angle = (b'="<', b"='<", b"<%", b"&lt;") if kind == CIB else (b"<",)
+    if any(sign in data for sign in (b"@", b"%%", b"__", b"`", *angle)):
+        return True
+    if b"$" in data and data.count(b"$") > data.count(b"$id=") + data.count(b"$role="):
+        return True
+    return data.count(b"{") > data.count(b"{\n") + data.count(b"{\r\n")
+
+
+def by_name(base: str) -> str:
+    """The notation that a file name suggests, if any."""
+    kinds = (kind for kind, notation in NOTATIONS.items() if base.endswith(notation.names))
+    return CONF if base.startswith(CONF) else next(kinds, "")
+
+
+def _identify(name: str, text: str) -> Recognised:
+    if is_saved(text):
+        return Recognised(FACTS)
+    base = name.rpartition("/")[2]
+    named = by_name(base)
+    if _is_xml(text) and not (named == CONF and re.search(_SECTION, text)):
+        other = foreign.xml(text)
+        return Recognised("" if other else CIB, other)
+    if within := _within(name, text):
+        return Recognised(within)
+    if other := _foreign(text, named):
+        return Recognised("", other)
+    code = foreign.without_comments(text) if base.endswith(embedded.WITH_COMMENTS) else text
+    kind = named or _language(code.replace("\xc2\xa0", " "))
+    # The content counts more than the name, where it leaves no doubt.
+    if named == CRM and "totem" in text and _language(text) == CONF and not _is_crm(text[:_ENDS]):
+        kind = CONF
+    elif named == CONF and "{" not in text and _is_crm(text[:_ENDS]):
+        kind = CRM
+    elif named and is_pcs_output(text):
+        kind = _language(text) or named
+    if not kind:
+        return Recognised("", foreign.other_file(base, text))
+    is_script = base != CONF and re.match(r"#!.*\b(?:ba|da|k|z)?sh\b", text)
+    if is_script and (not _language(text) if named else NOTATIONS[kind].commands):
+        return Recognised("", foreign.ONLY_QUOTES)
+    if kind == CRM and not named and _only_holds_crm(base, code):
+        return Recognised("", foreign.AS_VALUES)
+    other = "" if named else foreign.around(base, text, commands=NOTATIONS[kind].commands)
+    return Recognised("" if other else kind, other)
+
+
+def _only_holds_crm(base: str, code: str) -> bool:
+    """Whether a text is in another language, with crm commands or statements as its values."""
+    quoted = not _is_crm(re.sub(r"[\"']crm ", "", code[:_ENDS])) and _runs_crm(code)
+    return (quoted or base.endswith(embedded.WITH_COMMENTS)) and not _has_statements(code)
+
+
+def _within(name: str, text: str) -> str:
+    """The notation of the first configuration in a script, a document or a playbook."""
+    if not name.lower().endswith(embedded.DOCUMENTS) and foreign.structured(text):
+        return ""
+    return next((part.kind for part in embedded.parts(Source(name, text.encode("latin-1")))), "")
+
+
+def _foreign(text: str, named: str) -> str:
+    """What a text is if it is clearly something else. If its name is that of a configuration, the
+    content has to be even clearer."""
+    if other := foreign.structured(text):
+        return other
+    other = "" if is_pcs_output(text) else foreign.printed(text)
+    if other and not re.search(_SECTION, text) and not _runs_crm(text):
+        return other
+    if named:
+        return foreign.BINARY if foreign.is_noise(text) and not _language(text) else ""
+    other = foreign.playbook(text) or foreign.surrounded(text)
+    # Comments and descriptions in a configuration may quote other things.
+    bare = foreign.without_comments(text[:_ENDS]).lstrip() if other else ""
+    begins = other and (re.match(_SECTION, bare) or re.match(rf"{_KEYWORD} ", bare))
+    return foreign.unreadable(text) or ("" if begins else other)
+
+
+def misnamed(kind: str, head: bytes) -> bool:
+    """Whether a file has the name of a configuration, but nothing else of one. An empty or damaged
+    file is not misnamed."""
+    if _language(_text(head)) or foreign.is_packed(head) or b"\0" in head:
+        return False
+    from hadoctor.model.options import OPTIONS
+
+    known = re.findall(r"\w+", _KEYWORD)
+    if kind == CONF:
+        known = [*_OWN_SECTIONS, *(option.key for option in OPTIONS)]
+    text = _text(_unpacked("", head, kind).restored)
+    pattern = r"(?m)^[ \t]*([\w.]+)[ \t\r]*(?:[:={]|$)" if kind == CONF else r"(?m)^[ \t]*(\w+)"
+    words = re.findall(pattern, foreign.without_comments(text))[:100]
+    other = bool(foreign.without_comments(text).strip()) and not _language(text)
+    return other and not any(word in known or suggest(word, known) for word in words)
+
+
+def clearly(name: str, head: bytes) -> str:
+    """The kind of a file in a folder, by its beginning; empty if there is any doubt."""
+    if foreign.is_packed(head):
+        return ""
+    text = _text(_unpacked(name, head, CIB).restored)
+    if _is_xml(text):
+        return CIB if _is_cib(text) else ""
+    # If the keys are sorted, the format comes last.
+    if re.match(rf'\s*\{{\s*"(?:format"\s*:\s*"{SAVED}|facts"\s*:\s*\{{)', text):
+        return FACTS
+    if foreign.structured(text) or foreign.printed(text):
+        return ""
+    if re.search(r"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", text):
+        return CONF if not foreign.around(name, text) else CRM if _runs_crm(text) else ""
+    plain = ((kind, one) for kind, one in NOTATIONS.items() if one.commands or one.output)
+    return next((kind for kind, one in plain if one.detect(text)), "")
+
+
+def _is_xml(text: str) -> bool:
+    head = text[:_HEAD].lstrip()
+    return head.startswith("<") and bool(re.match("<[?!A-Za-z_]", head))
+
+
+def _is_cib(text: str) -> bool:
+    return _is_xml(text) and bool(re.search(r"<(?:cib|crm_config)[\s/>]", text))
+
+
+def is_saved(text: str) -> bool:
+    """Whether a text contains the saved facts of a node, in any order of keys."""
+    return text.lstrip().startswith("{") and bool(re.search(rf'"format"\s*:\s*"{SAVED}', text))
+
+
+def _text(data: bytes) -> str:
+    """The text with one character per byte, as everywhere."""
+    return data.removeprefix(b"\xef\xbb\xbf").decode("latin-1")
+
+
+def _language(text: str) -> str:
+    text = text if len(text) < 2 * _ENDS else f"{text[:_ENDS]}\n{text[-_ENDS:]}"
+    kind = next((kind for kind, notation in NOTATIONS.items() if notation.detect(text)), "")
+    return kind or (CONF if _is_damaged_conf(text) else CRM if _has_statements(text) else "")
+
+
+def _is_crm(text: str) -> bool:
+    """Whether a text contains statements or commands that exist only in the crm shell."""
+    if text.startswith("#!"):
+        # Comments in a script may mention commands that it does not run.
+        text = foreign.without_comments(text)
+    return bool(re.search(_CRM_ONLY, text) or ("crm" in text and re.search(_COMMAND, text)))
+
+
+def _is_pcs(text: str) -> bool:
+    return "pcs " in text and bool(re.search(_PCS, text))
+
+
+def _runs_crm(text: str) -> bool:
+    """Whether a text has `crm configure` commands outside comments."""
+    return "crm" in text and bool(re.search(_COMMAND, foreign.without_comments(text[:_ENDS])))
+
+
+def _is_damaged_conf(text: str) -> bool:
+    """Whether a text is a corosync.conf even though none of its own sections is written correctly."""
+    if not re.search(_BRACE, text) or re.search(
+        r'(?m)^[ \t]*"[^"\n]+"\s*:', text
+    ):  # JSON with comments
+        return False
+    if len(re.findall(r"(?m);[ \t\r]*$", foreign.without_comments(text))) > text.count(": ") + 1:
+        return False  # DRBD, nginx and others
+    from hadoctor.model.options import OPTIONS
+
+    keys, text = {option.key for option in OPTIONS}, text[:_HEAD]
+    if any(found in keys for found in re.findall(_PAIR, text)) or re.search(
+        r"\bring\d_addr\b", text
+    ):
+        return True
+    shared = re.findall(_SHARED_SECTION, text)[:10]
+    if any(found in keys or ("_" in found and suggest(found, sorted(keys))) for found in shared):
+        return True
+    sections = set(re.findall(_ANY_SECTION, text))
+    return any(suggest(section, _OWN_SECTIONS) for section in sections)
+
+
+def _has_statements(text: str) -> bool:
+    """Whether most lines are statements of the crm shell."""
+    lines = re.sub(r"\\\r?\n", " ", text[:_HEAD]).splitlines()
+    lines = [line for line in lines if line.strip() and not line.lstrip().startswith("#")]
+    lines = [line for line in lines if line.strip() not in ("configure", "verify", "commit")]
+    return bool(lines) and 2 * sum(bool(re.match(_STATEMENT, line)) for line in lines) >= len(lines)
+
+
+_CRM_NAMES = (".crm", "cib.txt", "configure_show.txt", "crm_configure_show")
+_SHELL = ("pacemaker", "crmsh")
+NOTATIONS = {
+    CONF: Notation(re.compile(_SECTION).search, ("corosync",), "corosync will not start with"),
+    PCS_CONFIG: Notation(is_pcs_output, ("pacemaker",), "Pacemaker rejects", output=True),
+    CRM: Notation(_is_crm, _SHELL, "the crm shell rejects", _CRM_NAMES, True),
+    CIB: Notation(_is_cib, ("pacemaker",), "Pacemaker rejects"),
+    PCS: Notation(_is_pcs, ("pacemaker", "pcs"), "pcs rejects", (".pcs",), commands=True),
+}
+
+
+# Limits that can be counted before a text is parsed, which takes hundreds of bytes for each line.
+#
+# Together with the budget in `syntax/element.py`, they keep 20 MB of any text below 300 MB of memory.
+
+MIB = 1024 * 1024
+LINES = 1_000_000
+_ORDINARY = bytes(range(32, 127)) + b"\0\t\r\n"
+
+Count = tuple[str, int, int]
+"""What is counted, its number, and the limit."""
+
+
+def exceeded(kind: str, data: bytes) -> str:
+    """The first limit that a text exceeds, for the user. Without a `kind`: the limit for all texts."""
+    for what, count, limit in _COUNTS.get(kind, _any)(data):
+        if count > limit:
+            return f"too large: {count:,} {what}; the limit is {limit:,}"
+    return ""
+
+
+def _lines(data: bytes) -> int:
+    return data.count(b"\n") + data.count(b"\r") - data.count(b"\r\n") - data.count(b"\r\0\n")
+
+
+def _any(data: bytes) -> Iterator[Count]:
+    yield "lines", _lines(data), scaled(LINES, len(data))
+
+
+def _corosync(data: bytes) -> Iterator[Count]:
+    yield "bytes in a corosync.conf", len(data), 8 * MIB
+    yield "lines in a corosync.conf", _lines(data), 120_000
+    yield "closing braces", data.count(b"}"), 120_000
+    yield "bytes that are not plain ASCII", len(data.translate(None, _ORDINARY)), 200_000
+
+
+def _crm(data: bytes) -> Iterator[Count]:
+    count = longest = start = 0
+    # A continued line, or the end of a statement. A set of characters in front makes the search fast.
+    for end in re.finditer(rb"[\\\r\n](?:(?<=\\)[ \t]*[\r\n]+|(?<!\\)([\r\n]*))", data):
+        if end.lastindex:
+            count, longest, start = count + 1, max(longest, end.start() - start), end.end()
+    yield "statements and comments", count, scaled(150_000, len(data))
+    yield "bytes in one statement", max(longest, len(data) - start), MIB // 2
+    yield "bytes that are not plain ASCII", len(data.translate(None, _ORDINARY)), 2_000_000
+
+
+def _pcs(data: bytes) -> Iterator[Count]:
+    yield "bytes in a text with pcs commands", len(data), 8 * MIB
+    yield (
+        "words in a text with pcs commands",
+        sum(1 for _ in re.finditer(rb"[^\s()]+|[()]", data)),
+        500_000,
+    )
+
+
+def _cib(data: bytes) -> Iterator[Count]:
+    # The XML parser collects all attributes of a tag before they can be counted.
+    long = (tag[0].count(b"=") for tag in re.finditer(rb"<[^<]{400000,}", data))
+    yield "attributes in one element", max(long, default=0), 100_000
+
+
+def _facts(data: bytes) -> Iterator[Count]:
+    yield "JSON values", sum(map(data.count, (b",", b"[", b"{"))), scaled(1_000_000, len(data))
+
+
+_COUNTS = {"corosync.conf": _corosync, "crm": _crm, "pcs": _pcs, "cib": _cib, "facts": _facts}
+
+
+# Reads the bytes of an input, or says why not.
+
+
+def read_bytes(path: str) -> bytes | Input:
+    try:
+        if stat.S_IFMT(os.stat(path).st_mode) not in (stat.S_IFREG, stat.S_IFIFO):
+            return Input(path, "unknown", "not a regular file")
+        with open(path, "rb") as stream:
+            data = stream.read(SIZE_MAX + 1)
+    except OSError as error:
+        return Input(path, "unknown", reason(error))
+    except ValueError as error:  # a NUL in the name
+        return Input(path, "unknown", str(error))
+    return Input(path, "unknown", too_many_bytes(data)) if len(data) > SIZE_MAX else data
+
+
+def reason(error: OSError) -> str:
+    return str(error.strerror or error).lower()
+
+
+def too_many_bytes(data: bytes) -> str:
+    """Why more than SIZE_MAX bytes are not read."""
+    hint = "; if it is a support bundle, run: hadoctor diagnose FILE" if is_packed(data) else ""
+    return f"larger than {SIZE_MAX // 1024 // 1024} MiB{hint}"
+
+
+def read_stdin() -> bytes:
+    """The content of standard input. More than SIZE_MAX bytes means that it is too large; the rest
+    is left unread."""
+    return sys.stdin.buffer.read(SIZE_MAX + 1)
+
+
+def read(path: str, stdin_name: str = "<stdin>") -> tuple[Source, str, list[str]] | str:
+    """The source to convert, its language and what was wrong with its form; or why it cannot be read."""
+    name = stdin_name if path == "-" else path
+    data = read_stdin() if path == "-" else read_bytes(path)
+    if isinstance(data, Input):
+        return data.error
+    if len(data) > SIZE_MAX:
+        return too_many_bytes(data)
+    found = recognise(name, data)
+    if found.kind == FACTS:
+        return "saved facts; only one configuration can be converted"
+    if found.kind == BACKUP:
+        return "a backup; unpack it, as only one configuration can be converted"
+    undone = [one.value for one in found.alterations if one.harms(found.kind)]
+    return (Source(name, found.restored), found.kind, undone) if found.kind else found.why

@@ -1,0 +1,334 @@
+"""Facts from Pacemaker configurations: crm text, CIB XML, pcs commands and the output of `pcs config`."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable, Iterator
+from itertools import islice
+
+from hadoctor.collect.inputs.embedded import is_script
+from hadoctor.collect.inputs.folders import head_of
+from hadoctor.collect.inputs.foreign import without_comments
+from hadoctor.collect.inputs.language import CIB, CRM, NOTATIONS, PCS, PCS_CONFIG, read_bytes
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.kinds import CibNames, PacemakerFile
+from hadoctor.facts.subject import PACEMAKER, Input, Subject, never
+from hadoctor.model.cib.load import newest, number_of
+from hadoctor.model.cib.schema import validate
+from hadoctor.model.pacemaker.cib_release import for_cib, for_crm
+from hadoctor.model.pacemaker.node_names import nodeid
+from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
+from hadoctor.model.pacemaker.placement import has_properties
+from hadoctor.model.pcs.load import Loaded, load
+from hadoctor.model.pcs.output import load as load_output_load
+from hadoctor.model.refusal import MOST_REFUSALS
+from hadoctor.source import Source, TooLargeError
+from hadoctor.syntax.derived import MARK, Remark, changes_words
+from hadoctor.syntax.element import Element
+from hadoctor.syntax.pcs import Invocation
+from hadoctor.target import DEFAULTS, Targets
+
+# Facts from Pacemaker configurations: crm text and CIB XML.
+
+Read = tuple[PacemakerFile, Pacemaker | None, Iterable[Remark]]
+"""What the reader of a notation returns, unless it returns why the text is something else."""
+
+
+def subject(source: Source, kind: str, targets: Targets) -> Subject | Input:
+    reader = _READERS[kind]
+    try:
+        read: Read | str = reader(source, targets)
+    except TooLargeError as error:
+        return Input(source.name, kind, str(error))
+    if isinstance(read, str):
+        return Input(source.name, "unknown", read)
+    file, pacemaker, remarks = read
+    typed = file.session or kind == PCS or source.data[:2] == b"#!"
+    return Subject(
+        Input(source.name, kind),
+        Facts({PacemakerFile: file} | ({Pacemaker: pacemaker} if pacemaker else {})),
+        language=PACEMAKER,
+        source=file.source,
+        remarks=tuple(remarks),
+        targets=file.targets,
+        allows=never if NOTATIONS[kind].output else changes_words if typed else None,
+        parts=tuple(_written(file)),
+    )
+
+
+def _written(file: PacemakerFile) -> Iterator[Subject]:
+    for source, corosync_2 in file.confs:
+        from hadoctor.collect.inputs.corosync import written_by_pcs
+
+        yield written_by_pcs(source, file.targets, corosync_2=corosync_2)
+    if file.excerpt is not None:
+        from hadoctor.collect.inputs.corosync import changed_by_pcs
+
+        yield changed_by_pcs(file.excerpt, file.targets)
+
+
+def from_crm(source: Source, targets: Targets) -> Read:
+    from hadoctor.model.crm.load import load
+
+    targets = for_crm(source.data, targets)
+    loaded = load(source, targets)
+    file = PacemakerFile(
+        loaded.source,
+        "crm",
+        loaded.refusals,
+        targets,
+        accepted=loaded.accepted,
+        session=loaded.session,
+        commented=loaded.commented,
+        variables=loaded.variables,
+        batch=loaded.batch,
+        elsewhere=loaded.elsewhere,
+    )
+    partial = _is_partial(loaded.configuration)
+    has_nodes = any(nodes.children for nodes in loaded.configuration.all("nodes"))
+    if partial and not has_nodes:
+        file = fragment(file, loaded.configuration)
+    pacemaker = Pacemaker(
+        loaded.configuration,
+        targets.pacemaker,
+        notation="crm",
+        partial=partial or (loaded.session is not None and not (loaded.batch and has_nodes)),
+        sure=loaded.understood,
+    )
+    remarks: list[Remark] = []
+    if MARK in loaded.source.data:
+        for statement in loaded.script.statements:
+            first = loaded.source.line_number(statement.start)
+            last = loaded.source.line_number(max(statement.start, statement.end - 1))
+            for comment in statement.comments:
+                at = loaded.source.span(comment.start, comment.end)
+                remarks.append(Remark(comment.text.lstrip("#").strip(), at, first, last))
+    return file, pacemaker, remarks
+
+
+def fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
+    """Without the errors that arise only if the text is loaded into an empty cluster."""
+    elsewhere = tuple(one.at for one in file.refusals if one.elsewhere)
+    if not elsewhere:
+        return file
+    emptied = {
+        one.span
+        for one in configuration.walk()
+        if NOTATIONS[file.notation].commands
+        and one.tag in ("group", "clone", "master")
+        and not any(one.all("primitive", "group"))
+    }
+    left = tuple(one for one in file.refusals if not one.elsewhere and one.at not in emptied)
+    accepted = not any(one.refused for one in left)
+    return file._replace(refusals=left, accepted=accepted, elsewhere=elsewhere)
+
+
+def as_partial(subject: Subject) -> Subject:
+    """A guide shows a configuration as it is after some steps: what is missing may come later."""
+    whole = subject.facts.get(Pacemaker)
+    if not isinstance(whole, Pacemaker) or whole.partial:
+        return subject
+    part = Pacemaker(
+        whole.configuration,
+        whole.target,
+        notation=whole.notation,
+        partial=True,
+        sure=whole.sure,
+        translated=whole.translated,
+    )
+    return subject._replace(facts=subject.facts.with_({Pacemaker: part}))
+
+
+def _is_partial(configuration: Element) -> bool:
+    """Whether the text is probably only a part of a configuration: a complete one has cluster
+    properties (Pacemaker writes some itself) and nodes or resources."""
+    filled = {section.tag for section in configuration.children if section.children}
+    return not has_properties(configuration) or not filled & {"nodes", "resources"}
+
+
+def from_xml(source: Source, given: Targets) -> Read | str:
+    from hadoctor.model.cib.load import load, schema_name, translated
+
+    loaded = load(source, given)
+    targets = for_cib(loaded.cib, loaded.configuration, given)
+    if schema_name(loaded.cib, targets) != schema_name(loaded.cib, given):
+        del loaded  # Two trees of a large CIB would double the memory.
+        loaded = load(source, targets)
+    if loaded.foreign:
+        return loaded.foreign
+    file = PacemakerFile(
+        source, "cib", loaded.refusals, targets, accepted=loaded.accepted, cib=loaded.cib
+    )
+    if loaded.fragment and loaded.configuration is not None:
+        file = fragment(file, loaded.configuration)
+    remarks = _cib_remarks(loaded.root) if MARK in source.data and loaded.root else ()
+    if loaded.configuration is None:
+        return file, None, remarks
+    pacemaker = Pacemaker(
+        loaded.configuration,
+        targets.pacemaker,
+        notation="cib",
+        partial=not loaded.complete or _is_partial(loaded.configuration),
+        sure=loaded.complete,
+        translated=loaded.cib is not None and translated(loaded.cib.get("validate-with")),
+    )
+    return file, pacemaker, remarks
+
+
+LONGEST = 5000
+"""An XML comment applies to at most this many lines."""
+
+
+def _cib_remarks(root: Element) -> Iterator[Remark]:
+    for element in root.walk():
+        for comment in element.comments:
+            if comment.before < len(element.children) and MARK.decode() in comment.text:
+                target = element.children[comment.before]
+                source = element.source
+                first = source.line_number(target.start)
+                last = min(source.line_number(max(target.start, target.end - 1)), first + LONGEST)
+                at = source.span(comment.start, comment.end)
+                yield Remark(comment.text.strip(), at, first, last)
+
+
+# The node names in a CIB, which a corosync.conf of corosync 2 often lacks.
+
+
+def with_names(conf: Subject, *others: Subject) -> Subject:
+    """With the names from the first CIB among `others`."""
+    for other in others:
+        if isinstance(found := other.facts.get(Pacemaker), Pacemaker):
+            names = CibNames({nodeid(node): node.name for node in found.members})
+            return conf._replace(facts=conf.facts.with_({CibNames: names}))
+    return conf
+
+
+def with_names_beside(conf: Subject, folder: str) -> Subject:
+    path = os.path.join(folder, "cib.xml")
+    data = read_bytes(path) if os.path.isfile(path) else None
+    read = subject(Source(path, data), "cib", DEFAULTS) if isinstance(data, bytes) else None
+    return with_names(conf, read) if isinstance(read, Subject) else conf
+
+
+# Facts from pcs commands.
+
+_OTHER_LINE = rb"(?m)(?<!\\\n)(?<!\\\r\n)^[ \t]*(?:#[ \t]*pcs\s|(?!pcs\s)[^#\s])"
+"""A line that is not a plain pcs command. A prompt can look like a comment."""
+_DEFINES = r"\bpcs (?:-f \S+ )?(?:(?:resource|stonith) create|constraint (?:order|colocation) \w)"
+_SCRIPTS = (".sh", ".bash", ".pcs")
+_MOST_SCRIPTS = 100
+
+
+def from_commands(source: Source, targets: Targets) -> Read:
+    loaded = load(source, targets)
+    file = PacemakerFile(
+        source,
+        PCS,
+        loaded.refusals,
+        loaded.targets,
+        accepted=not any(one.refused for one in loaded.refusals),
+        not_understood=loaded.not_understood,
+        confs=tuple((one.text(), one.corosync_2) for one in loaded.confs),
+        excerpt=loaded.excerpt.text() if loaded.excerpt else None,
+        unchecked=loaded.unchecked,
+        old_forms=loaded.old_forms,
+        undone=loaded.undone,
+    )
+    whole = _is_whole(source.file, loaded)
+    if not whole or not loaded.understood:
+        file = fragment(file, loaded.configuration)
+    file = file._replace(elsewhere=(*file.elsewhere, *loaded.elsewhere))
+    pacemaker = Pacemaker(
+        loaded.configuration,
+        loaded.targets.pacemaker,
+        notation=PCS,
+        partial=not whole,
+        sure=loaded.understood,
+    )
+    return file, pacemaker, _pcs_remarks(loaded.commands) if MARK in source.data else ()
+
+
+def _is_whole(file: Source, loaded: Loaded) -> bool:
+    """Whether the commands are all that a cluster gets. Like crm text, they then have properties and
+    resources. A script must also set up the cluster; documents and playbooks never count."""
+    filled = {section.tag for section in loaded.configuration.children if section.children}
+    if "resources" not in filled or not has_properties(loaded.configuration):
+        return False
+    if re.match(r"[0-9]|(?i:step|part)[-_]?[0-9]", os.path.basename(file.name)):
+        return False  # It is one of several, as in 02-resources.sh.
+    plain = not is_script(file) and not re.search(_OTHER_LINE, file.data)
+    if loaded.confs:
+        return len(loaded.confs) == 1 and (plain or is_script(file))
+    # Without the setup, only the nodes that get attributes are known.
+    return plain and "nodes" not in filled
+
+
+def among_others(subject: Subject, folder: str) -> Subject:
+    """A script is not the whole configuration if another one in its folder adds to a cluster."""
+    pacemaker, file = subject.facts.get(Pacemaker), subject.facts.get(PacemakerFile)
+    if isinstance(pacemaker, Unknown) or isinstance(file, Unknown) or pacemaker.partial:
+        return subject
+    own = os.path.basename(subject.input.path)
+    try:
+        names = sorted(n for n in os.listdir(folder or ".") if n.endswith(_SCRIPTS) and n != own)
+    except OSError:
+        return subject
+    paths = (os.path.join(folder, name) for name in names[:_MOST_SCRIPTS])
+    if not any(_adds(path, set_up=bool(file.confs)) for path in paths):
+        return subject
+    part = fragment(file, pacemaker.configuration)
+    return as_partial(subject._replace(facts=subject.facts.with_({PacemakerFile: part})))
+
+
+def _adds(path: str, *, set_up: bool) -> bool:
+    """Whether a script defines something, but is not the configuration of another cluster."""
+    try:
+        code = without_comments(head_of(path, 65536).decode("latin-1"))
+    except OSError:
+        return False
+    if "cluster setup" in code or (
+        not set_up and "property set" in code and "resource create" in code
+    ):
+        return False
+    return re.search(_DEFINES, code) is not None
+
+
+def _pcs_remarks(commands: Iterable[Invocation]) -> Iterator[Remark]:
+    for command in commands:
+        for at in command.comments:
+            yield Remark(at.text.lstrip("#").strip(), at, command.at.line, command.at.last.line)
+
+
+# Facts from the output of `pcs config` and its parts.
+
+
+def from_output(source: Source, targets: Targets) -> Read:
+    loaded = load_output_load(source, targets)
+    targets = for_cib(None, loaded.configuration, targets)
+    # Pacemaker has accepted this configuration. So nothing is rejected, and what a constraint names
+    # exists, even if the text does not show it.
+    refusals = validate(loaded.configuration, number_of(newest(targets.pacemaker)))
+    elsewhere = tuple(one.at for one in islice(refusals, MOST_REFUSALS) if one.missing)
+    hidden = loaded.hidden | Hidden.STATEMENTS if elsewhere else loaded.hidden
+    file = PacemakerFile(
+        source,
+        PCS_CONFIG,
+        (),
+        targets,
+        accepted=True,
+        elsewhere=elsewhere,
+        not_understood=loaded.not_understood,
+    )
+    pacemaker = Pacemaker(
+        loaded.configuration,
+        targets.pacemaker,
+        notation=PCS_CONFIG,
+        partial=Hidden.STATEMENTS in hidden,
+        sure=loaded.sure,
+        hidden=hidden,
+    )
+    return file, pacemaker, loaded.remarks
+
+
+_READERS = {CRM: from_crm, CIB: from_xml, PCS: from_commands, PCS_CONFIG: from_output}

@@ -1,0 +1,401 @@
+"""Undoes what editors, terminals, browsers and mail programs do to a text.
+
+Every line keeps its number, so that findings in the restored text point at the right line of the
+file. Texts have one character per byte, as everywhere.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from enum import Enum
+from functools import cache
+from typing import NamedTuple
+
+from hadoctor.model.invalid_text import look_alikes
+from hadoctor.syntax.derived import Piece
+
+
+class Alteration(Enum):
+    """The value names the cause."""
+
+    UTF16 = "the file is saved as UTF-16"
+    UTF32 = "the file is saved as UTF-32"
+    COLOURS = "colour codes of a terminal in the text"
+    PAGER = "prompts of a pager (--More--) in the text"
+    CR = "the line ends are CR, not LF"
+    SEPARATORS = "the line ends are Unicode separators, not LF"
+    VISIBLE_ENDS = "each line ends with '$' (cat -A)"
+    NUMBERS = "each line begins with its line number (cat -n)"
+    GREP = "each line begins with its line number or file name (grep)"
+    QUOTED = "each line begins with '>', as quoted in a mail"
+    HOST = "each line begins with a host name (pdsh, clush)"
+    HOSTS = (
+        "the lines begin with the names of several hosts (pdsh, clush); only the first is checked"
+    )
+    DIFF = "the lines begin with the '+' or '-' of a diff"
+    HTML = "the text is HTML from a web page"
+    FENCE = "a code fence of Markdown around the text"
+    PROMPT = "a shell prompt was copied with the text"
+    SURROUNDED = "other text before or after the XML"
+    INDENTATION = "lines are indented with no-break spaces"
+    SPACES = "no-break spaces instead of spaces"
+
+    def harms(self, kind: str) -> bool:
+        """False if the real program reads such a text without complaint."""
+        if self is Alteration.CR:
+            return kind == "corosync.conf"
+        return kind != "cib" or self not in (Alteration.UTF16, Alteration.INDENTATION)
+
+
+class Restored(NamedTuple):
+    text: str
+    alterations: tuple[Alteration, ...] = ()
+
+    def then(self, alteration: Alteration, text: str) -> Restored:
+        return self if text == self.text else Restored(text, (*self.alterations, alteration))
+
+
+_HEAD = 262144
+BOM = "\xef\xbb\xbf"
+_ENCODINGS = (
+    (rb"\xff\xfe\0\0|(?:[^\0]\0\0\0){2}", "utf-32-le"),
+    (rb"\0\0\xfe\xff|(?:\0\0\0[^\0]){2}", "utf-32-be"),
+    (rb"\xff\xfe|(?:[^\0]\0){4}", "utf-16-le"),
+    (rb"\xfe\xff|(?:\0[^\0]){4}", "utf-16-be"),
+)
+_ESCAPES = r"\x1b\[\?2004l\r(?!\n)|\x1b(?:\[[0-9;?]*[A-Za-z]|\([A-Z0-9]|[=>]|\][^\x07\x1b\n]*\x07)"
+_PAGER = (
+    r"(?m)^(?: ?-- ?More ?--(?:\(\d+%\))?|(?:lines \d+-\d+\S* ?)?\(END\)|lines \d+-\d+(?=\r?$))"
+    r"(?:[ \x08\r]{0,200}(?:\x08|\r(?!\n)))?"
+)
+_PROMPT = (
+    r"(?m)^(?:\[[\w.-]+@[^\]\n]{1,80}\] ?[$#]|[\w.-]+@[\w.-]+(?:[: ][~/][^\s$#]*)? ?[$#%>]"
+    r"|[\w.-]+:[~/][^\s$#]* ?[$#]|(?:ba)?sh-[\d.]+[$#]|PS [A-Z]:[^>\n]*>|\$)(?: [^\r\n]*|(?=\r?$))"
+)
+_SESSION = (
+    r"(?m)^(?![ \t]*#).{0,200}\b(?:crm(?:\(| (?!.{0,80}\b(?:show|status)\b))"
+    r"|pcs .{0,80}\b(?:create|set|setup|add|update|then|with|prefers|avoids)\b)"
+)
+_SEPARATOR = "\xe2\x80[\xa8\xa9]|\xc2\x85"
+_BOX = "\xe2\x94[\x80-\xbf]"
+_PREFIXES = (
+    (Alteration.QUOTED, r">(?: ?>){0,9} ?"),
+    (Alteration.NUMBERS, rf" *\d* {{0,9}}{_BOX}(?:\xe2[^\r\n]*| File: [^\r\n]*| )?"),  # bat
+    (Alteration.GREP, r"(?:[\w./-]+\.(?:conf|crm|xml|txt):(?:\d+:)?|\d+[:-]|--(?=\r?$))"),
+    (Alteration.NUMBERS, r" *\d+(?:\t| ?\| ?|\.? {1,2}|\.?(?=\r?$))"),
+    (Alteration.DIFF, r"(?:\+|@@ -[^\r\n]*)"),
+    (Alteration.DIFF, r"-"),
+)
+
+
+def as_displayed(data: bytes) -> Restored:
+    """The characters that a terminal or an editor shows."""
+    found = _decoded(data)
+    found = found.then(Alteration.COLOURS, replaced(_ESCAPES, "", found.text))
+    found = found.then(Alteration.PAGER, replaced(_PAGER, "", found.text))
+    if "\n" not in found.text.rstrip("\n"):
+        found = found.then(Alteration.CR, replaced(r"\r(?!\n)", "\n", found.text))
+    if "\n" not in found.text.rstrip("\n") and _has_separators(found.text):
+        found = found.then(Alteration.SEPARATORS, replaced(_SEPARATOR, "\n", found.text))
+    return found
+
+
+def restore(data: bytes) -> Restored:
+    """Undoes the alterations that look the same in every language."""
+    found = _without_hosts(as_displayed(data))
+    if saved := re.search(r'(?m)^\{\s*"format": ?"hadoctor-facts', found.text[:_HEAD]):
+        # ssh and sudo add their warnings, and a login its banner.
+        end = found.text.rfind("}") + 1
+        if found.text[: saved.start()].strip() or found.text[end:].strip():
+            return found.then(Alteration.SURROUNDED, _only(found.text, saved.start(), end))
+        return found
+    # In a whole CIB, what looks like a prompt or a code fence is part of a comment or a value.
+    if re.match(r"\s*<(?:\?xml|cib\b)", found.text) and found.text[-99:].rstrip().endswith(
+        "</cib>"
+    ):
+        return _xml(found)
+    found = found.then(Alteration.HTML, _from_html(found.text))
+    # The commands of a session are needed, in whichever block they are.
+    if not re.search(_SESSION, found.text[:_HEAD]):
+        found = found.then(Alteration.FENCE, _unfenced(found.text))
+        # A command tells where its output begins, and what that is.
+        shown = re.search(r"\bcrm .{0,80}\bshow\b(?! xml)", found.text[:_HEAD])
+        if not shown and not is_pcs_output(found.text):
+            found = found.then(Alteration.PROMPT, replaced(_PROMPT, "", found.text))
+    if _on_every_line(r"[^\n]*\$\r?$", found.text):
+        ends = replaced(r"(?m)\$(?=\r?$)", "", found.text).replace("^M\n", "\r\n")
+        found = found.then(Alteration.VISIBLE_ENDS, ends.replace("^I", "\t"))
+    found = found.then(Alteration.QUOTED, _without_reply(found.text))
+    for alteration, prefix in _PREFIXES:
+        if _on_every_line(prefix, found.text):
+            found = found.then(alteration, replaced(f"(?m)^{prefix}", "", found.text))
+    return _xml(found)
+
+
+def replaced(pattern: str, new: str | Callable[[re.Match[str]], str], text: str) -> str:
+    """Like `re.sub`, which would keep millions of pieces in memory at once."""
+    result, at = bytearray(), 0
+    for match in re.finditer(pattern, text):
+        piece = text[at : match.start()] + (new if isinstance(new, str) else new(match))
+        result += piece.encode("latin-1")
+        at = match.end()
+    return result.decode("latin-1") + text[at:] if at else text
+
+
+def _decoded(data: bytes) -> Restored:
+    encoding = next((name for start, name in _ENCODINGS if re.match(start, data)), "")
+    try:
+        text = data.decode(encoding).removeprefix("\ufeff") if encoding else ""
+    except UnicodeDecodeError:
+        text = ""
+    if not text:
+        return Restored(data.decode("latin-1"))
+    alteration = Alteration.UTF16 if "16" in encoding else Alteration.UTF32
+    return Restored(text.encode().decode("latin-1"), (alteration,))
+
+
+def _has_separators(text: str) -> bool:
+    """Between quotes, a separator is part of a value."""
+    return bool(re.search(_SEPARATOR, re.sub(r"\"[^\"]*\"|'[^']*'", "", text[:_HEAD])))
+
+
+def _on_every_line(pattern: str, text: str) -> bool:
+    return "\n" in text.strip() and not re.search(rf"(?m)^(?!{pattern}|[ \t\r]*$)", text)
+
+
+def _only(text: str, start: int, end: int) -> str:
+    """A part of the text, on the lines where it is."""
+    return "\n" * text.count("\n", 0, start) + text[start:end]
+
+
+def _without_reply(text: str) -> str:
+    """Only the quotation of a mail: it follows a line like "… wrote:", or is most of the text."""
+    head = text[:_HEAD]
+    quoted, others = (len(re.findall(one, head)) for one in (r"(?m)^>(?!>{6})", r"(?m)^[^>\r\n]"))
+    # The shell also shows '>' while it reads a command of several lines.
+    typed = re.search(r"(?m)^[^>\n].{0,200}(?:\b(?:crm|pcs)[ (]|\\\r?$)", head)
+    introduced = re.search(r":\s*\n>.*\n>", head[:4096])
+    if not re.search(r"wrote:\s+>", head[:4096]) and (
+        typed or not (introduced or quoted > others + 1)
+    ):
+        return text
+    return replaced(r"(?m)^[^>\r\n][^\r\n]*", "", text)
+
+
+def _without_hosts(found: Restored) -> Restored:
+    """What the first host has printed, from the output of a parallel shell."""
+    prefix = r"([\w.-]{1,255}):(?: |(?=\r?$))"
+    if not _on_every_line(prefix, found.text):
+        return found
+    hosts = re.findall(f"(?m)^{prefix}", found.text[:_HEAD])
+    # Lines of the form 'key: value' begin with different words.
+    if len(hosts) < 3 * len(set(hosts)) or not hosts or hosts[0].isdigit():
+        return found
+    text = replaced(f"(?m)^{prefix}([^\r\n]*)", lambda m: m[2] * (m[1] == hosts[0]), found.text)
+    return found.then(Alteration.HOSTS if len(set(hosts)) > 1 else Alteration.HOST, text)
+
+
+def _unfenced(text: str) -> str:
+    """The content of the only code block."""
+    fences = re.finditer(r"(?m)^(?:```|~~~|\{code\b|\{noformat\}|\[/?(?i:code)\])[^\n]*", text)
+    first, second, third = (next(fences, None) for _ in range(3))
+    return _only(text, first.end(), second.start()) if first and second and not third else text
+
+
+def _from_html(text: str) -> str:
+    """The first block of preformatted text."""
+    from html import unescape
+
+    block = re.search(r"<(pre|code)\b[^<>]*>", text) if re.match(r"\s*<", text) else None
+    if block and "<configuration" not in text[: block.start()]:
+        end = text.find(f"</{block[1]}>", block.end())
+        text = _only(text, block.end(), end if end >= 0 else len(text))
+    elif not re.search(r"\A\s*&lt;|\n&nbsp;|[{\\]<br ?/?>", text):
+        return text
+    text = replaced(r"<br ?/?>\r?\n?", "\n", text).replace("&nbsp;", " ")
+    text = replaced(r"</?(?:span|code|b|i|em|strong|a|p|div)\b[^<>\n]*>", "", text)
+    return replaced(r"&#?\w{2,8};", lambda m: unescape(m[0]).encode().decode("latin-1"), text)
+
+
+def _xml(found: Restored) -> Restored:
+    text = found.text
+    root = re.search(rf"(?m)^(?:{BOM})?[ \t]*<(cib|configuration)[\s>\xc2]", text)
+    if root is None:
+        return found
+    closing = f"</{root[1]}>"
+    end = text.rfind(closing) + len(closing) if closing in text else len(text)
+    outside = (text[: root.start()].removeprefix(BOM).strip(), text[end:].strip())
+    if any(part and not part.startswith("<") for part in outside):
+        found = found.then(Alteration.SURROUNDED, _only(text, root.start(), end) + "\n")
+    if "\xc2\xa0" in found.text:
+        plain = replaced(r"(?m)^[ \t\xc2\xa0]+(?=<)", _spaces, found.text)
+        found = found.then(Alteration.INDENTATION, plain)
+        found = found.then(Alteration.SPACES, replaced(r"\xc2\xa0(?=[\w-]+=\")", " ", plain))
+    if found.alterations in ((), (Alteration.INDENTATION,)):
+        return found
+    # A declaration must be on the first line, and name the right encoding.
+    misplaced = r"\A(\s+)<\?xml[^>\n]*>|\A<\?xml[^>\n]*(?i:utf-?(?:16|32))[^>\n]*>"
+    return found._replace(text=re.sub(misplaced, r"\1", found.text))
+
+
+def _spaces(match: re.Match[str]) -> str:
+    return match[0].replace("\xc2\xa0", " ")
+
+
+# Undoes typesetting: the quotes, dashes, spaces and ligatures of word processors, web pages and PDFs.
+#
+# Only the syntax is restored. Comments and the inside of quoted values stay as they are, since they
+# may be meant that way. Texts have one character per byte, as everywhere.
+
+SOFT_HYPHEN = "\xc2\xad"
+_CHARACTER = r"\xc2[\x80-\xbf]|[\xe2\xe3\xef][\x80-\xbf]{2}"
+_SPACE = r"(?:\xc2\xa0|\xe2\x80[\x80-\x8a\xaf]|\xe3\x80\x80)"
+_DASH = r"\xe2\x80[\x90-\x95]|\xe2\x88\x92"
+_LIGATURE = r"\xef\xac[\x80-\x86]"
+_DOUBLE = r"\xe2\x80[\x9c-\x9e\xb3]|\xc2[\xab\xbb]"
+_SINGLE = r"\xe2\x80[\x98-\x9a\xb2]"
+
+
+class Typeset:
+    """Replaces look-alikes, and keeps their names. `soft_hyphen`: what to read for one."""
+
+    def __init__(self, soft_hyphen: str = "-") -> None:
+        self._soft_hyphen = soft_hyphen
+        self._names: dict[str, None] = {}
+
+    @property
+    def cause(self) -> str:
+        """What was replaced, for a message; empty if nothing."""
+        return f"{' and '.join(self._names)} in the text" if self._names else ""
+
+    def crm(self, text: str) -> str:
+        return self._outside(r"^[ \t]*#.*", r"\s|\Z|" + _SPACE, text)
+
+    def xml(self, text: str) -> str:
+        # Word processors make one dash of the two hyphens that begin and end a comment.
+        dashes = rf"(?:{_DASH}){{1,2}}"
+        plain = re.sub(rf"<!(?:--|{dashes})([^<>]*?)(?:--|{dashes})>", r"<!--\1-->", text)
+        if plain != text:
+            self._names["a typographic dash"] = None
+        return self._outside(r"\A\xef\xbb\xbf|<!--[\s\S]*?(?:-->|\Z)", r"[\s/>?]|" + _SPACE, plain)
+
+    def corosync(self, text: str) -> str:
+        """Only what spoils whole lines. COR019 names each of the other characters in its place."""
+        if re.search(rf"(?m)^[ \t]*{_SPACE}", text):
+            blanks = rf"(?:[ \t]|{_SPACE})"
+            layout = rf"(?m)^({blanks}*)(?:(#.*)|([\w.]+:?)({blanks}+))?"
+            text = re.sub(
+                layout,
+                lambda m: self._all(m[1]) + (m[2] or m[3] or "") + self._all(m[4] or ""),
+                text,
+            )
+        if re.search(rf"(?m)^[ \t]*\w*{_LIGATURE}", text):
+            text = re.sub(rf"(?m)^[ \t]*#.*|{_LIGATURE}", lambda m: self._one(m[0]), text)
+        return text
+
+    def _outside(self, comment: str, after_value: str, text: str) -> str:
+        """The text with plain quotes around values, and plain characters between them."""
+        forms = [comment, rf"\"[^\"\n]*\"(?={after_value})"]
+        forms += (
+            rf"({plain}|{odd})((?:(?!{plain}|{odd}).)*)({plain}|{odd})(?={after_value})"
+            for plain, odd in (('"', _DOUBLE), ("'", _SINGLE))
+        )
+        forms += r"\"[^\"\n]*\"|'[^'\n]*'", _CHARACTER
+        # If no hyphen is left at all, those in values were replaced too.
+        hyphens = re.search(r"\w-\w", text) is None and re.search(rf"(?:{_DASH})\w+=", text)
+
+        def inside(value: str) -> str:
+            return (
+                re.sub(rf"(?<=\w)(?:{_DASH})", lambda m: self._one(m[0]), value)
+                if hyphens
+                else value
+            )
+
+        def piece(match: re.Match[str]) -> str:
+            if match.lastindex is None:
+                return inside(match[0]) if match[0][0] in "\"'" else self._one(match[0])
+            first, value, last = match.groups()[match.lastindex - 3 : match.lastindex]
+            return self._one(first) + inside(value) + self._one(last)
+
+        return replaced("(?m)" + "|".join(forms), piece, text)
+
+    def _all(self, text: str) -> str:
+        return re.sub(_CHARACTER, lambda match: self._one(match[0]), text)
+
+    def _one(self, character: str) -> str:
+        if character not in _known():
+            return character
+        meant, name = _known()[character]
+        self._names[name] = None
+        return self._soft_hyphen if character == SOFT_HYPHEN else meant
+
+
+def plain_pieces(command: Piece) -> Iterator[Piece]:
+    """A command line with plain characters outside its quoted values."""
+    text, done = command.text, 0
+    for found in re.finditer(rf"""\"[^"\n\xe2]*"|'[^'\n\xe2]*'|({_CHARACTER})""", text):
+        if found[1] in _known():
+            start, end = found.span()
+            # Word processors make one dash of the two hyphens of a long option.
+            long = re.match(rf"\s(?:{_DASH})(?!inf)[a-z]{{2}}", text[start - 1 : end + 3])
+            yield Piece(text[done:start], command.start + done, command.start + start)
+            yield Piece(
+                "--" if long else _known()[found[1]][0], command.start + start, command.start + end
+            )
+            done = end
+    yield Piece(text[done:], command.start + done, command.end)
+
+
+def invisible_in_value(text: str) -> bool:
+    """Whether a quoted value has an odd space, or a character without width."""
+    invisible = rf"{_SPACE}|{SOFT_HYPHEN}|\xe2\x80[\x8b-\x8d]|\xe2\x81\xa0"
+    values = re.finditer(r"""(?m)^[ \t]*#.*|("[^"\n]*"|'[^'\n]*')""", text)
+    return any(one[1] and re.search(invisible, one[1]) for one in values)
+
+
+@cache
+def _known() -> dict[str, tuple[str, str]]:
+    return {
+        character.encode().decode("latin-1"): meant
+        for character, meant in look_alikes().items()
+        if not character.isascii() and not "\ud800" <= character <= "\udfff"
+    }
+
+
+# Tells the output of `pcs config` and its parts from other texts.
+
+_CHANGE = (
+    r"(?m)^(?![ \t]*(?:Description|Warning|ACLs)).{0,200}\b(?:crm conf\w* (?!show)"
+    r"|pcs .{0,80} (?:create|set|setup|add|update|then|with|prefers|avoids) )"
+)
+_WHOLE = ("Pacemaker Nodes:", r"Cluster Name:.*\n\s{0,999}Corosync Nodes:")
+"""A text that is faster to search for, and the beginning of a line."""
+_PARTS = (
+    ("(class=", r"Resource: \S{1,999}\s{1,999}\(class="),
+    (" Constraints:", r"(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:"),
+    ("Cluster Properties:", "Cluster Properties:"),
+    (" Defaults:", "(?:Resources|Operations) Defaults:"),
+    ("Meta Attrs", r"Meta Attrs: (?:rsc[_-]|op[_-]|build-resource-defaults)"),
+    ("Level ", r"(?:Target(?: \(\w+\))?|Node): \S+\s{1,999}Level \d+(?::| -) "),
+    ("Alert: ", r"Alert: \S+(?: \(path=|\s{1,999}(?:Description: .*\s{1,999})?Path: )"),
+    ("ACLs are ", "ACLs are (?:en|dis)abled"),
+    ("Node ", r"Node (?:Attributes|Utilization):\s{1,999}[\w.-]+: \S{1,200}="),
+    ("Bundle: ", r"Bundle: \S+\s{1,999}(?:Docker|Podman|Rkt): "),
+    ("resource '", r"(?:\w+ )?resource '[^'\s]+' (?:prefers|avoids|then|with|depends on) "),
+    (
+        " defaults",
+        r".{0,99}\bpcs resource (?:op )?defaults(?: config)? ?\r?\n\s{0,99}[\w-]+(?:: |=)\S+\r?\n",
+    ),
+    ("pcs tag", r".{0,99}\bpcs tag(?: config| list)?\r?\n[ \t]*[\w.-]+\r?\n[ \t]+\w"),
+)
+
+
+def is_pcs_output(text: str) -> bool:
+    """Among commands that change the cluster, only a whole output says more than they do."""
+    head = text[:_HEAD].replace("\xc2\xa0", " ")
+
+    def has(hint: str, sign: str) -> bool:
+        return hint in head and bool(re.search(rf"(?m)^[ \t]*{sign}", head))
+
+    return has(*_WHOLE) or (any(has(*one) for one in _PARTS) and not re.search(_CHANGE, head))

@@ -1,0 +1,323 @@
+"""Everything known about one node: the texts of its configurations, and the facts from the probes.
+
+It comes from the node itself or from a file with its saved facts. Both give the same subjects.
+"""
+
+from __future__ import annotations
+
+import json
+import marshal
+from collections.abc import Callable, Iterator, Mapping
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from hadoctor.facts import Facts, Missing, Unknown, interfaces, serialize
+from hadoctor.facts.interfaces import Hosts, Interfaces
+from hadoctor.facts.kinds import AuthkeyFile, DefaultsFile, SbdFile, ServiceFiles, Taken
+from hadoctor.facts.node.files import Authkey
+from hadoctor.facts.serialize import LoadError, UnknownValueError
+from hadoctor.facts.subject import NODE, Input, Subject
+from hadoctor.facts.wire import dump_unknown, load_unknown
+from hadoctor.model.corosync import Corosync, CorosyncFile
+from hadoctor.source import Source, shown
+from hadoctor.syntax.corosync import parse
+from hadoctor.target import DEFAULTS, Targets
+from hadoctor.util.formats import FACTS
+from hadoctor.util.secrets import Masks
+
+if TYPE_CHECKING:
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+CONF = "corosync.conf"
+HOSTS = "hosts"
+ADDRESSES = "ip-addr.json"
+SNAPSHOT_DEFAULTS = "default/corosync"
+SBD = "sbd"
+SERVICES = "service.d/"
+CIB = "cib.xml"
+"""The names of the texts: those of the files next to a corosync.conf."""
+
+
+class Text(NamedTuple):
+    """A text from the node. `origin` is its path there, or the command that printed it."""
+
+    origin: str
+    data: bytes
+
+
+class NodeSnapshot(NamedTuple):
+    """A node at one moment. `texts` has the names above; Unknown says why a text is missing. SBD is only
+    included if the node has such a file."""
+
+    name: str
+    taken: float
+    """The time in seconds since the epoch."""
+    texts: Mapping[str, Text | Unknown]
+    facts: Mapping[type, Any]
+    """The results of the probes, by kind; Unknown says why a fact is missing."""
+    written: bytes = b""
+    """The file that it was loaded from, which shows the fields that an older release did not save."""
+
+
+Readers = Mapping[str, Callable[[Source, Targets], Subject | Input]]
+"""By the name of a text: how to read it, if it is not in the form that a node stores."""
+
+
+def subjects(
+    node: NodeSnapshot, targets: Targets, saved: str = "", readers: Readers | None = None
+) -> Iterator[Subject | Input]:
+    """The node's corosync.conf, its CIB, and the node itself. `saved`: the file with its saved facts, which
+    becomes a part of all paths."""
+    for one in _subjects(node, targets, f"{saved}:" if saved else "", readers or {}):
+        if isinstance(one, Subject):
+            one = one._replace(saved=saved, targets=one.targets or targets)
+            one = one._replace(facts=one.facts.without(*_not_there(node)))
+        yield one
+
+
+def _not_there(node: NodeSnapshot) -> Iterator[type]:
+    """The kinds of files that this node certainly does not have."""
+    if SBD not in node.texts:
+        yield SbdFile
+    defaults = node.texts.get(SNAPSHOT_DEFAULTS)
+    if isinstance(defaults, Unknown) and defaults.kind is Missing.NO_FILE:
+        yield DefaultsFile
+
+
+def _subjects(
+    node: NodeSnapshot, targets: Targets, prefix: str, readers: Readers
+) -> Iterator[Subject | Input]:
+    known: dict[type, Any] = {**node.facts, Taken: Taken(node.taken), NodeSnapshot: node}
+    known.update(_beside(node, targets, prefix))
+    conf = _configuration(node, CONF, targets, prefix, readers)
+    if isinstance(conf, Subject):
+        yield conf._replace(facts=conf.facts.merged(Facts(known)))
+        known.setdefault(Corosync, conf.facts.get(Corosync))
+        known.setdefault(CorosyncFile, conf.facts.get(CorosyncFile))
+    elif conf is not None:
+        yield conf
+    elif isinstance(why := node.texts.get(CONF), Unknown):
+        known.update({Corosync: why, CorosyncFile: why})
+    cib = _configuration(node, CIB, targets, prefix, readers)
+    if isinstance(cib, Subject):
+        from hadoctor.facts.kinds import PacemakerFile
+        from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+        yield cib._replace(facts=cib.facts.merged(Facts(known)))
+        known.setdefault(Pacemaker, cib.facts.get(Pacemaker))
+        known.setdefault(PacemakerFile, cib.facts.get(PacemakerFile))
+    elif isinstance(why := node.texts.get(CIB), Unknown):
+        from hadoctor.facts.kinds import PacemakerFile
+        from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+        known.update({Pacemaker: why, PacemakerFile: why})
+    yield Subject(Input(prefix + node.name, "node"), Facts(known), language=NODE)
+
+
+def _configuration(
+    node: NodeSnapshot, name: str, targets: Targets, prefix: str, readers: Readers
+) -> Subject | Input | None:
+    text = node.texts.get(name)
+    if not isinstance(text, Text):
+        return None
+    source = Source(prefix + text.origin, text.data)
+    if name != CIB:
+        from hadoctor.collect.inputs import corosync
+
+        return corosync.subject(source, targets.corosync)
+    if read := readers.get(name):
+        found = read(Source(*text), targets)
+    else:
+        found = _cib(text.origin, text.data, targets)
+    if isinstance(found, Input):
+        return found._replace(path=source.name)
+    if found.source and found.source.file is not found.source:
+        # Pasted commands become a derived text, which leads back to their lines.
+        source = found.source.renamed(source.name)
+    return found._replace(input=found.input._replace(path=source.name), source=source)
+
+
+def pacemaker_of(cib: Text, targets: Targets) -> Pacemaker | None:
+    """None if the CIB cannot be read."""
+    from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+    read = _cib(cib.origin, cib.data, targets)
+    found = read.facts.get(Pacemaker) if isinstance(read, Subject) else None
+    return found if isinstance(found, Pacemaker) else None
+
+
+@lru_cache(maxsize=4)
+def _cib(origin: str, data: bytes, targets: Targets) -> Subject | Input:
+    """All nodes of a cluster have the same CIB, so it is read once. Its places do not name the file that a
+    node was saved in; the engine adds it."""
+    from hadoctor.collect.inputs import pacemaker
+
+    return pacemaker.subject(Source(origin, data), "cib", targets)
+
+
+def _beside(node: NodeSnapshot, targets: Targets, prefix: str) -> dict[type, Any]:
+    known: dict[type, Any] = {}
+
+    def source(name: str) -> Source | Unknown:
+        text = node.texts.get(name, Unknown("not among the facts", Missing.NOT_GIVEN))
+        return text if isinstance(text, Unknown) else Source(prefix + text.origin, text.data)
+
+    hosts, addresses, defaults = source(HOSTS), source(ADDRESSES), source(SNAPSHOT_DEFAULTS)
+    if SBD in node.texts:
+        from hadoctor.model.pacemaker.fencing import read
+
+        settings = source(SBD)
+        known[SbdFile] = settings if isinstance(settings, Unknown) else SbdFile(read(settings))
+    known[Hosts] = hosts if isinstance(hosts, Unknown) else Hosts(hosts)
+    known[Interfaces] = addresses if isinstance(addresses, Unknown) else interfaces.read(addresses)
+    if isinstance(defaults, Source):
+        known[DefaultsFile] = DefaultsFile(defaults)
+    files = [
+        parse(Source(prefix + text.origin, text.data), targets.corosync)
+        for name, text in sorted(node.texts.items())
+        if name.startswith(SERVICES) and isinstance(text, Text)
+    ]
+    known[ServiceFiles] = ServiceFiles(tuple(files))
+    key = node.facts.get(Authkey)
+    if isinstance(key, Unknown):
+        known[AuthkeyFile] = key
+    elif isinstance(key, Authkey):
+        in_git = None if key.beside_git else False
+        known[AuthkeyFile] = AuthkeyFile(
+            Source(prefix + key.file.path, b""), key.file.size, in_git=in_git
+        )
+    return known
+
+
+# Saves the facts of a node to a file, without secrets, and loads them.
+#
+# hadoctor show facts > node1.json        on the node
+# hadoctor check node1.json node2.json    anywhere
+
+
+def dump(node: NodeSnapshot) -> str:
+    """The facts as JSON text, without passwords and keys."""
+    from hadoctor.facts.logs.catalogue import vocabulary
+
+    cib = node.texts.get(CIB)
+    masks = Masks([cib.data] if isinstance(cib, Text) else [], map(str.encode, vocabulary()))
+    texts: dict[str, Any] = {}
+    for name, text in node.texts.items():
+        if isinstance(text, Unknown):
+            texts[name] = dump_unknown(text)
+        else:
+            texts[name] = {"origin": text.origin, "text": shown(masks.text(text.data))}
+    return json.dumps(
+        {
+            "format": FACTS.mark,
+            "node": node.name,
+            "taken": node.taken,
+            "texts": texts,
+            "facts": dict(
+                sorted(
+                    (k.__name__, _masked(serialize.dump(fact), masks))
+                    for k, fact in node.facts.items()
+                )
+            ),
+        },
+        # The format comes first, because such a file is recognised by its beginning.
+        indent=1,
+    )
+
+
+def _masked(fact: Any, masks: Masks, field: str = "") -> Any:
+    """Facts quote logs and error messages, in which an agent may have repeated its password."""
+    if isinstance(fact, dict):
+        return {name: _masked(one, masks, name) for name, one in fact.items()}
+    if isinstance(fact, list):
+        return [_masked(one, masks) for one in fact]
+    if not isinstance(fact, str):
+        return fact
+    data = fact.encode("utf-8", "replace")
+    message = " " in fact or field in ("line", "text", "cause")
+    masked = masks.messages(data) if message else masks.text(data)
+    return fact if masked == data else shown(masked)
+
+
+def load(data: bytes) -> NodeSnapshot:
+    """Raises LoadError if the data is not from `dump`."""
+    try:
+        found = json.loads(data)
+    except (ValueError, RecursionError) as error:
+        raise LoadError(f"is not JSON: {error}", "the file") from error
+    mark = found.get("format") if isinstance(found, dict) else None
+    if why := FACTS.refusal(mark):
+        raise LoadError(f"was {why}", "the file")
+    if mark != FACTS.mark:
+        raise LoadError(f"is not '{FACTS.mark}'", "'format'")
+    texts = {
+        name: _text(name, one) for name, one in _object(found.get("texts", {}), "texts").items()
+    }
+    kinds = {kind.__name__: kind for kind in _kinds()}
+    facts: dict[type, Any] = {}
+    for name, one in _object(found.get("facts", {}), "facts").items():
+        # A newer hadoctor may know more kinds.
+        if name in kinds:
+            facts[kinds[name]] = _fact(kinds[name], one)
+    taken = serialize.load(float, found.get("taken", 0), "taken")
+    name = serialize.load(str, found.get("node", "?"), "node")
+    return NodeSnapshot(name, taken, texts, facts, data)
+
+
+def _fact(kind: type, data: Any) -> Any:
+    """The path of an invalid value begins with the name of the fact."""
+    try:
+        return _shared(kind, marshal.dumps(data, 2))
+    except UnknownValueError as error:
+        return Unknown(f"probably saved by a newer hadoctor: {error}")
+    except LoadError as error:
+        raise error.within("facts.") from None
+    except ValueError as error:  # marshal has its own limit
+        raise LoadError("is nested too deeply", f"facts.{kind.__name__}") from error
+
+
+@lru_cache(maxsize=128)
+def _shared(kind: type, packed: bytes) -> Any:
+    """The nodes of a cluster have many facts in common: equal ones are shared, and so are the
+    results of the rules. `packed`: in version 2 of marshal, which is fast and gives equal bytes for
+    equal data."""
+    return serialize.load(kind, marshal.loads(packed))
+
+
+def _text(name: str, one: Any) -> Text | Unknown:
+    if (unknown := load_unknown(one)) is not None:
+        return unknown
+    if not isinstance(one, dict) or not all(
+        isinstance(one.get(k), str) for k in ("origin", "text")
+    ):
+        raise LoadError("has no origin and text", f"texts.{name}")
+    return Text(one["origin"], one["text"].encode("utf-8", "replace"))
+
+
+def _object(value: Any, at: str) -> dict[str, Any]:
+    if not isinstance(value, dict):
+        raise LoadError("is not an object", at)
+    return value
+
+
+def _kinds() -> tuple[type, ...]:
+    from hadoctor.facts.node.all import KINDS
+
+    return KINDS
+
+
+# The releases installed on a node, as the targets to check it against.
+
+
+def installed(node: NodeSnapshot, given: Targets = DEFAULTS) -> Targets:
+    """The releases of the node, except where the user has chosen one in `given`."""
+    from hadoctor.facts.node.identity import Identity
+
+    # What is installed on the machine that reads saved facts says nothing about the node.
+    chosen = Targets(**{name: one for name, one in given._asdict().items() if not one.assumed})
+    chosen = chosen.until_upgrade(DEFAULTS)
+    identity = node.facts.get(Identity, Unknown("not asked"))
+    if isinstance(identity, Unknown):
+        return chosen
+    found = {name: getattr(identity, name) for name in ("corosync", "pacemaker", "crmsh")}
+    return chosen.with_found(found, "node")

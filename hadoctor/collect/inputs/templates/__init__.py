@@ -1,0 +1,380 @@
+"""Templates, and texts with placeholders: what is literal is checked, the rest is unknown.
+
+No rule knows about unknown values. The text is read several times, each time with other stand-ins,
+branches and numbers of rounds; `engine/templates.py` keeps what all of these readings agree on.
+Everything else that asks for the configuration is told that it is unknown.
+
+* `tags` follows the conditions and loops, `placeholders` finds the unknown words and their roles.
+* `stand_ins` chooses the values, and `readings` puts it all together.
+* `salt` tells whether a Salt state renders a file.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from bisect import bisect_left
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import cached_property
+from glob import iglob
+from itertools import islice
+
+from hadoctor.collect.inputs.folders import head_of, is_own
+from hadoctor.collect.inputs.language import CIB, CONF, CRM, is_template
+from hadoctor.collect.inputs.templates import placeholders as stand_ins
+from hadoctor.collect.inputs.templates.placeholders import (
+    UNKNOWN,
+    Hole,
+    Role,
+    covered,
+    find_placeholders,
+    holes,
+)
+from hadoctor.facts import Facts, Unknown
+from hadoctor.facts.kinds import AlteredConf
+from hadoctor.facts.subject import (
+    COROSYNC,
+    PACEMAKER,
+    Input,
+    Reading,
+    Subject,
+    Template,
+    with_parts,
+)
+from hadoctor.finding import Blocks, Finding, Note, Unchecked, guided
+from hadoctor.source import Source, Span, shown
+from hadoctor.syntax.derived import Derived, Piece, changes_words, copy
+from hadoctor.target import Targets
+from hadoctor.util.secrets import is_secret_name
+
+# Reads a text with placeholders several times, and says what is unknown about it.
+
+Read = Callable[[Source], Subject | Input]
+LARGEST = 512 * 1024
+"""A larger text is not read again and again."""
+NOT_FILLED = Unknown("it has placeholders, whose values are unknown")
+_NAMED = 6
+_FAR_REACHING = r"pcmk_host_\w+|hostlist|plug|port|node|devices|target|rsc-pattern|remote-node"
+"""Options that refer to nodes or resources."""
+
+
+def subject(source: Source, kind: str, targets: Targets, read: Read) -> Subject | Input | None:
+    """None if the text has no placeholders. `read` reads a plain text."""
+    if is_own(source.name) and not is_template(source.name):
+        return None
+    text = _Text(source, kind)
+    if not text.holes and (text.finished or not text.control):
+        return None
+    blocks = stand_ins.blocks(text.tags, len(source.data)) if len(source.data) <= LARGEST else None
+    readings = []
+    for number, holds in enumerate(stand_ins.choices(blocks, 4) if blocks else ()):
+        values = stand_ins.StandIns(number)
+        chosen = list(stand_ins.selected(blocks or [], holds, number))
+        filled = Derived(source, text.pieces(chosen, values))
+        found = read(filled)
+        if isinstance(found, Input):
+            return found
+        if any(hole.role is Role.NODES for hole in text.holes):
+            from hadoctor.collect.inputs.pacemaker import as_partial
+
+            # There may be more nodes, and nobody knows the corosync.conf that pcs would write.
+            found = as_partial(found)._replace(parts=())
+        included = [(block.start, block.end) for block, _ in chosen]
+        readings.append(Reading(found, filled, included, values.names))
+    return _subject(text, targets, readings, read, blocks or [])
+
+
+class _Text:
+    """A text with its tags and holes."""
+
+    def __init__(self, source: Source, kind: str) -> None:
+        self.source, self.kind = source, kind
+        self.tags = list(stand_ins.tags(source.text))
+        bare = stand_ins.masked(source.text, self.tags)
+        self.control = [tag for tag in self.tags if tag.kind != "value"]
+        self.places = find_placeholders(bare, kind, self.tags)
+        self.mask = covered(bare, self.places)
+        self.holes = list(filter(self._counts, holes(self.mask, kind) if self.places else ()))
+        if self.finished and not any(map(self._is_certain, self.holes)):
+            self.holes = []
+        self._starts = [hole.start for hole in self.holes]
+
+    @cached_property
+    def finished(self) -> bool:
+        """Whether it claims to be a configuration that can be used as it is."""
+        source = self.source
+        plain = self.kind in (CONF, CRM, CIB) and source.file is source
+        steered = any(map(self._is_statement, self.control))
+        return plain and not (steered or self.declared or source.data[:2] == b"#!")
+
+    @cached_property
+    def declared(self) -> bool:
+        """Whether its name or a Salt state says that it is a template."""
+        name = self.source.name
+        if is_template(name):
+            return True
+        if not self.tags or self.source.file is not self.source:
+            return False
+
+        return is_rendered(name)
+
+    def _is_statement(self, tag: stand_ins.Tag) -> bool:
+        """`{% set … %}` selects no lines, but it counts at the start of a line, where no value is."""
+        if tag.kind != "silent":
+            return True
+        text = self.source.text
+        before = text[max(0, tag.start - 80) : tag.start].rpartition("\n")[2]
+        return text.startswith("{%", tag.start) and not before.strip()
+
+    def within(self, start: int, end: int) -> list[tuple[int, int]]:
+        return self.places[bisect_left(self.places, (start,)) : bisect_left(self.places, (end,))]
+
+    def written(self, hole: Hole) -> str:
+        return self.source.text[hole.start : hole.end]
+
+    def _counts(self, hole: Hole) -> bool:
+        """A password may have any character."""
+        whole = self.within(hole.start, hole.end) == [(hole.start, hole.end)]
+        return not _is_secret(hole, self.kind) or whole
+
+    def _is_certain(self, hole: Hole) -> bool:
+        """Whether no real configuration has such a word. Agents take commands, patterns and prose."""
+        text = self.written(hole)
+        if _is_secret(hole, self.kind):
+            return False
+        if re.search(r"\{\{ ?\w|<%=" if self.kind != CONF else r"\{\{|<%|\$\{", text):
+            return True
+        if hole.key == "description" or self._from_cluster:
+            return False
+        if re.fullmatch(r"<[A-Z][A-Z\d_ -]+>", text) or re.search(r"@@\w+@@", text):
+            return True
+        if hole.role is Role.VALUE:
+            typed = stand_ins.values(hole.key, self.kind)
+            return bool(typed and "/" not in typed[0]) or (self.kind == CONF and "{" in text)
+        # Notes and pasted sessions have all kinds of words.
+        invalid = hole.role is Role.ID and not re.fullmatch(r"[\w.-]+", text)
+        return invalid or (self.kind == CONF and text.startswith("${"))
+
+    @cached_property
+    def _from_cluster(self) -> bool:
+        return b"cib-last-written=" in self.source.data
+
+    def pieces(
+        self, chosen: list[tuple[stand_ins.Block, tuple[int, ...]]], values: stand_ins.StandIns
+    ) -> Iterator[Piece]:
+        outside = {
+            self.source.text[start:end]
+            for block, rounds in chosen
+            for start, end in (() if rounds else self.within(block.start, block.end))
+        }
+        for block, rounds in chosen:
+            pattern = re.compile(f"[^{stand_ins.SILENT}]+")
+            for run in pattern.finditer(self.mask, block.start, block.end):
+                at, end = run.span()
+                for start, stop, hole in self._gaps(at, end):
+                    text = self.source.text[start:stop]
+                    value = self._stand_in(hole, text, () if text in outside else rounds, values)
+                    yield from (copy(self.source, at, start), Piece(value, start, stop))
+                    at = stop
+                yield copy(self.source, at, end)
+
+    def _gaps(self, start: int, end: int) -> Iterator[tuple[int, int, Hole]]:
+        """What to replace: each placeholder, or all of a value that has a type."""
+        first = max(0, bisect_left(self._starts, start) - 1)
+        for hole in self.holes[first : bisect_left(self._starts, end)]:
+            begins, ends = max(start, hole.start), min(end, hole.end)
+            places = self.within(begins, ends)
+            if hole.key == "ring" or not (hole.role is Role.LINES or self._values(hole)):
+                yield from ((*place, hole) for place in places)
+            elif places:
+                yield begins, ends, hole
+
+    def _values(self, hole: Hole) -> tuple[str, ...]:
+        return tuple(stand_ins.values(hole.key, self.kind)) if hole.role is Role.VALUE else ()
+
+    def _stand_in(
+        self, hole: Hole, text: str, rounds: tuple[int, ...], values: stand_ins.StandIns
+    ) -> str:
+        if hole.role is Role.LINES:
+            return ""
+        if choices := self._values(hole):
+            return values.value(choices, text, rounds)
+        word = values.word(_plain(text), rounds, name=hole.role in (Role.ID, Role.WORD, Role.NODES))
+        return f"{word}=1" if hole.role is Role.PAIRS else word
+
+    def is_defined(self, hole: Hole) -> bool:
+        """Whether a word refers to an id with the same placeholders."""
+        name = re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", self.written(hole)[:200])
+        return hole.role is Role.WORD and _plain(name) in self._ids
+
+    @cached_property
+    def _ids(self) -> set[str]:
+        return {_plain(self.written(hole)) for hole in self.holes if hole.role is Role.ID}
+
+    def may_define(self) -> Callable[[str], bool]:
+        """Returns a function that tells whether a name may be an id that has placeholders."""
+        masks = (self.mask[h.start : h.end].split(UNKNOWN) for h in self.holes if h.role is Role.ID)
+        ends = {(parts[0], parts[-1]) for parts in masks}
+        return lambda name: (
+            len(ends) > 200
+            or any(
+                name.startswith(first) and name.removesuffix("-clone").endswith(last)
+                for first, last in ends
+            )
+        )
+
+
+def _is_secret(hole: Hole, kind: str) -> bool:
+    """In a corosync.conf, `token` is a timeout."""
+    return hole.key == "key" or (kind != CONF and is_secret_name(hole.key.encode("latin-1")))
+
+
+def _plain(text: str) -> str:
+    """The same for different spellings of one placeholder."""
+    text = re.sub(r"\$\{(\w+)\}", r"$\1", " ".join(text.split()))
+    return re.sub(r" ?\}\}", " }}", re.sub(r"\{\{ ?", "{{ ", text))
+
+
+def _subject(
+    text: _Text,
+    targets: Targets,
+    readings: list[Reading],
+    read: Read,
+    blocks: list[stand_ins.Block],
+) -> Subject:
+    source, kind = text.source, text.kind
+    tagged = [tag for tag in text.tags if tag.kind == "value" and text.mask[tag.start] == UNKNOWN]
+    answer = _answer(text, complete=bool(readings))
+    # Tags were reported by other rules before those for placeholders existed.
+    older = _as_before(answer, text, targets) if isinstance(answer, Finding) and tagged else None
+    raw = read(source) if text.finished and not older else None
+    undefined, incomplete = _doubts(text, readings)
+    template = Template(
+        None if older else answer,
+        tuple(readings),
+        raw if isinstance(raw, Subject) else None,
+        [(one.start, one.needs) for one in stand_ins.flat(blocks)],
+        [*((hole.start, hole.end) for hole in text.holes), *undefined],
+        [hole.around for hole in text.holes if not text.is_defined(hole)],
+        incomplete,
+        rendered=not text.finished and (bool(text.control) or text.declared),
+    )
+    known: dict[type, object] = {Template: template}
+    if kind == CONF:
+        from hadoctor.model.corosync import Corosync, CorosyncFile
+
+        known |= {Corosync: NOT_FILLED, CorosyncFile: NOT_FILLED}
+        known |= {AlteredConf: AlteredConf("template", older)} if older else {}
+    else:
+        from hadoctor.facts.kinds import PacemakerFile
+        from hadoctor.model.pacemaker.pacemaker import Pacemaker
+
+        file = PacemakerFile(source, kind, (), targets, accepted=False, altered=older)
+        known |= {PacemakerFile: file, Pacemaker: NOT_FILLED}
+    parts = [one for reading in readings for one in with_parts([reading.subject])]
+    return Subject(
+        Input(source.name, kind),
+        Facts(known),
+        language=COROSYNC if kind == CONF else PACEMAKER,
+        source=source,
+        remarks=tuple(r for one in parts if isinstance(one, Subject) for r in one.remarks),
+        targets=readings[0].subject.targets if readings else None,
+        allows=changes_words,
+    )
+
+
+def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]], bool]:
+    """The undefined names that a placeholder may define, and whether the text may have more in it
+    than the readings show."""
+    more = any(one.role is Role.LINES for one in text.holes)
+    more |= any(tag.kind == "include" for tag in text.control)
+    strangers = any(_reaches_out(one, text) for one in text.holes)
+    if text.kind == CONF:
+        return [], more or strangers
+    from hadoctor.facts.kinds import PacemakerFile
+
+    undefined: list[Span] = []
+    for reading in readings:
+        file = reading.subject.facts.get(PacemakerFile)
+        if isinstance(file, Unknown):
+            continue
+        lost = [one.at for one in file.refusals if not one.missing]
+        for at in filter(None, map(reading.place, (*lost, *(x.at for x in file.not_understood)))):
+            # A stand-in that does not fit costs its statement, and what that defines.
+            more |= UNKNOWN in text.mask[at.start : min(at.end, at.start + 1000)]
+        names = (*file.elsewhere, *(one.at for one in file.refusals if one.missing))
+        undefined += filter(None, map(reading.place, names))
+    may_define = text.may_define()
+    doubtful = [(at.start, at.end) for at in undefined if more or may_define(at.text)]
+    return doubtful, more or strangers or bool(doubtful)
+
+
+def _reaches_out(hole: Hole, text: _Text) -> bool:
+    """Whether the value of a placeholder can change the meaning of other statements."""
+    if hole.role is Role.WORD:
+        return not text.is_defined(hole)
+    if hole.role is Role.PAIRS:
+        start = text.mask[hole.around[0] : hole.around[0] + 80].lstrip(stand_ins.SILENT)
+        return bool(re.search(r"property|defaults|stonith|^(?:clone|ms|master|group) ", start))
+    return text.kind != CONF and bool(re.fullmatch(_FAR_REACHING, hole.key))
+
+
+def _answer(text: _Text, *, complete: bool) -> Finding | Unchecked:
+    source = text.source
+    public = (hole for hole in text.holes if not _is_secret(hole, text.kind))
+    first: dict[str, Span] = {}
+    for start, end in (place for one in public for place in text.within(one.start, one.end)):
+        name = " ".join(shown(source.masked(start, min(end, start + 200))).split())
+        first.setdefault(name if len(name) <= 40 else f"{name[:39]}…", source.span(start, end))
+    some: Hole | stand_ins.Tag = text.holes[0] if text.holes else text.control[0]
+    at, *others = first.values() or [source.span(some.start, some.start)]
+    listed = ", ".join(f"'{name}'" for name in islice(first, _NAMED))
+    listed += f" and {len(first) - _NAMED} more" if len(first) > _NAMED else ""
+    if text.finished:
+        return Finding(
+            f"{'placeholders are' if others else 'a placeholder is'} not filled in: {listed}",
+            at,
+            tuple(Note(one, "another one") for one in others[: _NAMED - 1]),
+            why="nothing replaces them when the file is loaded",
+            fix=guided("replace them with the real values"),
+        )
+    if not complete:
+        return Unchecked("the template is too large, or its tags do not fit together", at)
+    return Unchecked(f"what depends on {listed or 'the tags and variables of the template'}", at)
+
+
+def _as_before(finding: Finding, text: _Text, targets: Targets) -> Finding:
+    """With the place and `blocks` that baselines have recorded."""
+    from hadoctor.collect.inputs.altered import rejected
+
+    source, start = text.source, finding.at.start
+    if text.kind != CONF or not source.name.endswith(".conf"):
+        return finding._replace(at=source.span(start, start + 2))
+    return finding._replace(blocks=Blocks.LOAD if rejected(source, targets.corosync) else None)
+
+
+# Salt's templates keep the name of the file that they become. Only their states say what they are.
+
+_LEVELS = 4
+"""From `files/etc/corosync/` up to the folder with the states."""
+_MOST = 100
+_HEAD = 65536
+
+
+def is_rendered(path: str) -> bool:
+    """Whether a state next to the file or above it names the file, and has Jinja render files."""
+    name = os.fsencode(os.path.basename(path))
+    for state in islice(_states(path), _MOST):
+        with suppress(OSError):
+            text = head_of(state, _HEAD)
+            if name in text and re.search(rb"template: *[\"']?jinja", text):
+                return True
+    return False
+
+
+def _states(path: str) -> Iterator[str]:
+    folder = os.path.abspath(path)
+    for _ in range(_LEVELS):
+        folder = os.path.dirname(folder)
+        yield from (os.path.join(folder, name) for name in iglob("*.sls", root_dir=folder))

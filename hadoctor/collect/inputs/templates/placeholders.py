@@ -1,0 +1,497 @@
+"""Finds the placeholders in a text, and what each of them represents."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from enum import Enum
+from functools import lru_cache
+from typing import NamedTuple
+
+from hadoctor.collect.inputs.language import CIB, CONF, PCS
+
+UNKNOWN = "\x01"
+"""Covers a placeholder in a masked text."""
+
+_NAME = r"[A-Za-z_][\w.-]{0,80}"
+_MARKED = rf"@@{_NAME}@@|%%{_NAME}%%|(?<![\w@])@[A-Z_]{{2,80}}@|__[A-Z][A-Z\d_]{{0,80}}__"
+_BRACES = rf"(?<![%$\\])\{{{_NAME}\}}|#\{{[^{{}}\n]{{1,200}}\}}"
+_ANGLES = r"(?<!<)<[A-Za-z][\w .,:/|-]{0,80}(?<![ /])>"
+_SHELL = (
+    r"(?<!\\)(?:\$\{[^{}\n]{1,200}\}|\$\((?:[^()\n]|\([^()\n]{0,200}\)){1,400}\)|`[^`\n]{1,200}`"
+    r"|\$(?!(?:id|role|name)[=-]|\w{1,80}:[\w-]{1,80}=)(?:[A-Za-z_]\w*|[\d@*]))"
+)
+_OF_AGENTS = r"\$\{?(?:OCF_|HA_|CRM_)"
+_STYLES = {
+    CONF: rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}|(?<=: )\{{{_NAME}(?=\r?$)",
+    CIB: rf"{_MARKED}|{_BRACES}|{_SHELL}|(?<==[\"']){_ANGLES}|&lt;[A-Z][\w -]{{0,80}}&gt;",
+}
+_COMMENTS = {CIB: r"<!--(?s:.*?)(?:-->|\Z)"}
+_WORDS = re.compile(
+    r"""(?P<end>\n)|\\\r?\n|(?P<word>(?:[^\s"'\\]|\\[^\r\n]"""
+    r"""|"(?:[^"\\\n]|\\(?s:.))*"|'[^'\n]*'|["'])+)"""
+)
+_QUOTES = re.compile(r"""\\.|"(?:\\.|[^"\\\n])*"?|(?<!\S)#.*|('[^'\n]*'?)""")
+_ATTRIBUTE = r"""(?<![\w:-])([\w:-]+)\s*=\s*("[^"]*"|'[^']*')"""
+_NEXT_RESOURCE = re.compile(r"</?(?:primitive|template)\b|\Z")
+_DEFINES = (
+    "primitive rsc_template group clone ms master bundle location colocation order tag rsc_ticket"
+).split()
+_BEFORE_PAIRS = ("params", "meta", "attributes", "utilization", "property", "rsc_defaults")
+_OF_HOSTS = r" (?:cluster (?:setup|auth|start|stop|enable|node (?:add|remove|delete))|host auth) "
+_REFERS = "rsc with-rsc first then id-ref template type class provider name uname".split()
+
+
+class Role(Enum):
+    VALUE = "the value of an option or parameter"
+    ID = "the id of something that is defined here"
+    WORD = "a keyword, an agent, or a reference"
+    PAIRS = "any number of options"
+    NODES = "any number of nodes for corosync"
+    LINES = "any number of lines"
+
+
+class Hole(NamedTuple):
+    """A word or value with placeholders in it."""
+
+    start: int
+    end: int
+    role: Role
+    around: tuple[int, int]
+    """The option with its value, or else the statement."""
+    key: str = ""
+
+
+def find_placeholders(text: str, kind: str, found: list[Tag]) -> list[tuple[int, int]]:
+    """Those outside comments, in order."""
+    places = [(tag.start, tag.end) for tag in found if tag.kind == "value"]
+    comment = _COMMENTS.get(kind, rf"^[ \t{SILENT}]*#.*")
+    styles = _STYLES.get(kind, rf"{_MARKED}|{_BRACES}|{_ANGLES}|{_SHELL}")
+    plain = covered(text, places)
+    plain = _QUOTES.sub(_unexpanded, plain) if kind == PCS else plain
+    places, starts = [], dict(places)
+    for one in re.finditer(rf"(?m)(?P<comment>{comment})|{UNKNOWN}+|{styles}", plain):
+        start, end = one.span()
+        if start in starts:
+            while start < end and start in starts:
+                places.append((start, starts[start]))
+                start = starts[start]
+        elif not one["comment"] and not re.match(f"{_OF_AGENTS}|{UNKNOWN}", one[0]):
+            places.append((start, end))
+    return places
+
+
+def _unexpanded(quoted: re.Match[str]) -> str:
+    """The shell expands nothing in single quotes."""
+    return re.sub("[$`]", " ", quoted[0]) if quoted[1] else quoted[0]
+
+
+def covered(text: str, places: list[tuple[int, int]]) -> str:
+    parts: list[str] = []
+    at = 0
+    for start, end in places:
+        parts += text[at:start], UNKNOWN * (end - start)
+        at = end
+    return "".join((*parts, text[at:]))
+
+
+def holes(mask: str, kind: str) -> list[Hole]:
+    """`mask`: the text with its tags and placeholders covered."""
+    found = (
+        _in_conf(mask) if kind == CONF else _in_xml(mask) if kind == CIB else _in_words(mask, kind)
+    )
+    trimmed = (_trimmed(one, mask) for one in found if UNKNOWN in mask[one.start : one.end])
+    return sorted(trimmed, key=lambda hole: hole.start)
+
+
+def _trimmed(hole: Hole, mask: str) -> Hole:
+    word = mask[hole.start : hole.end]
+    edges = f"{SILENT} \t\r\"'"
+    start = hole.end - len(word.lstrip(edges))
+    return hole._replace(start=start, end=start + len(word.strip(edges)))
+
+
+def _in_conf(mask: str) -> Iterator[Hole]:
+    for line in re.finditer(r"(?m)^.+", mask):
+        key, colon, _ = line[0].partition(":")
+        start, end = around = line.span()
+        if colon:
+            name = re.sub(f"{UNKNOWN}+", "X", key.strip(f" \t{SILENT}"))
+            role = Role.VALUE if name == "ringX_addr" else Role.WORD
+            yield Hole(start, start + len(key), role, around, "ring" * (role is Role.VALUE))
+            yield Hole(
+                start + len(key) + 1, end, Role.VALUE, around, re.sub(r"^ring\d_", "ringX_", name)
+            )
+        elif "{" in key:
+            yield Hole(start, start + key.index("{"), Role.WORD, around)
+            yield Hole(start + key.index("{") + 1, end, Role.LINES, around)
+        else:
+            for one in re.finditer(r"[^}]+", key):
+                yield Hole(start + one.start(), start + one.end(), Role.LINES, around)
+
+
+def _in_xml(mask: str) -> Iterator[Hole]:
+    for tag in re.finditer(rf"<[^<>]*>|{UNKNOWN}+", mask):
+        if UNKNOWN not in tag[0]:
+            continue
+        start, attributes = tag.start(), list(re.finditer(_ATTRIBUTE, tag[0]))
+        name = next((one[2][1:-1] for one in attributes if one[1] == "name"), "")
+        resource = _end_of_resource(mask, tag) if _NEXT_RESOURCE.match(tag[0]) else 0
+        for one in attributes:
+            role = Role.ID if one[1] == "id" else Role.WORD if one[1] in _REFERS else Role.VALUE
+            role = Role.WORD if role is Role.ID and tag[0].startswith("<resource_ref") else role
+            key = name if one[1] == "value" else one[1]
+            around = tag.span() if one[1] == "value" else (start + one.start(), start + one.end())
+            if role is Role.WORD and resource:
+                around = start, resource
+            yield Hole(start + one.start(2), start + one.end(2), role, around, key)
+        rest = re.sub(_ATTRIBUTE, lambda one: " " * len(one[0]), tag[0])
+        for one in re.finditer(f"{UNKNOWN}+", rest):
+            yield Hole(start + one.start(), start + one.end(), Role.LINES, tag.span())
+
+
+def _end_of_resource(mask: str, tag: re.Match[str]) -> int:
+    """All of its parameters and operations depend on its agent."""
+    found = _NEXT_RESOURCE.search(mask, tag.end())
+    return tag.end() if tag[0].endswith("/>") or not found else found.start()
+
+
+def _in_words(mask: str, kind: str) -> Iterator[Hole]:
+    words: list[re.Match[str]] = []
+    for found in _WORDS.finditer(mask + "\n\n"):
+        if found["word"] and found[0].strip(SILENT):
+            words.append(found)
+        elif found["end"] and words:
+            comment = (n for n, one in enumerate(words) if n and kind == PCS and one[0][0] == "#")
+            yield from _in_statement(words[: next(comment, None)], kind)
+            words = []
+
+
+def _in_statement(words: list[re.Match[str]], kind: str) -> Iterator[Hole]:
+    texts = [word[0].replace(SILENT, "") for word in words]
+    statement = words[0].start(), words[-1].end()
+    if texts[0].startswith(UNKNOWN):
+        yield Hole(*statement, Role.LINES, statement)
+        return
+    takes_pairs = not {"cluster", "constraint", "location", "quorum"}.intersection(texts[:4])
+    hosts = kind == PCS and re.search(_OF_HOSTS, " ".join(texts[:6]))
+    pairs = False
+    for number, (word, text) in enumerate(zip(words, texts, strict=True)):
+        before = texts[max(0, number - 4) : number]
+        key, equals, _ = word[0].partition("=")
+        start, end = word.span()
+        if equals:
+            name = key.replace(SILENT, "").strip("\"'")
+            yield Hole(start, start + len(key), Role.WORD, statement)
+            role = Role.ID if name in ("id", "$id") else Role.VALUE
+            yield Hole(start + len(key) + 1, end, role, (start, end), name)
+        elif _is_id(before, kind):
+            yield Hole(start, end, Role.ID, (start, end))
+        elif before[-1:] == ["-f"]:
+            yield Hole(start, end, Role.VALUE, (start, end), "file")
+        elif hosts and before[-1:] in (["setup"], ["--name"], ["-u"], ["-p"]):
+            name = "password" if before[-1] == "-p" else "name"
+            yield Hole(start, end, Role.VALUE, (start, end), name)
+        elif hosts:
+            yield Hole(start, end, Role.NODES, (start, end))
+        elif kind != PCS and re.fullmatch(f"-?{UNKNOWN}+:", text):
+            yield Hole(start, start + word[0].index(":"), Role.VALUE, (start, end), "score")
+        elif pairs and before[-1] != "op" and not text.strip(UNKNOWN):
+            yield Hole(start, end, Role.PAIRS, statement)
+        else:
+            yield Hole(start, end, Role.WORD, statement)
+        after_agent = (
+            before[-2:-1] == ["create"] if kind == PCS else texts[0] == "primitive" and number == 2
+        )
+        opens = bool(equals) or after_agent or text in _BEFORE_PAIRS or text in ("set", "defaults")
+        pairs = takes_pairs and (opens or (pairs and UNKNOWN in text))
+
+
+def _is_id(before: list[str], kind: str) -> bool:
+    if kind == PCS:
+        return before[-1:] in (["create"], ["--group"]) or before[-2:] == ["group", "add"]
+    return len(before) == 1 and before[0] in _DEFINES
+
+
+# The control tags of Jinja, ERB, EPP and Go templates, and which lines they select.
+
+SILENT = "\x02"
+"""Covers a tag that prints nothing, in a masked text."""
+DEEPEST = 64
+"""The most conditions and loops around one line."""
+MOST_READINGS = 20
+_ROUNDS = (2, 3, 1, 4)
+
+_OPENS = re.compile(r"\{[{%]|(?<!\$)\{#|<%")
+_CLOSES = {"{{": "}}", "{%": "%}", "{#": "#}", "<%": "%>"}
+_LONGEST = 2000
+_GO = r"(?:if|range|with) .*|else(?: if .*)?|end|/\*.*|\$\w+ :?= .*"
+_KINDS = (
+    ("elif", r"(?:\} ?)?(?:elif|elsif|else if|when)\b(.*)"),
+    ("else", r"(?:\} ?)?else\b()"),
+    ("end", r"(?:end(?:if|for|macro|set|call|filter|block|with)?\b|\}$)()"),
+    ("if", r"if\b(.*)"),
+    ("if", r"(unless\b.*)"),
+    ("for", r"(?:for|range|while)\b(.*)"),
+    ("for", r"(.*(?:\bdo|\{) ?\|[^|]*\||.*\|[^|]*\| ?\{|.*\bdo)$"),
+    ("unused", r"(?:macro\b|set \w+$|case\b)()"),
+    ("block", r"(?:block|filter|with|call)\b()"),
+    ("include", r"(?:include|extends)\b()"),
+)
+
+
+class Tag(NamedTuple):
+    start: int
+    end: int
+    kind: str
+    """`value`, `silent`, or one of `_KINDS`."""
+    condition: str = ""
+
+
+def tags(text: str) -> Iterator[Tag]:
+    at, last = 0, text.rfind("%>")
+    while found := _OPENS.search(text, at):
+        start, at = found.span()
+        # An ERB tag may hold a whole program.
+        close = text.find(_CLOSES[found[0]], at, last + 2 if found[0] == "<%" else at + _LONGEST)
+        body = text[at:close] if close > 0 else ""
+        # `totem {{` is a slip, and `node {# first` a comment.
+        if not body or (found[0] != "{%" and start and _is_head(text, start, body)):
+            continue
+        at = close + 2
+        code = " ".join(body.strip("-+~").split())
+        if found[0] == "{#" or body[0] == "#":
+            yield Tag(start, at, "silent")
+        elif body[0] == "=" or (found[0] == "{{" and not re.fullmatch(_GO, code)):
+            comment = re.match(r"\S*(?:managed|header|banner)\w*(?:$| ?\|)|.*\| ?comment\b", code)
+            alone = not text[max(0, start - 80) : start].rpartition("\n")[2]
+            yield Tag(start, at, "silent" if comment and alone else "value")
+        else:
+            yield Tag(start, at, *_kind(code))
+
+
+def _is_head(text: str, start: int, body: str) -> bool:
+    line = text[max(0, start - 40) : start].rpartition("\n")[2]
+    return "\n" in body and text[start] == "{" and bool(re.fullmatch(r"\s*[a-z_]+ ?", line))
+
+
+def _kind(code: str) -> tuple[str, str]:
+    code = code if len(code) < 300 else f"{code[:150]} {code[-150:]}"
+    # Ruby code that closes its own blocks selects no lines.
+    if re.search(r"[ ;]end$", code) and not code.startswith("end"):
+        return "silent", ""
+    for kind, pattern in _KINDS:
+        if found := re.match(pattern, code):
+            return kind, found[1].strip(" {:")
+    return "silent", ""
+
+
+def masked(text: str, found: list[Tag]) -> str:
+    """The text without its silent tags, at the same length. A line that has only such tags goes
+    with them."""
+    parts: list[str] = []
+    at = 0
+    for tag in found:
+        if tag.kind != "value":
+            parts += text[at : tag.start], SILENT * (tag.end - tag.start)
+            at = tag.end
+    text = "".join((*parts, text[at:]))
+    alone = rf"(?m)^[ \t]*{SILENT}[ \t{SILENT}]*\r?$\n?"
+    return re.sub(alone, lambda line: SILENT * len(line[0]), text)
+
+
+Needs = dict[str, bool]
+"""Conditions, and whether they hold."""
+
+
+class Block(NamedTuple):
+    """Text between two tags, or a loop."""
+
+    needs: Needs
+    start: int
+    end: int
+    body: list[Block] | None = None
+
+
+class _Open(NamedTuple):
+    kind: str
+    needs: Needs
+    """For the text that follows."""
+    otherwise: Needs
+    """For the next branch."""
+    blocks: list[Block]
+
+
+def blocks(found: list[Tag], size: int) -> list[Block] | None:
+    """None if the tags do not fit together."""
+    stack, at = [_Open("", {}, {}, [])], 0
+    for start, end, kind, condition in found:
+        if kind in ("value", "silent", "include"):
+            continue
+        top = stack[-1]
+        if top.kind != "unused":
+            top.blocks.append(Block(top.needs, at, start))
+        at = end
+        if kind in ("elif", "else", "end"):
+            stack.pop()
+        if not stack or len(stack) + len(top.needs) > DEEPEST:
+            return None
+        if kind in ("if", "elif"):
+            before = top.needs if kind == "if" else top.otherwise
+            name = re.sub(r"^(?:not |! ?|unless )(?=\S+$)", "", condition)
+            holds = name == condition
+            into = [] if top.kind == "unused" and kind == "if" else stack[-1].blocks
+            stack.append(_Open("if", before | {name: holds}, before | {name: not holds}, into))
+        elif kind == "else":
+            stack.append(_Open("if", top.otherwise, {}, [] if top.kind == "for" else top.blocks))
+        elif kind == "for":
+            body: list[Block] = []
+            top.blocks.append(Block(top.needs, start, end, body))
+            stack.append(_Open(kind, top.needs, {}, body))
+        elif kind != "end":
+            stack.append(_Open(kind, top.needs, top.needs, top.blocks if kind == "block" else []))
+    stack[0].blocks.append(Block({}, at, size))
+    return stack[0].blocks if len(stack) == 1 else None
+
+
+def flat(found: list[Block]) -> Iterator[Block]:
+    for block in found:
+        yield from [block] if block.body is None else flat(block.body)
+
+
+def choices(found: list[Block], least: int) -> list[Needs]:
+    """Which conditions hold in each reading. The first ones hold all, none and every other; further
+    ones are added in pairs that differ in all they can, until each branch is in two."""
+    branches = list({tuple(one.needs.items()): one.needs for one in flat(found)}.values())
+    names = list(dict.fromkeys(name for needs in branches for name in needs))
+    least = max(least, min(8, 2 + 2 * max(0, len(names) - 1).bit_length()))
+    chosen: list[Needs] = []
+    seen: Counter[int] = Counter()
+    wanted: Needs = {}
+    for number in range(MOST_READINGS):
+        if number >= least and number % 2 == 0:
+            wanted = {}
+            for needs in (one for n, one in enumerate(branches) if seen[n] < 2):
+                if all(wanted.get(name, holds) == holds for name, holds in needs.items()):
+                    wanted |= needs
+            if not wanted:
+                break
+        bit = number // 2 - 1 if number < least else -1
+        holds = {x: ((n >> bit if bit >= 0 else 0) + number) % 2 == 0 for n, x in enumerate(names)}
+        chosen.append(holds | wanted)
+        seen.update(n for n, one in enumerate(branches) if one.items() <= chosen[-1].items())
+    return chosen
+
+
+def selected(
+    found: list[Block], holds: Needs, reading: int, rounds: tuple[int, ...] = ()
+) -> Iterator[tuple[Block, tuple[int, ...]]]:
+    """The text of one reading, with the round of each loop around it."""
+    count = _count(reading, len(rounds) - 1)
+    known = {"loop.first": rounds[-1] == 0, "loop.last": rounds[-1] == count - 1} if rounds else {}
+    for block in found:
+        if any(known.get(name, holds.get(name)) != value for name, value in block.needs.items()):
+            continue
+        if block.body is None:
+            yield block, rounds
+            continue
+        for number in range(_count(reading, len(rounds))):
+            yield from selected(block.body, holds, reading, (*rounds, number))
+
+
+def _count(reading: int, depth: int) -> int:
+    if depth == 0:
+        return _ROUNDS[reading % len(_ROUNDS)]
+    return 1 + reading % 2 if depth == 1 else 1
+
+
+# Values to put in the place of placeholders: plausible for their option, and others in each reading.
+
+_BY_NAME = (
+    (r"ring|ringnumber|linknumber", ("{link}",)),
+    (r"transport", ("knet", "udpu", "udp")),
+    (r"nodeid", ("{n}", "1{n}", "2{n}", "3{n}")),
+    (r"version", ("2",)),
+    (r"expected_votes", ("2", "3", "1", "5")),
+    (r"mcastaddr", ("239.77.{reading}.{n}",)),
+    (r"bindnetaddr|network", ("10.{reading}.{n}.0",)),
+    (
+        r"ringX_addr|memberaddr|host",
+        ("10.{reading}.0.{n}", "10.{reading}.0.{n}", "host{reading}-{n}"),
+    ),
+    (r"ip|ipaddr|addr|ipv4|host_list", ("10.{reading}.1.{n}",)),
+    (r"cidr_netmask", ("24", "16")),
+    (r"score", ("INFINITY", "100", "-INFINITY", "-50")),
+    (r"interval", ("1{n}s", "0", "6{n}s", "12{n}s")),
+    (r"timeout", ("600s", "20s", "3600s", "90s")),
+    (r"fstype", ("xfs", "gfs2", "nfs", "ext4")),
+    (r"device|directory|config(?:file)?|binfile|datadir|logfile", ("/path{reading}/{n}",)),
+)
+_TIMES = ("60s", "5s", "600s", "0")
+_BY_TYPE = {
+    "BOOLEAN": ("true", "false"),
+    "INTEGER": ("2", "1", "3", "10"),
+    "POSITIVE": ("2", "1", "3", "10"),
+    "SCORE": ("100", "0", "INFINITY", "1"),
+    "INTERVAL": _TIMES,
+    "TIMEOUT": _TIMES,
+    "SIGNED_TIMEOUT": _TIMES,
+}
+
+
+@lru_cache(maxsize=1024)
+def values(key: str, kind: str) -> Sequence[str]:
+    """Empty if the option takes any text."""
+    named = next((found for name, found in _BY_NAME if re.fullmatch(name, key)), ())
+    return named or (_of_corosync(key) if kind == CONF else _of_pacemaker(key))
+
+
+def _of_corosync(key: str) -> Sequence[str]:
+    from hadoctor.model.option import Kind
+    from hadoctor.model.options import OPTIONS
+
+    option = next((one for one in reversed(OPTIONS) if one.key == key and not one.dead), None)
+    if option is None or option.words:
+        return option.words if option else ()
+    if option.kind.bounds is None:
+        return ("/path{reading}/{n}",) if option.kind is Kind.PATH else ()
+    usual = int(option.default) if option.default.isdigit() else 4000 * (option.unit == "ms")
+    low, high = option.low or 0, option.high or option.kind.bounds[1]
+    numbers = (usual, usual * 10, usual // 2, usual * 3) if usual > 1 else (1, 0)
+    return [str(min(high, max(low, number))) for number in numbers]
+
+
+def _of_pacemaker(key: str) -> Sequence[str]:
+    from hadoctor.model.pacemaker.options import OPTIONS
+
+    option = next((one for one in OPTIONS if key in (one.name, *one.legacy)), None)
+    return (option.words or _BY_TYPE.get(option.type.name, ())) if option else ()
+
+
+class StandIns:
+    """Those of one reading. The same placeholder always gets the same."""
+
+    def __init__(self, reading: int) -> None:
+        self.reading = reading
+        self.names: dict[str, str] = {}
+        """The placeholder behind each made-up name."""
+        self._numbers: dict[object, int] = {}
+
+    def _number(self, *key: object) -> int:
+        return self._numbers.setdefault(key, len(self._numbers) + 1)
+
+    def value(self, choices: Sequence[str], text: str, rounds: tuple[int, ...]) -> str:
+        number = self._number(text, rounds)
+        # Two switches are not always on or off together.
+        turn = (self.reading, self.reading // 2, self.reading + self.reading // 2)[number % 3]
+        chosen = choices[(turn if len(choices) == 2 else self.reading) % len(choices)]
+        link = rounds[-1] if rounds else (number + self.reading) % 8
+        return chosen.format(n=number, reading=self.reading + 201, link=link)
+
+    def word(self, text: str, rounds: tuple[int, ...], *, name: bool) -> str:
+        """`name`: it only names something, so a message may quote the placeholder instead."""
+        word = f"z{'qv'[not name]}{chr(ord('a') + self.reading)}{self._number(text, rounds)}z"
+        if name:
+            self.names[word] = text
+        return word

@@ -1,0 +1,270 @@
+"""Reads the pasted output of corosync's tools: the map of keys, links and quorum."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.collect.pasted.part import Answers, Part, Reader
+from hadoctor.collect.probe.corosync import (
+    read_addresses,
+    read_links,
+    read_map,
+    read_qdevice,
+    read_quorum,
+    read_voters,
+)
+from hadoctor.facts.logs.events import quotable
+from hadoctor.facts.node.links import KnetLinks, LinkState, RingAddress, RingAddresses
+from hadoctor.facts.node.membership import Members, Quorate
+from hadoctor.facts.node.running import QdeviceState, QuorumState, Voters
+from hadoctor.facts.node.services import Daemons, Unreachable
+from hadoctor.model.address import Name, parse
+
+# What the tools print when their daemon is down.
+
+# The other errors of the libraries mean that corosync is busy, or that the user may not ask.
+_COMPLAINTS = (
+    ("corosync", "corosync-quorumtool", r"Cannot initiali[sz]e (?:CMAP|QUORUM) service"),
+    ("corosync", "corosync-cmapctl", r"Failed to initialize the cmap API\. Error CS_ERR_LIBRARY"),
+    ("corosync", "corosync-objctl", r"Could not initialize objdb library\. Error 2\b"),
+    (
+        "corosync",
+        "corosync-cfgtool",
+        r"Could not initialize corosync configuration API error (?:2\b|CS_ERR_LIBRARY)",
+    ),
+    (
+        "corosync-qdevice",
+        "corosync-qdevice-tool",
+        r"Can't connect to QDevice socket \(is QDevice running\?\)(?!: Permission)",
+    ),
+    ("pve-cluster", "pvecm status", r"ipcc_send_rec\[\d\] failed: Connection refused"),
+)
+_BEFORE = r"\s{0,40}(?:Error: Unable to get [\w ]{1,30}: )?(?:corosync-qdevice-tool: )?"
+_NO_QUORUM = r"\s{0,40}(?:TASK ERROR: )?cluster not ready - no quorum\?"
+
+
+def complaints(part: Part) -> Iterator[Answers]:
+    for line in part.text.splitlines():
+        for unit, tool, pattern in _COMPLAINTS:
+            if re.match(_BEFORE + pattern, line):
+                found = Unreachable(unit, tool, quotable(line.strip()))
+                yield Answers(facts={Daemons: Daemons(unreachable=(found,))})
+        if said := re.match(_NO_QUORUM, line):
+            yield Answers(facts={Quorate: Quorate(False, "Proxmox VE", said[0].strip())})
+
+
+DAEMON_DOWN_READERS = (
+    Reader(
+        "an error message of a tool",
+        f"{_BEFORE}(?:{'|'.join(pattern for _, _, pattern in _COMPLAINTS)})|{_NO_QUORUM}",
+        r"\s{0,40}Unable to load access control list",
+        complaints,
+    ),
+)
+
+
+# Corosync's map of keys: `corosync-cmapctl`, and `corosync-objctl` of corosync 1.
+
+_TYPED = r"\s{0,40}[a-z_]{1,30}\.\S{1,255} \((?:str|[ui]\d\d?|flt|dbl|bin)\) ="
+_UNTYPED = r"\s{0,40}(runtime\.\S{1,255}?) ?="
+_ENDS = ("config.", "internal_configuration.", "logging."), ("totem.version",)
+"""The keys are sorted. A text with these has its beginning and its end."""
+
+
+def _cmap(part: Part) -> Iterator[Answers]:
+    yield from complaints(part)
+    lines = [" ".join(line.split()) for line in part.text.splitlines()]
+    lines = [re.sub(f"^{_UNTYPED} ?", r"\1 (str) = ", line) for line in lines]
+    text = "\n".join(lines)
+    running = read_map(text)
+    ends = all(any(line.startswith(end) for line in lines) for end in _ENDS)
+    if ends and running.joined and "|" not in part.command and not shortened(part):
+        yield Answers(outputs={"corosync-cmapctl": text})
+    elif members := tuple(one for one in running.members if one.status):
+        # The rules take a key that the map lacks for one that is not set.
+        yield Answers(facts={Members: Members(members)})
+        # No other node can have a loopback address.
+        own = (RingAddress(*pair) for one in members for pair in one.addresses.items())
+        if looped := tuple(one for one in own if one.address.startswith("127.")):
+            yield Answers(facts={RingAddresses: RingAddresses(looped)})
+    elif running.rings:
+        rings = (RingAddress(ring, "", faulty) for ring, faulty in running.rings.items())
+        yield Answers(facts={RingAddresses: RingAddresses(tuple(rings))})
+    links = read_links(text) or KnetLinks(())
+    keys = {line.partition(" ")[0] for line in lines}
+    shown = tuple(
+        one
+        for one in links.links
+        if f"stats.knet.node{one.nodeid}.link{one.link}.connected" in keys
+    )
+    if shown:
+        yield Answers(facts={KnetLinks: KnetLinks(shown)})
+
+
+def shortened(part: Part) -> bool:
+    return re.search(r"(?m)^ {0,40}[\[(<]?(?:\.\.\.|…|snip)", part.text) is not None
+
+
+CMAP_READERS = (
+    Reader(
+        "corosync-cmapctl",
+        f"{_TYPED}|{_UNTYPED}",
+        _TYPED,
+        _cmap,
+        r"(?:\S{0,40}/)?corosync-(?:cmap|obj)ctl\b",
+    ),
+)
+
+
+# The links of corosync: `corosync-cfgtool -s` and `-n`.
+
+_OWN = re.compile(r"Local node ID (\d{1,10})")
+_LINK = re.compile(r"LINK ID (\d{1,3})\b")
+_PEER = re.compile(
+    r"node(id:?)? ?(\d{1,10}): ?"
+    r"(?:link enabled: ?([01]) link connected: ?([01])|(localhost|connected|disconnected))"
+)
+_NODE = re.compile(r"nodeid: (\d{1,10}) (?:un)?reachable")
+_PATH = re.compile(r"LINK: (\d{1,3}) (?:\w+ )?\((\S{1,64}?)->\S*\)(.*)")
+
+
+def _cfgtool(part: Part) -> Iterator[Answers]:
+    yield from complaints(part)
+    lines = [" ".join(line.split()) for line in part.text.splitlines()]
+    rings = read_addresses("\n".join(lines))
+    links = list(_by_link(lines))
+    if not rings.links:
+        paths = list(_by_node(lines))
+        links = [state for state, _ in paths]
+        own = {state.link: RingAddress(state.link, address) for state, address in paths}
+        rings = RingAddresses(tuple(own.values()))
+    if rings.links:
+        yield Answers(facts={RingAddresses: rings})
+    if links:
+        yield Answers(facts={KnetLinks: KnetLinks(tuple(sorted(links)))})
+
+
+def _by_link(lines: list[str]) -> Iterator[LinkState]:
+    own, link = 0, None
+    for line in lines:
+        if found := _OWN.match(line):
+            own = int(found[1])
+        elif found := _LINK.match(line):
+            link = int(found[1])
+        elif link is not None and (found := _PEER.match(line)):
+            has_id, number, enabled, connected, word = found.groups()
+            # Before 3.0.2, the nodes are counted from 0.
+            nodeid = int(number) + (not has_id)
+            # A node talks to itself over one link, and shows the others as connected but not enabled.
+            if nodeid != own and word != "localhost" and (enabled, connected) != ("0", "1"):
+                up = connected == "1" or word == "connected"
+                yield LinkState(nodeid, link, up, enabled != "0")
+
+
+def _by_node(lines: list[str]) -> Iterator[tuple[LinkState, str]]:
+    """Each with the local address."""
+    nodeid = 0
+    for line in lines:
+        if found := _NODE.match(line):
+            nodeid = int(found[1])
+        elif nodeid and (found := _PATH.match(line)) and "mtu:" in found[3]:
+            words = found[3].split()
+            yield (
+                LinkState(nodeid, int(found[1]), "connected" in words, "enabled" in words),
+                found[2],
+            )
+
+
+LINKS_READERS = (
+    Reader(
+        "corosync-cfgtool",
+        r"\s{0,40}(?:Printing (?:ring|link) status|Local node ID \d|(?:LINK|RING) ID \d"
+        r"|nodeid: \d{1,10} (?:un)?reachable)",
+        r"\s{0,40}(?:(?:addr|id|status)\s{0,40}=|status:\s*$|node(?:id:?)?\s{0,40}\d{1,10}:|LINK: \d"
+        r"|Could not initialize corosync)",
+        _cfgtool,
+        r"(?:\S{0,40}/)?corosync-cfgtool -[sn]",
+    ),
+)
+
+
+# The state of quorum, as corosync-quorumtool, pcs and pvecm print it, and of the quorum device.
+
+_ROW = r"(?:0x[0-9a-f]{8}|\d{1,10})\s{1,40}\d{1,5}\s{1,40}(?:[AVMNWR,]{2,9}\s{1,40})?"
+_FIRST = (
+    r"\s{0,40}(?:(?:Quorum|Votequorum|Membership) information\s*$|Quorum provider:"
+    r"|Quorate:\s{1,40}(?:Yes|No)|(?:Expected votes|Highest expected|Total votes):\s{1,40}\d"
+    r"|Nodeid\s{1,40}Votes\s)"
+)
+_FURTHER = (
+    r"\s{0,40}(?:-{5,40}\s*$|(?:Date|Nodes|Node ID|Ring ID|Quorum|Flags|Name|Config Version|Transport"
+    rf"|Secure auth):|{_ROW}\S)"
+)
+_LOCAL = re.compile(rf"(?m)^ ?{_ROW}(\S+) \(local\)")
+
+
+def _quorum(part: Part) -> Iterator[Answers]:
+    yield from complaints(part)
+    text = _plain(part.text)
+    # The outputs of several nodes may follow each other.
+    for one in re.split(r"(?m)^(?=Quorum information)", text):
+        local = _LOCAL.search(one)
+        name = local[1] if local and not part.node and isinstance(parse(local[1]), Name) else ""
+        if state := read_quorum(_implied(one) + one):
+            yield Answers(name, facts={QuorumState: state})
+        elif voters := read_voters(one):
+            yield Answers(name, facts={Voters: Voters(voters)})
+
+
+def _plain(text: str) -> str:
+    """With single blanks, and decimal IDs instead of those of pvecm."""
+    text = "\n".join(" ".join(line.split()) for line in text.splitlines())
+    text = re.sub(r"\b0x([0-9a-f]{8})\b", lambda found: str(int(found[1], 16)), text)
+    return re.sub(r"(?m)^(?=Nodeid Votes )", "Membership information\n", text)
+
+
+def _implied(text: str) -> str:
+    """The lines that an excerpt has lost, if others tell. Those in the text overrule them."""
+    provider = "Quorum provider: corosync_votequorum\n"
+    if re.search(r"(?m)^Quorum: \d+ Activity blocked", text):
+        return f"{provider}Quorate: No\n"
+    if flags := re.search(r"(?m)^Flags:(.*)", text):
+        return f"{provider}Quorate: {'Yes' if 'Quorate' in flags[1].split() else 'No'}\n"
+    return provider if "Expected votes:" in text or "Quorum information" not in text else ""
+
+
+def _device(part: Part) -> Iterator[Answers]:
+    yield from complaints(part)
+    state = read_qdevice(part.text)
+    if state.state:
+        yield Answers(facts={QdeviceState: state})
+
+
+QUORUM_READERS = (
+    Reader(
+        "corosync-quorumtool",
+        _FIRST,
+        _FURTHER,
+        _quorum,
+        r"(?:\S{0,40}/)?corosync-quorumtool\b|pcs (?:quorum status|status quorum|status corosync)",
+    ),
+    Reader(
+        "pvecm status",
+        r"\s{0,40}(?:Cluster information\s*$|Config Version:|Secure auth:)",
+        f"{_FIRST}|{_FURTHER}",
+        _quorum,
+        r"pvecm (?:s|n)",
+    ),
+    Reader(
+        "corosync-qdevice-tool",
+        r"\s{0,40}(?:Qdevice(?:-net)? information\s*$|QNetd host:)",
+        r"\s{0,40}(?:-{5,40}\s*$|\d{1,5}\s{1,40}Node ID = |(?:Model|Node ID|(?:Sync )?HB interval"
+        r"|(?:Configured|Membership|Quorum) node list|Heuristics(?: result)?|Ring ID|Quorate"
+        r"|Expected votes|Last poll call|Cluster name|Connect timeout|VQ vote timer interval"
+        r"|TLS(?: active)?|Algorithm|Tie-breaker|KAP Tie-breaker|Poll timer running|State"
+        r"|Connected since|Echo reply received):)",
+        _device,
+        r"(?:\S{0,40}/)?corosync-qdevice-tool\b|pcs quorum device status",
+    ),
+)

@@ -1,0 +1,275 @@
+"""Reads the pasted output of other tools: DRBD, HANA, ip, Proxmox VE, sbd and systemctl."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.collect.bundle.outputs import as_json
+from hadoctor.collect.pasted.part import Answers, Part, Reader
+from hadoctor.collect.pasted.readers.corosync import complaints, shortened
+from hadoctor.collect.probe.applications import read_minors
+from hadoctor.collect.probe.fencing import BLANK, UNREADABLE, read_dump, read_list
+from hadoctor.collect.probe.files import read_ha_status
+from hadoctor.collect.probe.systemd import read_service, telling
+from hadoctor.command import sh
+from hadoctor.facts import interfaces
+from hadoctor.facts.node.applications import CLIENT, Drbd, DrbdPeer, DrbdResource
+from hadoctor.facts.node.cluster import Attribute, ClusterState
+from hadoctor.facts.node.fencing import SbdDisk, SbdDisks, SbdSlots
+from hadoctor.facts.node.files import HaStatus
+from hadoctor.facts.node.membership import Quorate
+from hadoctor.facts.node.network import SomeInterfaces
+from hadoctor.facts.node.services import Daemons, Service
+from hadoctor.source import Source
+
+# The state of DRBD: `drbdadm status`, /proc/drbd and `drbd-overview`.
+
+_NAME = r"\s{0,40}[\w.-]{1,128} (?:node-id:\d{1,3} )?"
+_BOTH = r"\s{1,40}(\w{1,20})/(\w{1,20})"
+_OVERVIEW = r"\s{0,40}\d{1,5}:([\w.-]{1,128})(?:/\d{1,5})?\s{1,40}(\w{1,20})" + 2 * _BOTH
+
+
+def _drbd(part: Part) -> Iterator[Answers]:
+    overview = (
+        DrbdResource(m[1], m[3], (m[5],), (DrbdPeer("", m[2], m[4], (m[6],)),))
+        for line in part.text.splitlines()
+        if (m := re.match(_OVERVIEW, line))
+    )
+    # Before 8.3, the roles were called states.
+    minors = read_minors(part.text.replace(" st:", " ro:")).resources
+    if resources := (*minors, *overview, *_drbd_status(part.text)):
+        yield Answers(facts={Drbd: Drbd(resources)})
+
+
+def _drbd_status(text: str) -> Iterator[DrbdResource]:
+    """The indentation may be lost, but only a resource is followed by the state of its own disk."""
+    blocks: list[tuple[str, list[str]]] = []
+    for line in text.splitlines():
+        if re.match(f"{_NAME}(?:role|connection):", line):
+            blocks.append((line.split()[0], []))
+        if blocks:
+            blocks[-1][1].extend(line.split())
+    found: list[tuple[DrbdResource, list[DrbdPeer], list[str]]] = []
+    for name, words in blocks:
+        role = "".join(_values(words, "role")[:1])
+        if disks := _values(words, "disk"):
+            found.append((DrbdResource(name, role, disks), [], words))
+        elif found:
+            syncing = [one for one in _values(words, "replication") if one.startswith("Sync")]
+            state = (*syncing, *_values(words, "connection"), "Connected")[0]
+            peer = "" if name == "peer" else name
+            found[-1][1].append(DrbdPeer(peer, state, role, _values(words, "peer-disk")))
+    for resource, peers, words in found:
+        # On a terminal, only the colour tells that a node has no disk on purpose. It has two peers then.
+        client = "client:yes" in words or (len(peers) > 1 and "client:no" not in words)
+        disks = tuple(CLIENT if client and one == "Diskless" else one for one in resource.disks)
+        yield resource._replace(disks=disks, peers=tuple(peers))
+
+
+def _values(words: list[str], key: str) -> tuple[str, ...]:
+    return tuple(word.partition(":")[2] for word in words if word.startswith(f"{key}:"))
+
+
+DRBD_READERS = (
+    Reader(
+        "the state of DRBD",
+        rf"{_NAME}role:(?:Primary|Secondary)|\s{{0,40}}(?:\d{{1,5}}: cs:\w|version: [89]\.\S{{1,20}} \(api:)"
+        rf"|(?=.{{0,200}}(?:Primary|Secondary)/){_OVERVIEW}",
+        rf"{_NAME}connection:|\s{{0,40}}(?:(?:volume|disk|peer-disk|replication|ns|open|blocked"
+        r"|write-ordering|congested|size|received|srcversion|GIT-hash|finish):|\[[=>.]{5})",
+        _drbd,
+        r"drbd(?:adm|setup) status|cat /proc/drbd|drbd-overview",
+    ),
+)
+
+
+# `SAPHanaSR-showAttr`: the node attributes of SAP HANA's agents, as a table.
+
+_ROLES = r"(?<!\S)\d:[A-Z]:\S*"
+
+
+def _read(part: Part) -> Iterator[Answers]:
+    """Empty cells shift the columns once blanks are lost, so a value is known by its form."""
+    found = tuple(
+        Attribute(line.split()[0], "hana_roles", roles[0])
+        for line in part.text.splitlines()
+        if (roles := re.search(_ROLES, line)) and line[: roles.start()].strip()
+    )
+    if found:
+        unshown = ("configuration", "dc", "nodes", "resources")
+        yield Answers(facts={ClusterState: ClusterState("", attributes=found, unshown=unshown)})
+
+
+HANA_READERS = (
+    Reader(
+        "SAPHanaSR-showAttr",
+        r"Global +cib-(?:time|update)|Hosts? +clone_state ",
+        rf"-{{8}}|global |(?:Resource|Sites?) +[a-z]|(?:msl|mst|cln|rsc)_|.{{0,300}}(?:{_ROLES}"
+        r"|\b(?:PRIM|SOK|SFAIL|PROMOTED|DEMOTED|UNDEFINED|offline)\b)",
+        _read,
+        r"(?:\S*/)?SAPHanaSR-showAttr",
+    ),
+)
+
+
+# Interfaces and their addresses: `ip addr`.
+
+_IP_COMMAND = r"(?:\S{0,40}/)?ip (?:-\w+ ){0,4}a(?:d|dd|ddr|ddress)?\b"
+_ALL = re.compile(r"(?:(?:\S{0,40}/)?ip (?:-[cd] )?a\w*(?: (?:s|sh|show|l|ls|list))? *)?")
+
+
+def _addresses(part: Part) -> Iterator[Answers]:
+    text = "\n".join(line.strip() for line in part.text.splitlines())
+    found = interfaces.read(Source("ip addr", (as_json(text) or "").encode()))
+    if not isinstance(found, interfaces.Interfaces):
+        return
+    yield Answers(facts={SomeInterfaces: SomeInterfaces(found.interfaces)})
+    # The rules take an address that is on no interface for one that the host lacks.
+    numbers = [one.number for one in found.interfaces]
+    begins = numbers[:2] == [1, 2] and any(not one.literal.loopback for one in found.addresses)
+    ends = re.findall(r"(?m)^(?:\d+:|inet|link/|valid_lft)", text)[-1] in ("valid_lft", "link/")
+    # People replace addresses that they do not want to show.
+    readable = len(found.addresses) == len(re.findall(r"(?m)^inet6? ", text))
+    filtered = not _ALL.fullmatch(part.command) or "link/" not in text
+    if begins and ends and readable and not filtered and not shortened(part):
+        yield Answers(outputs={"ip addr": text})
+
+
+IP_READERS = (
+    Reader(
+        "ip addr",
+        r"\s{0,40}\d{1,10}: [^\s:]{1,40}: <[A-Z_,-]{0,200}> mtu ",
+        r"\s{0,40}(?:link/\w|inet6? |valid_lft |altname |(?:group|qlen|default) \w+)",
+        _addresses,
+        _IP_COMMAND,
+    ),
+)
+
+
+# The HA manager of Proxmox VE: `ha-manager status`.
+
+
+def _proxmox_status(part: Part) -> Iterator[Answers]:
+    yield from complaints(part)
+    if any(status := read_ha_status(part.text)):
+        yield Answers(facts={HaStatus: status})
+    if alone := re.search(r"quorum No quorum on node '([\w.-]{1,64})'", part.text):
+        yield Answers(alone[1], facts={Quorate: Quorate(False, "ha-manager status", alone[0])})
+
+
+PROXMOX_READERS = (
+    Reader(
+        "ha-manager status",
+        r"\s{0,40}(?:quorum (?:OK\s*$|No quorum on node)|service (?:vm|ct):\d{1,10} \("
+        r"|(?:lrm|master) [\w.-]{1,64} \((?:active|idle|old timestamp|wait_for|lost_|maintenance|unable))",
+        r"\s{0,40}(?:lrm |master |fencing )",
+        _proxmox_status,
+        r"ha-manager status",
+    ),
+)
+
+
+# The SBD disks: `sbd dump` and `sbd list`.
+
+_NODE = r"\s{1,40}[\w.-]{1,63}"
+_SLOT = rf"\d{{1,3}}{_NODE}\s{{1,40}}(?:clear|reset|off|exit|test|crashdump)(?:{_NODE})?\s*$"
+_SBD_COMMAND = r"(?:\S{0,40}/)?sbd .{0,600}\b"
+
+
+def _device(part: Part) -> str:
+    found = re.search(r"-d ?['\"]?(/[^\s'\";]+)", part.command)
+    return found[1] if found else "DISK"
+
+
+def _dump(part: Part) -> Iterator[Answers]:
+    text = "\n".join(" ".join(line.split()) for line in part.text.splitlines())
+    before, *rest = re.split(r"(?m)^==Dumping header on disk (\S+)", text)
+    disks = {}
+    for path, said in zip((_device(part), *rest[::2]), (before, *rest[1::2]), strict=True):
+        disk = read_dump(path, said)
+        if all(disk.times.values()):
+            disks[path] = disk
+    for path in re.findall(r"(?m)^==Header on disk (\S+) NOT dumped", text):
+        disks[path] = SbdDisk(path, BLANK, blank=True)
+    for path in re.findall(r"(?m)^== disk (\S+) unreadable", text):
+        disks[path] = SbdDisk(path, UNREADABLE)
+    if disks:
+        yield Answers(facts={SbdDisks: SbdDisks(tuple(disks.values()))})
+
+
+def _list(part: Part) -> Iterator[Answers]:
+    yield from _dump(part)
+    rows = (line.split() for line in part.text.splitlines() if re.match(_SLOT, line.strip()))
+    if slots := read_list("\n".join("\t".join([*row, ""][:4]) for row in rows)):
+        yield Answers(facts={SbdSlots: SbdSlots((SbdDisk(_device(part), slots=slots),))})
+
+
+SBD_READERS = (
+    Reader(
+        "sbd dump",
+        r"\s{0,40}(?:==Dumping header on disk |==Header on disk |== disk \S{1,300} unreadable"
+        r"|Header version\s{1,40}:|Timeout \((?:watchdog|allocate|loop|msgwait)\))",
+        r"\s{0,40}(?:(?:UUID|Number of slots|Sector size)\s{1,40}:|sbd failed; )",
+        _dump,
+        f"{_SBD_COMMAND}dump",
+    ),
+    Reader(
+        "sbd list", rf"\s{{0,40}}{_SLOT}", r"\s{0,40}sbd failed; ", _list, f"{_SBD_COMMAND}list"
+    ),
+)
+
+
+# The state of units: `systemctl status`.
+
+_HEAD = r"[ \t]{0,40}(?:[^\w\s]{1,3} |x )?([\w@:.-]{1,200})\.service(?: - .*| *$)"
+_LOG = r" {0,40}(?:\w{2,5}\.? {1,2}\d\d?|\d{4}-\d\d-\d\d)[ T]\d\d:\d\d:\d\d\S{0,20} (\S+) \S+: "
+_PROPERTIES = {
+    "LoadState": r"Loaded: ([\w-]+)",
+    "UnitFileState": r"Loaded: (?:loaded \([^;\n]{1,300}; |(?=masked))([\w-]+)",
+    "ActiveState": r"Active: (\w+)",
+    "SubState": r"Active: \w+ \(([\w-]+)\)",
+    "Result": r"Active: .{0,60}\(Result: ([\w-]+)\)",
+    "ExecMainStatus": r"(?:Main PID: \d+|Process: \d+ ExecStart=.{0,300}) \(code=exited, status=(\d{1,3})",
+}
+_UNMET = r"(?m)^ ?Condition: start condition (?:failed|unmet)"
+
+
+def _systemd_status(part: Part) -> Iterator[Answers]:
+    typed = re.search(r"status (?:-\S+ )*(\w[\w@:-]*)|service (\S+) status", part.command)
+    before, *rest = re.split(f"(?m)^{_HEAD}", part.text)
+    loaded = re.search(r"/([\w@:.-]{1,200})\.service;", before)
+    first = loaded[1] if loaded else (typed[1] or typed[2]) if typed else ""
+    for name, text in zip((first, *rest[::2]), (before, *rest[1::2]), strict=True):
+        logged = [found for line in text.splitlines() if (found := re.match(_LOG, line))]
+        for found in logged:
+            yield Answers(found[1], log=f"{found.string.strip()}\n")
+        unit = _service(name, text, [found.string.strip() for found in logged])
+        if name and unit.active:
+            node = logged[0][1] if logged and not part.node else ""
+            yield Answers(node, facts={Daemons: Daemons(units=(unit,))})
+
+
+def _service(name: str, text: str, logged: list[str]) -> Service:
+    text = "\n".join(" ".join(line.split()) for line in text.splitlines())
+    found = {key: re.search(f"(?m)^{pattern}", text) for key, pattern in _PROPERTIES.items()}
+    unit = read_service(name, {key: one[1] for key, one in found.items() if one})
+    own = [line for line in logged if " systemd[" not in line]
+    return unit._replace(
+        origin=sh("systemctl status -- {}", name),
+        unmet_condition=re.search(_UNMET, text) is not None,
+        last_lines=telling(own) if unit.result or unit.gave_up else (),
+    )
+
+
+SYSTEMD_READERS = (
+    Reader(
+        "systemctl status",
+        rf"{_HEAD}|\s{{0,40}}Loaded: (?:loaded|masked|bad-setting) \(",
+        r"\s{0,40}(?:(?:Loaded|Active|Docs|Process|Main PID|Tasks|Memory|Mem peak|CPU|CGroup|Drop-In"
+        r"|Condition|Status|Invocation|Duration|TriggeredBy|Cntrl PID|Control|IO|IP): |man:|https?://\S+$"
+        rf"|[├└│]|[|`]-|Condition\w+=|Hint: Some lines|Warning: )|{_LOG}",
+        _systemd_status,
+        r"systemctl (?:-\S+ ){0,4}status\b|service \S+ status",
+    ),
+)

@@ -1,0 +1,176 @@
+"""Reads Pacemaker's pasted status, and finds pasted configurations."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from hadoctor.collect.bundle.outputs import listed
+from hadoctor.collect.inputs.language import CONF, CRM, PCS, PCS_CONFIG
+from hadoctor.collect.inputs.snapshot import HOSTS, SBD
+from hadoctor.collect.pasted.crm_mon import FIRST, FURTHER, cluster, entries
+from hadoctor.collect.pasted.part import Answers, Part, Reader
+from hadoctor.collect.pasted.readers.log import by_host
+from hadoctor.collect.probe.fencing import read_history
+from hadoctor.collect.probe.pacemaker import read_cluster
+from hadoctor.collect.probe.query import reply
+from hadoctor.facts.node.cluster import ClusterState, NoCluster
+from hadoctor.facts.node.fencing import FenceHistory
+from hadoctor.facts.node.membership import Quorate
+
+# Pacemaker's status: `pcs status`, `crm status` and `crm_mon`, as text and XML.
+
+_COMMANDS = (
+    r"(?:\S*/)?(?:crm_mon\b|crm (?:status|resource (?:status|show|list)$)|pcs (?:cluster status"
+    r"|status(?: (?:--full|nodes|resources|cluster|xml)\b| ?$| ?\|)"
+    r"|(?:resource|stonith)(?: status\b| show$|$)|stonith history(?: show\b|$)))"
+)
+_NOT_RUNNING = (
+    r"\s{0,8}(?:(?:Error|ERROR|error|crm_mon|status|crm_mon \(rc=\d+\)): ){0,4}"
+    r"(?:[Cc]luster is not (?:currently running|available) on this node"
+    r"|(?:Connection to cluster failed|Could not connect to (?:the CIB|pacemakerd|the cluster))"
+    r": (?:Transport endpoint is not connected|Connection refused)"
+    r"|(?:running cibadmin -\w+: )?Signon to CIB failed: Transport endpoint is not connected"
+    r"|error running crm_mon, is pacemaker running)"
+)
+_BAD_CONF = r"\s{0,8}Error: (?=Unable to parse corosync config: )"
+_XML = r'\s{0,40}<(?:crm_mon version=|pacemaker-result [^>]{0,80}request="\S{0,40}crm_mon)'
+
+
+def _read_status(part: Part) -> Iterator[Answers]:
+    if start := re.search(f"(?m)^{_XML}", part.text):
+        root = reply("crm_mon", part.text[start.start() :])
+        if root is not None and (state := read_cluster(root)):
+            yield _answers(state._replace(unshown=("configuration",)), read_history(root))
+    elif refusal := re.search(f"(?m)^{_NOT_RUNNING}.*", part.text):
+        yield Answers(facts={NoCluster: NoCluster(refusal[0].strip())})
+    elif complaint := re.search(f"(?m)^{_BAD_CONF}(.*)", part.text):
+        yield from by_host(part._replace(text=complaint[1]))
+    else:
+        found = list(entries(part.text))
+        yield _answers(cluster(found), listed(one.text for one in found))
+
+
+def _answers(state: ClusterState, history: FenceHistory) -> Answers:
+    facts: dict[type, Any] = {FenceHistory: history} if history.events else {}
+    if state != cluster([]):
+        facts[ClusterState] = state
+    if state.dc:
+        facts[Quorate] = Quorate(state.quorate)
+    return Answers(facts=facts)
+
+
+STATUS_READERS = (
+    Reader(
+        "Pacemaker's status",
+        f"{FIRST}|{_NOT_RUNNING}|{_BAD_CONF}",
+        FURTHER,
+        _read_status,
+        _COMMANDS,
+    ),
+    Reader("Pacemaker's status as XML", _XML, r"\s{0,80}<", _read_status),
+)
+
+
+# A CIB, which may have the status of its cluster: `cibadmin --query`, or an input of the scheduler.
+
+
+def _read_cib(part: Part) -> Iterator[Answers]:
+    start, end = part.text.find("<cib"), part.text.rfind("</cib>")
+    if 0 <= start < end:
+        date = re.search(r' execution-date="(\d{1,10})"', part.text)
+        text = f"{part.text[start:end]}</cib>\n"
+        yield Answers(taken=float(date[1]) if date else 0.0, outputs={"cibadmin --query": text})
+
+
+CIB_READERS = (
+    Reader(
+        "a CIB",
+        r"(?:<\?xml [^>]{0,80}>)?<cib[ >]",
+        r"""\s{0,80}(?:<|[\w-]{1,40}=["'])""",
+        _read_cib,
+        r"cibadmin (?:-Q|--query)|pcs cluster cib$|crm configure show xml",
+    ),
+)
+
+
+# Configurations. These readers only find them; `collect/pasted/excerpts.py` hands them to their notations.
+
+SECTIONS = "totem|nodelist|quorum|logging|system|resources|nozzle|qb|uidgid|service|amf|aisexec"
+STATEMENTS = (
+    "node|primitive|rsc_template|group|clone|ms|master|bundle|location|colocation|order|rsc_ticket"
+    "|property|rsc_defaults|op_defaults|fencing_topology|role|acl_target|tag|alert|xml"
+)
+CONFIGURE = r"crm conf\w{0,9} "
+_SHOW = r"(?:cat|less|more|head|tail|vim?|nano|e?grep) .{0,200}"
+_ID = r"[\w.:$=\"-]{1,200}"
+_STATEMENT = (
+    rf"(?:primitive|rsc_template) {_ID} +(?:[\w-]+:\S|@|[\w-]+ *(?:\\|$|params |op |meta ))"
+    rf"|node (?:\d+: \S+|\$id=\S+ \S+)(?: \\)?$|node {_ID} \\$"
+    rf"|(?:property|rsc_defaults|op_defaults) (?:{_ID}(?: *\\$|:$)|(?:\S+ )?[\w-]+=)"
+    rf"|(?:colocation|order) {_ID} (?:[+-]?\w+: |inf )|location {_ID} \S+ (?:\\$|rule |role=|\S+: \S+$)"
+    rf"|(?:group|clone|ms) (?:{_ID} ){{2,40}}\\$"
+)
+_PCS_CONFIG = (
+    r"(?:Corosync|Pacemaker) Nodes:$|Cluster Name: \S*$|Resource: \S+ +\(class="
+    r"|(?:Group|Clone|Master|Bundle): \S+$|Stonith Devices:$"
+    r"|(?:Location|Order|Ordering|Colocation|Ticket)(?: Set)? Constraints:$"
+    r"|Cluster Properties:|(?:Resources|Operations) Defaults:$"
+)
+_PCS_FURTHER = (
+    r"\s+\S|(?:Resources|Fencing Levels|Alerts|Tags|Quorum|Attributes|Operations|Meta Att\w+):"
+    r"|[\w.-]+=|(?:start|stop|monitor|promote|demote|notify|reload|migrate_\w+):? "
+)
+_PCS = (
+    r"pcs(?: -f \S+)? (?:(?:resource|stonith) (?:create|clone|promotable|master|group add) "
+    r"|property set |constraint (?:order|colocation|location) \S+ \S+ \S)"
+)
+
+
+def _nothing(_part: Part) -> tuple[Answers, ...]:
+    return ()
+
+
+CONFIGURATIONS_READERS = (
+    Reader(
+        CONF,
+        rf"(?:{SECTIONS}|node|interface|device) ?\{{",
+        r"[\w.]+ ?\{|\}|#|[a-z][a-z\d_.]*:(?: *\S+(?: \S+)?)?$",
+        _nothing,
+        rf"{_SHOW}corosync\.conf",
+        CONF,
+    ),
+    Reader(
+        "crm configuration",
+        _STATEMENT,
+        rf"(?:{STATEMENTS})(?: \S+){{1,40}}(?<![.?,])$|(?:params|op|meta|attributes|utilization|rule) "
+        r"|[\w.$-]+=|.*\\$",
+        _nothing,
+        r"crm conf\w* show(?! xml)",
+        CRM,
+    ),
+    Reader(
+        "pcs config",
+        _PCS_CONFIG,
+        _PCS_FURTHER,
+        _nothing,
+        r"pcs (?:config|(?:resource|stonith) (?:config|show \S)|constraint|property)",
+        PCS_CONFIG,
+    ),
+    Reader(
+        "crm commands", rf"{CONFIGURE}(?:{STATEMENTS}) ", r"(?!)", _nothing, "", CRM, typed=True
+    ),
+    Reader("pcs commands", _PCS, r"(?!)", _nothing, notation=PCS, typed=True),
+    Reader(
+        "SBD settings", r"SBD_[A-Z_]+=", "#", _nothing, rf"{_SHOW}(?:sysconfig|default)/sbd", SBD
+    ),
+    Reader(
+        HOSTS,
+        r"127\.0\.[01]\.1\s+[A-Za-z][\w.-]*(?:\s+[\w.-]+){0,9}$",
+        r"#|(?:[\d.]{7,15}|[\da-f]{0,4}:[\da-f:]{2,40})\s+[A-Za-z]",
+        _nothing,
+        rf"{_SHOW}/etc/hosts$",
+        HOSTS,
+    ),
+)

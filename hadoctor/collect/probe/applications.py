@@ -1,0 +1,463 @@
+"""Probes for what the cluster runs: agents, DRBD, HANA, replicas, and the configurations of services."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from hadoctor.collect.inputs.snapshot import Text, pacemaker_of
+from hadoctor.collect.probe.configuration import CIB_PATH, cib, ini
+from hadoctor.collect.probe.gather import Probe, optional, unanswered
+from hadoctor.collect.probe.query import ask, complaint
+from hadoctor.collect.probe.routes import own_interfaces
+from hadoctor.collect.probe.systemd import PRIMITIVE
+from hadoctor.collect.probe.tasks import (
+    RedisReplication,
+    digests,
+    excerpts,
+    redis_replication,
+    refused_by_sudo,
+)
+from hadoctor.collect.probe.world import World, absent
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.applications import (
+    CLIENT,
+    BrokenAgent,
+    Drbd,
+    DrbdPeer,
+    DrbdResource,
+    HanaDatabase,
+    HanaDatabases,
+    HanaHook,
+    InstalledAgents,
+    ServiceBind,
+    ServiceBinds,
+    ServiceConfig,
+    ServiceConfigs,
+)
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.node.cluster import plain as primitive_id
+from hadoctor.model.host_files import FILES, NEEDED, binds
+from hadoctor.model.pacemaker.agent_info import DATABASES, is_agent, plain
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import PROMOTED, UNPROMOTED, Resource
+from hadoctor.model.pacemaker.services import FILES as SERVICE_FILES_FILES
+from hadoctor.target import DEFAULTS
+
+# The installed resource and fence agents, from the folders that Pacemaker searches.
+
+OCF = "/usr/lib/ocf/resource.d"
+FENCE = "/usr/sbin"
+_ATTRIBUTE = re.compile(r'\b(class|provider|type)="([^"]*)"')
+_INTERPRETER = re.compile(rb"#![ \t]*(/[^ \t\n\0]{1,250})")
+
+
+def agents(world: World) -> InstalledAgents | Unknown:
+    providers, programs = world.names(OCF), world.names(FENCE)
+    if isinstance(providers, Unknown):
+        return providers
+    if isinstance(programs, Unknown):
+        return programs
+    found = []
+    for provider in providers:
+        types = world.names(f"{OCF}/{provider}")
+        found += [f"{provider}:{t}" for t in (() if isinstance(types, Unknown) else types)]
+    installed = InstalledAgents(tuple(found), tuple(p for p in programs if p.startswith("fence_")))
+    stored = optional(world).read(CIB_PATH)
+    used = {} if isinstance(stored, Unknown) else dict(_used(stored, installed))
+    broken = (_broken(optional(world), agent, path) for agent, path in used.items())
+    return installed._replace(broken=tuple(one for one in broken if one))
+
+
+def _used(stored: bytes, installed: InstalledAgents) -> Iterator[tuple[str, str]]:
+    """Name and path of each installed agent that a stored CIB uses."""
+    for element in PRIMITIVE.finditer(stored):
+        given = dict(_ATTRIBUTE.findall(element[0].decode("utf-8", "replace")))
+        class_, provider, type_ = (given.get(key, "") for key in ("class", "provider", "type"))
+        if class_ == "ocf" and installed.has(class_, provider, type_):
+            yield f"ocf:{provider}:{type_}", f"{OCF}/{provider}/{type_}"
+        elif class_ == "stonith" and type_ in installed.fence:
+            yield f"stonith:{type_}", f"{FENCE}/{type_}"
+
+
+def _broken(world: World, agent: str, path: str) -> BrokenAgent | None:
+    found = world.stat(world.real(path))
+    if isinstance(found, Unknown) or found.kind != "file":
+        return None
+    # Agents run as root, for whom any of the three bits is enough.
+    if not found.mode & 0o111:
+        return BrokenAgent(agent, path, found.mode)
+    script = world.read(path, 512)
+    first = None if isinstance(script, Unknown) else _INTERPRETER.match(script)
+    program = first[1].decode("utf-8", "replace") if first else ""
+    if program and absent(world, world.real(program)):
+        return BrokenAgent(agent, path, found.mode, program)
+    return None
+
+
+# Reads the state of DRBD; never brings a resource up or connects it.
+
+_MINOR = re.compile(r" *(\d+): cs:(\w+) ro:(\w+)/(\w+) ds:(\w+)/(\w+)")
+
+
+def drbd(world: World) -> Drbd | Unknown:
+    known = world.read("/proc/drbd", 1 << 20)
+    if isinstance(known, Unknown):
+        return known if unanswered(known) else Unknown("the kernel module of DRBD is not loaded")
+    text = known.decode("utf-8", "replace")
+    if re.match(r"version: 8\.", text):
+        return read_minors(text)
+    ran = ask(world, "drbdsetup", "status", "--json")
+    if isinstance(ran, Unknown):
+        return ran
+    return read_status(ran.out) or Unknown("drbdsetup status --json: no JSON")
+
+
+def read_minors(text: str) -> Drbd:
+    """For 8.4, which has numbers instead of names, and only one peer."""
+    return Drbd(
+        tuple(
+            DrbdResource(f"drbd{m[1]}", m[3], (m[5],), (DrbdPeer("", m[2], m[4], (m[6],)),))
+            for m in map(_MINOR.match, text.splitlines())
+            if m
+        )
+    )
+
+
+def read_status(text: str) -> Drbd | None:
+    import json
+
+    try:
+        found = json.loads(text)
+    except (ValueError, RecursionError):
+        return None
+    return Drbd(tuple(_resource(one) for one in _objects(found)))
+
+
+def _objects(value: Any) -> list[dict[str, Any]]:
+    return [one for one in value if isinstance(one, dict)] if isinstance(value, list) else []
+
+
+def _word(value: Any) -> str:
+    return value if isinstance(value, str) else ""
+
+
+def _resource(one: dict[str, Any]) -> DrbdResource:
+    return DrbdResource(
+        _word(one.get("name")),
+        _word(one.get("role")),
+        tuple(_disk(device) for device in _objects(one.get("devices"))),
+        tuple(_peer(peer) for peer in _objects(one.get("connections"))),
+    )
+
+
+def _disk(device: dict[str, Any]) -> str:
+    """The state of a disk. A node may intentionally have no disk."""
+    return CLIENT if device.get("client") is True else _word(device.get("disk-state"))
+
+
+def _peer(one: dict[str, Any]) -> DrbdPeer:
+    states = (_word(d.get("replication-state")) for d in _objects(one.get("peer_devices")))
+    return DrbdPeer(
+        _word(one.get("name")),
+        # As in 8.4, which has a single state for both.
+        next((s for s in states if s.startswith("Sync")), _word(one.get("connection-state"))),
+        _word(one.get("peer-role")),
+        tuple(_word(d.get("peer-disk-state")) for d in _objects(one.get("peer_devices"))),
+    )
+
+
+# The replication hook of each HANA database that has a resource. HANA's files are often on NFS, so
+# only commands with a time limit touch them.
+
+HANA_MOST = 8
+"""Maximum number of databases, and of the hooks and sites of each."""
+WANTED = r"^[[:blank:]]*(\[|(provider|path)[[:blank:]]*=)"
+"""The other lines of global.ini may have secrets."""
+_SCRIPT = r"/[\w./+-]{1,250}"
+_NO_FILE = "No such file or directory"
+
+
+def hana(world: World) -> HanaDatabases | Unknown:
+    world = optional(world)
+    text = cib(world)
+    if not isinstance(text, Text):
+        return text
+    if b"SAPHana" not in text.data:
+        return HanaDatabases()
+    from hadoctor.model.pacemaker.agent_info import databases, sites
+
+    pacemaker = pacemaker_of(text, DEFAULTS)
+    if pacemaker is None:
+        return Unknown("the CIB cannot be read")
+    sids = list(databases(pacemaker))[:HANA_MOST]
+    return HanaDatabases(
+        tuple(_database(world, one, sites(pacemaker, one)[:HANA_MOST]) for one in sids)
+    )
+
+
+def _database(world: World, sid: str, sites: list[str]) -> HanaDatabase:
+    found = HanaDatabase(sid)
+    hooks = _hooks(world, found.settings)
+    if not isinstance(hooks, Unknown):
+        found = found._replace(hooks=hooks)
+    elif hooks.kind is Missing.NO_FILE:
+        # A node without HANA, such as one that only votes.
+        return HanaDatabase(sid, None, None, hooks.why, hooks.why)
+    else:
+        found = found._replace(hooks=None, unread=hooks.why)
+    commands = [
+        f"/usr/sbin/crm_attribute -n hana_{sid.lower()}_site_srHook_{site} -v {state}"
+        " -t crm_config -s SAPHanaSR"
+        for site in sites or ["*"]
+        for state in ("SFAIL", "SOK")
+    ]
+    refused = world.on_node(refused_by_sudo, found.user, commands)
+    if isinstance(refused, Unknown):
+        return found._replace(refused=None, unasked=refused.why)
+    return found._replace(refused=refused)
+
+
+def _hooks(world: World, path: str) -> tuple[HanaHook, ...] | Unknown:
+    ran = world.run("grep", "-a", "-i", "-E", WANTED, path)
+    if isinstance(ran, Unknown):
+        return ran
+    if ran.code not in (0, 1) or ran.err:
+        return Unknown(complaint(ran), Missing.NO_FILE if _NO_FILE in ran.err else Missing.OTHER)
+    hooks = [
+        HanaHook(keys["provider"], keys.get("path", ""))
+        for name, keys in ini(ran.out.splitlines()).items()
+        if name.startswith("ha_dr_provider_") and keys.get("provider")
+    ]
+    return tuple(
+        one._replace(missing=n < HANA_MOST and _missing(world, one)) for n, one in enumerate(hooks)
+    )
+
+
+def _missing(world: World, hook: HanaHook) -> bool:
+    """HANA also loads a compiled script, and replaces variables in the path."""
+    if not re.fullmatch(_SCRIPT, hook.script) or not hook.path:
+        return False
+    ran = world.run("ls", "-L", hook.script, f"{hook.script}c")
+    return not isinstance(ran, Unknown) and ran.err.count(_NO_FILE) == 2
+
+
+_ARGUMENTS = f"{re.escape(WANTED)} {HanaDatabase('[A-Z0-9]{3}').settings}"
+
+
+# Finds the addresses that services bind.
+
+SERVICE_BINDS_SIZE_MAX = 1 << 20
+"""Maximum number of bytes to read from a file."""
+SERVICE_BINDS_MOST = 200
+"""Maximum number of files to read for a program."""
+
+
+def service_binds(world: World) -> ServiceBinds:
+    found = []
+    for program in FILES:
+        for bind in binds(program, _files(optional(world), program)):
+            found.append(ServiceBind(program, bind.path, bind.line, str(bind.literal), bind.port))
+    return ServiceBinds(tuple(found))
+
+
+def _files(world: World, program: str) -> Iterator[tuple[str, str]]:
+    main = dict(_read(world, program, [path for path in FILES[program] if "*" not in path]))
+    yield from main.items()
+    for path in FILES[program]:
+        folder, _, name = path.rpartition("/")
+        if "*" not in name or f"{folder.rpartition('/')[2]}/{name}" not in "".join(main.values()):
+            continue
+        names = world.names(folder)
+        if not isinstance(names, Unknown):
+            fits = (
+                n
+                for n in names[:SERVICE_BINDS_MOST]
+                if n.endswith(name[1:]) and not n.startswith(".")
+            )
+            yield from _read(world, program, [f"{folder}/{one}" for one in fits])
+
+
+def _read(world: World, program: str, paths: list[str]) -> Iterator[tuple[str, str]]:
+    found = world.on_node(excerpts, paths, SERVICE_BINDS_SIZE_MAX, NEEDED[program])
+    for path, data in () if isinstance(found, Unknown) else found.items():
+        yield path, data.decode("latin-1")
+
+
+# Hashes of the configuration files of clustered services.
+
+SERVICE_CONFIGS_SIZE_MAX = 1 << 20
+"""Maximum number of bytes to read from a file."""
+SERVICE_CONFIGS_MOST = 200
+"""Maximum number of files to read."""
+
+
+def service_configs(world: World) -> ServiceConfigs | Unknown:
+    places = sorted({path for paths in SERVICE_FILES_FILES.values() for path in paths.split()})
+    # A file that does not exist gets no digest.
+    paths = [path for place in places for path in _paths(world, place)]
+    found = world.on_node(
+        digests, paths[:SERVICE_CONFIGS_MOST], SERVICE_CONFIGS_SIZE_MAX, tuple(own_words(world))
+    )
+    if isinstance(found, Unknown):
+        return found
+    return ServiceConfigs(tuple(ServiceConfig(*one) for one in found.items()))
+
+
+def _paths(world: World, place: str) -> list[str]:
+    if not place.endswith("/"):
+        return [place]
+    names = world.names(place.rstrip("/"))
+    if isinstance(names, Unknown):
+        return []
+    return [place + name for name in names if name.endswith((".conf", ".res", ".exports"))]
+
+
+def own_words(world: World) -> Iterator[bytes]:
+    """The names and addresses of this host, longest first."""
+    hostname = world.read("/proc/sys/kernel/hostname", 256)
+    interfaces = own_interfaces(world)
+    words = set()
+    if not isinstance(hostname, Unknown):
+        name = hostname.strip()
+        words |= {name, name.partition(b".")[0]}
+    if not isinstance(interfaces, Unknown):
+        words |= {
+            str(one.literal).encode() for one in interfaces.addresses if not one.literal.loopback
+        }
+    yield from sorted(filter(None, words), key=lambda word: (-len(word), word))
+
+
+# Finds out what the CIB does not show about the instances of a promotable clone.
+
+OCF_TRUE = ("yes", "true", "1", "YES", "TRUE", "True", "ja", "on", "ON")
+"""The shell function ocf_is_true accepts these words."""
+PRIMARY_SILENCE_MAX = 12
+"""An idle Redis primary pings every 10 s by default, but a dead link counts as up for 60 s."""
+REPLICA_SILENCE_MAX = 2
+"""A Redis replica reports to its primary every second."""
+CATCH_UP = 1.0
+"""Replication is asynchronous, so a replica gets this many seconds to reach its primary's offset."""
+
+
+def unfit_replicas(
+    pacemaker: Pacemaker, cluster: ClusterState, worlds: Mapping[str, World]
+) -> dict[tuple[str, str], str]:
+    """Says why an unpromoted instance must not be promoted, by the primitive's ID and the node.
+
+    `worlds` has the nodes that can be asked. A replica is unfit unless they show that it is current.
+    """
+    return {
+        (resource.id, node): why
+        for resource in pacemaker.services
+        if is_agent(resource, "ocf:heartbeat:redis") and resource.promotable is not False
+        for node, why in _redis_replicas(resource, cluster, worlds)
+        if why
+    }
+
+
+def stays_down(resource: Resource) -> str:
+    """Says why a former primary does not come back as a replica by itself after a switchover. The
+    text is empty if it does."""
+    if resource.promotable is False:
+        return ""
+    registers = plain(resource.param("AUTOMATED_REGISTER")) in OCF_TRUE
+    if is_agent(resource, *DATABASES) and not registers:
+        return "AUTOMATED_REGISTER is not true, so it must be registered with hdbnsutil first"
+    replicates = plain(resource.param("rep_mode")) not in ("", "none", "slave")
+    if is_agent(resource, "ocf:heartbeat:pgsql") and replicates:
+        # Even an orderly demotion removes the lock only if no replica is running.
+        folder = plain(resource.param("tmpdir")) or "/var/lib/pgsql/tmp"
+        return f"it must be resynchronized first, and {folder}/PGSQL.lock removed"
+    return ""
+
+
+def _nodes(cluster: ClusterState, resource: Resource, roles: tuple[str, ...]) -> list[str]:
+    return [
+        node
+        for instance in cluster.resources
+        if primitive_id(instance.id) == resource.id and instance.role.lower() in roles
+        for node in instance.nodes
+    ]
+
+
+def _redis_replicas(
+    resource: Resource, cluster: ClusterState, worlds: Mapping[str, World]
+) -> Iterator[tuple[str, str]]:
+    """Yields the node of each replica, and what speaks against it."""
+    replicas = _nodes(cluster, resource, UNPROMOTED)
+    leader = next((node for node in _nodes(cluster, resource, PROMOTED) if node in worlds), "")
+    primary = _ask_redis(resource, worlds[leader]) if leader and replicas else None
+    if isinstance(primary, RedisReplication) and not primary.primary:
+        primary = Unknown("it does not run as a primary")
+    for node in replicas:
+        if node in worlds:
+            known = primary if isinstance(primary, RedisReplication) else None
+            yield node, _seen_on_replica(resource, worlds[node], known)
+        elif primary is None:
+            yield node, "its data may be old: neither it nor its primary can be asked from here"
+        elif isinstance(primary, Unknown):
+            yield node, f"its data may be old: Redis on {leader} cannot be asked ({primary.why})"
+        else:
+            yield node, _seen_on_primary(node, worlds[leader], primary)
+
+
+def _ask_redis(resource: Resource, world: World) -> RedisReplication | Unknown:
+    folder = plain(resource.param("rundir")) or "/var/run/redis"
+    name = plain(resource.param("socket_name")) or "redis.sock"
+    return world.on_node(redis_replication, f"{folder}/{name}", plain(resource.param("config")))
+
+
+def _seen_on_replica(resource: Resource, world: World, primary: RedisReplication | None) -> str:
+    replica = _ask_redis(resource, world)
+    if primary and not isinstance(replica, Unknown) and replica.offset < primary.offset:
+        world.pause(CATCH_UP)
+        replica = _ask_redis(resource, world)
+    if isinstance(replica, Unknown):
+        return f"its data may be old: Redis cannot be asked ({replica.why})"
+    if replica.primary:
+        return "it does not replicate (role:master)"
+    if replica.syncing:
+        return "it is still copying the primary's data (master_sync_in_progress:1)"
+    if not replica.linked:
+        return "its link to the primary is down (master_link_status:down)"
+    if primary is None:
+        silent = replica.silence > PRIMARY_SILENCE_MAX
+        return f"it has not heard from the primary for {replica.silence} s" if silent else ""
+    if replica.history != primary.history:
+        return "it replicates another server than the primary (master_replid differs)"
+    behind = primary.offset - replica.offset
+    return f"it is {behind} bytes behind the primary" if behind > 0 else ""
+
+
+def _seen_on_primary(node: str, world: World, primary: RedisReplication) -> str:
+    """Counting the replicas is not enough, as some may run outside the cluster."""
+    if not primary.online:
+        return "the primary has no replica online"
+    addresses = world.resolve(node)
+    if isinstance(addresses, Unknown):
+        return f"its data may be old: its address is unknown ({addresses.why})"
+    silences = [primary.online[address] for address in addresses if address in primary.online]
+    if not silences:
+        return f"the primary has no replica online with an address of {node}"
+    silent = min(silences) > REPLICA_SILENCE_MAX
+    return f"the primary has not heard from it for {min(silences)} s" if silent else ""
+
+
+PROBES = (
+    Probe(InstalledAgents, "agents", agents),
+    Probe(Drbd, "DRBD", drbd, in_bundle=True),
+    Probe(HanaDatabases, "HANA's hooks", hana),
+    Probe(ServiceBinds, "addresses of services", service_binds),
+    Probe(ServiceConfigs, "services' files", service_configs),
+)
+
+
+READS = (
+    "/proc/drbd",
+    "drbdsetup status --json",
+    f"grep -a -i -E {_ARGUMENTS}",
+    f"ls -L {_SCRIPT} {_SCRIPT}",
+    "sudo -n -ll -U [a-z0-9]{3}adm",
+)

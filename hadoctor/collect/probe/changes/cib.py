@@ -1,0 +1,262 @@
+"""Changes to the configuration, from the earlier versions that Pacemaker keeps: the backups next
+to the CIB and, where those end, the inputs of the scheduler."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Hashable, Iterator, Sequence
+from itertools import pairwise
+from typing import NamedTuple
+
+from hadoctor import thing
+from hadoctor.collect.inputs.snapshot import NodeSnapshot
+from hadoctor.collect.probe.changes.logged import unit_of
+from hadoctor.collect.probe.file_history import INPUT, INPUTS, VERSIONS_MAX, stored_cibs
+from hadoctor.collect.probe.query import reply
+from hadoctor.collect.probe.world import FileStat, World
+from hadoctor.defect import STOPS
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.logs.events import ECHO, Event, quotable
+from hadoctor.facts.node.changes import LEFT_OVER, Change, Origin, Sort, Topic
+from hadoctor.facts.node.cluster import FOLDER
+from hadoctor.facts.node.services import Services, Stack
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.values import boolean
+from hadoctor.model.versions import Objects, Parts, content, describe, named, objects, split
+from hadoctor.syntax.element import Element
+
+INPUTS_MAX = 200
+SHOWN = 4
+_OWN = re.compile(
+    r"dc-version|cluster-infrastructure|cluster-name|have-watchdog|last-lrm-refresh"
+    r"|hana_|lpa_|master-|.*(?:-data-status|_REPL_INFO)$"
+)
+"""Settings that Pacemaker and its agents write."""
+DAEMONS = ("crmd", "attrd", "pacemaker-controld", "pacemaker-attrd")
+
+
+class Version(NamedTuple):
+    time: float
+    number: tuple[int, int]
+    cib: Element
+    of_scheduler: bool
+
+
+def changes(versions: Sequence[Version], model: Pacemaker | None) -> Iterator[Change]:
+    for before, (time, number, after, _) in pairwise(versions):
+        first, second = before.cib.first("configuration"), after.first("configuration")
+        if first is None or second is None:
+            continue
+        old, new = objects(first), objects(second)
+        own = after.get("update-client") in DAEMONS
+        edits = [one for one in split(old, new) if not _automatic(one, own)]
+        if not edits:
+            continue
+        said = [quotable(describe(one, old, new), 110) for one in edits[:SHOWN]]
+        said += [f"and {len(edits) - SHOWN} more"] if edits[SHOWN:] else []
+        about = dict.fromkeys(one for edit in edits for one in _about(edit, old, new, model))
+        author = "" if own else _author(after)
+        # A node has inputs only from its times as the designated controller.
+        gap = before.of_scheduler and number != (before.number[0], before.number[1] + 1)
+        text = f"the CIB was changed{', last' if gap and author else ''}{author}"
+        version = f"{number[0]}.{number[1]}"
+        yield Change(Sort.CIB, time, text, version, Topic.PACEMAKER, tuple(about), tuple(said))
+
+
+def versions(world: World, since: float, zone: int | None = None) -> list[Version] | Unknown:
+    """The oldest first. A backup is a link to the file that was replaced, so it still has the time
+    at which that was written. Inputs and the copies in a bundle do not. `zone`: that of a bundle,
+    in seconds east of UTC."""
+    backups = _latest(world, FOLDER, r"cib\.xml|cib-(\d{1,9})\.raw")
+    if isinstance(backups, Unknown):
+        return backups
+    times: dict[str, float] = {}
+    for path, state in backups[:VERSIONS_MAX]:
+        times[path] = state.modified
+        if state.modified < since:
+            break
+    paths, oldest = list(times), min(times.values(), default=world.now())
+    if oldest >= since and len(paths) < VERSIONS_MAX:
+        inputs = _latest(world, INPUTS, INPUT)
+        if isinstance(inputs, Unknown):
+            return inputs
+        paths += [p for p, one in inputs if zone is not None or one.modified < oldest][:INPUTS_MAX]
+    stored = world.on_node(stored_cibs, paths, zone) if paths else ()
+    if isinstance(stored, Unknown):
+        return stored
+    found = []
+    for path, text, written in stored:
+        time = times.get(path, written) if zone is None else written
+        root = reply(path, text.decode("utf-8", "replace"))
+        if time and root is not None:
+            found.append(Version(time, number_of(root), root, path not in times))
+    return sorted(found, key=lambda one: (one.time, one.number))
+
+
+def _latest(world: World, folder: str, pattern: str) -> list[tuple[str, FileStat]] | Unknown:
+    """The latest file first. The pattern's group is its number."""
+    names = world.names(folder)
+    if isinstance(names, Unknown):
+        return names if names.kind in (Missing.NO_ANSWER, Missing.NO_PERMISSION) else []
+    matches = filter(None, map(re.compile(pattern).fullmatch, names))
+    numbers = {f"{folder}/{one[0]}": _count(one[1]) for one in matches}
+    states = zip(numbers, world.stats(list(numbers)), strict=True)
+    found = [(path, one) for path, one in states if not isinstance(one, Unknown)]
+    return sorted(found, key=lambda one: (one[1].modified, numbers[one[0]]), reverse=True)
+
+
+def number_of(cib: Element) -> tuple[int, int]:
+    return _count(cib.get("admin_epoch")), _count(cib.get("epoch"))
+
+
+def _count(text: str | None) -> int:
+    return int(text) if text and re.fullmatch(r"[0-9]{1,10}", text) else 0
+
+
+def _automatic(edit: Parts, by_daemon: bool) -> bool:
+    """A change of a person may be stored together with a later one of a daemon."""
+    return all(_OWN.match(one.name) or (by_daemon and one.key.section == "nodes") for one in edit)
+
+
+def _author(cib: Element) -> str:
+    parts = (("by", "update-user"), ("with", "update-client"), ("on", "update-origin"))
+    return "".join(f" {word} {value[:40]}" for word, name in parts if (value := cib.get(name)))
+
+
+def _about(
+    edit: Parts, old: Objects, new: Objects, model: Pacemaker | None
+) -> Iterator[thing.Thing]:
+    for key, _, setting in edit:
+        names = named(new[key] if key in new else old[key])
+        for name in sorted(names | {key.name} if key.section == "resources" else names):
+            inside = (
+                one.id for found in (model.named(name) if model else ()) for one in found.walk()
+            )
+            yield from thing.resources(name, *inside)
+        if key.section == "nodes":
+            yield thing.node(key.name)
+        if setting:
+            yield thing.option(setting)
+
+
+# Since when the temporary settings and orderly stops of a node have been in effect, and who made
+# them. A time is never earlier than the evidence, because old settings are ended without asking.
+
+STOPPING = 600.0
+"""Seconds from a command to the stop of a daemon, which may first wait for the resources."""
+_SWITCHES = ("maintenance-mode", "stop-all-resources", "standby", "maintenance")
+_SIGNS = {"corosync": ("ring-members", "stopped"), "pacemaker": ("joined", "pacemaker-stopping")}
+"""What a daemon logs while it works, and when it stops."""
+_FORCED = ("exited", "config-version", "corosync-lost")
+_STOP_COMMAND = re.compile(
+    r"\S*\b(?:(?:pcs|crm) cluster stop\b|systemctl .*(?:stop|--now) .*(?:corosync|pacemaker)"
+    r"|service (?:corosync|pacemaker) stop)"
+)
+
+
+def of_settings(current: Element, versions: Sequence[Version], now: float) -> Iterator[Origin]:
+    """Follows each setting of the current CIB back through the stored versions, of which there is at least
+    one. It stops at a missing version, in which somebody may have ended it for a while."""
+    if versions[-1].number != number_of(current):
+        versions = [*versions, Version(now, number_of(current), current, of_scheduler=False)]
+    latest = _settings(versions[-1].cib)
+    pending = {key: value for key, value in _settings(current).items() if latest.get(key) == value}
+    for newer, older in pairwise(reversed(versions) if pending else ()):
+        before = _settings(older.cib)
+        admin_epoch, epoch = older.number
+        adjacent = newer.number in (older.number, (admin_epoch, epoch + 1))
+        for key, value in list(pending.items()):
+            if before.get(key) != value:
+                yield _first_seen(key, older, newer, now, adjacent=adjacent)
+            elif adjacent:
+                continue
+            else:
+                yield Origin(key, newer.time)
+            del pending[key]
+    yield from (Origin(key, versions[0].time) for key in pending)
+
+
+def _first_seen(key: str, older: Version, newer: Version, now: float, *, adjacent: bool) -> Origin:
+    """Pacemaker stores changes in quick succession as one version, with the last author."""
+    exact = newer.time < now and (adjacent or newer.time - older.time < ECHO)
+    if adjacent and newer.cib.get("update-client") not in DAEMONS:
+        user, node = (newer.cib.get(name) or "" for name in ("update-user", "update-origin"))
+        return Origin(key, newer.time, exact, user[:40], node[:40])
+    return Origin(key, newer.time, exact)
+
+
+def _settings(cib: Element) -> dict[str, Hashable]:
+    configuration = cib.first("configuration")
+    elements = configuration.walk() if configuration is not None else ()
+    return {element.id: content(element) for element in elements if _temporary(element)}
+
+
+def _temporary(element: Element) -> bool:
+    if element.tag == "rsc_location":
+        return element.id.startswith("cli-")
+    if element.tag != "nvpair" or not element.id:
+        return False
+    name, value = element.get("name"), element.get("value") or ""
+    if name == "target-role":
+        return value.lower() != "started"
+    if name == "is-managed":
+        return boolean(value) is False
+    return name in _SWITCHES and boolean(value) is True
+
+
+def of_attributes(events: Sequence[Event], now: float) -> Iterator[Origin]:
+    """Of transient standby and maintenance. crmsh bypasses the daemon that logs them, so an old line
+    proves nothing. A daemon that starts logs the existing ones as new."""
+    latest = {
+        f"{name}[{event.values['node']}]": (event.time, event.values[name])
+        for event in events
+        for name in ("standby", "maintenance")
+        if event.kind == "set-aside" and name in event.values
+    }
+    for key, (time, value) in latest.items():
+        if boolean(value) and now - time < LEFT_OVER:
+            yield Origin(key, time)
+
+
+def of_stops(node: NodeSnapshot, events: Sequence[Event], boot: float) -> Iterator[Origin]:
+    """From the logs, because systemd forgets the times of a stopped unit that is not enabled."""
+    stack, services = node.facts.get(Stack), node.facts.get(Services)
+    units = services.services if isinstance(services, Services) else ()
+    if not isinstance(stack, Stack) or any(
+        unit.active in ("failed", "activating") or unit.gave_up or unit.unmet_condition
+        for unit in units
+        if unit.name in STOPS and not unit.masked
+    ):
+        return
+    events = [event for event in events if event.time >= boot]
+    for name, process in (("corosync", stack.corosync), ("pacemaker", stack.pacemaker)):
+        masked = any(unit.name == name and unit.masked for unit in units)
+        if process is None and (time := _stopped(name, events, masked=masked)):
+            users = [
+                event.values["user"]
+                for event in events
+                if event.kind == "sudo"
+                and time - STOPPING < event.time < time + 1
+                and _STOP_COMMAND.match(event.values["command"])
+            ]
+            yield Origin(STOPS[name].key, time, exact=True, user=users[-1] if users else "")
+
+
+def _stopped(name: str, events: Sequence[Event], *, masked: bool) -> float | None:
+    """The first stop since the daemon was last started, unless a failure came with it. The stop of a
+    masked unit always fails, as systemd then signals all of its processes at once."""
+    working, stopping = _SIGNS[name]
+    stop, ordered, running, failed = None, False, name == "pacemaker", False
+    for event in events:
+        own = event.kind in ("unit", "unit-failed") and unit_of(event) == name
+        verb = event.values.get("verb") if own else None
+        # A daemon still works while it waits for the resources to stop.
+        if verb in ("Starting", "Started") or (event.kind == working and not ordered):
+            stop, ordered, running, failed = None, False, True, False
+        elif event.kind == name == "corosync":
+            running = False  # `corosync -t` logs a start and a normal exit, too.
+        elif verb == "Stopping" or (event.kind == stopping and running):
+            stop, ordered = stop or event.time, ordered or verb == "Stopping"
+        elif (own and not verb) or (event.kind in _FORCED and stop is None):
+            failed = True
+    return None if failed and not (masked and ordered) else stop

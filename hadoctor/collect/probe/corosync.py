@@ -1,0 +1,281 @@
+"""Queries the corosync daemon with its tools. They can hang if the daemon is busy, so each has a
+time limit."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.collect.probe.gather import Probe, Recorded, optional
+from hadoctor.collect.probe.query import ask, complaint, grown, refused, twice
+from hadoctor.collect.probe.world import World
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.links import KnetLinks, LinkState, Ring, RingAddress, RingAddresses
+from hadoctor.facts.node.running import QdeviceState, QuorumState, RunningMap, Voter, number
+
+LEFT_OUT = ("internal_configuration.", "runtime.services.", "runtime.connections.", "stats.")
+SECRETS = ("totem.key",)
+_LINE = re.compile(r"(\S+) \(\w+\) = ?(.*)")
+_KNET = re.compile(r"stats\.knet\.node(\d+)\.link(\d+)\.(\w+)")
+_VOTER = re.compile(r" *(\d+) +(\d+)(?: +([AVMNWR,]+)(?= ))?(?: .*)?")
+_MEMBERS = "Membership information"
+_RING = re.compile(r"(?:LINK|RING) ID (\d+)\b")
+_PROBLEMS = re.compile(r"problem counter .* to \[(\d+) of")
+RINGS = ("corosync-cfgtool", "-s")
+PING = 0.8
+"""Seconds between two pings of knet with corosync's default timeouts."""
+LOOPBACK_MTU = 65535
+"""The MTU that knet reports for a node's link to itself."""
+STATISTICS = ("corosync-cmapctl", "-m", "stats", "stats.knet.node", "stats.srp.")
+"""For two probes, as each client costs corosync more than its question does."""
+
+
+def running(world: World) -> RunningMap | Unknown:
+    ran = ask(world, "corosync-cmapctl")
+    if isinstance(ran, Unknown):
+        return ran
+    found = read_map(ran.out)
+    # A running daemon always has keys.
+    return found if found.keys else Unknown("unexpected output of corosync-cmapctl")
+
+
+def read_map(text: str) -> RunningMap:
+    return RunningMap(
+        {
+            key: "*" * 8 if key in SECRETS else value
+            for key, value in _lines(text)
+            if not key.startswith(LEFT_OUT)
+        }
+    )
+
+
+def _lines(text: str) -> Iterator[tuple[str, str]]:
+    """Parses lines of the form `key (type) = value`."""
+    for line in text.splitlines():
+        match = _LINE.fullmatch(line)
+        if match:
+            yield match[1], match[2]
+
+
+def quorum(world: World) -> QuorumState | Unknown:
+    # A node without quorum gives exit code 2.
+    ran = ask(world, "corosync-quorumtool", "-s", "-i", codes=(0, 2))
+    if isinstance(ran, Unknown):
+        return ran
+    found = read_quorum(ran.out)
+    return found or Unknown("corosync-quorumtool -s -i: " + (ran.err.strip() or "no answer"))
+
+
+def read_quorum(text: str) -> QuorumState | None:
+    values = _values(text.partition(_MEMBERS)[0])
+    if "Quorate" not in values:
+        return None
+    needed, _, rest = values.get("Quorum", "").partition(" ")
+    return QuorumState(
+        values["Quorate"] == "Yes",
+        values.get("Quorum provider", ""),
+        number(values.get("Node ID")),
+        values.get("Ring ID", ""),
+        number(values.get("Expected votes")),
+        number(values.get("Highest expected")),
+        number(values.get("Total votes")),
+        number(needed),
+        "blocked" in rest,
+        tuple(values.get("Flags", "").split()),
+        read_voters(text),
+    )
+
+
+def read_voters(text: str) -> tuple[Voter, ...]:
+    rows = map(_VOTER.fullmatch, text.partition(_MEMBERS)[2].splitlines())
+    return tuple(Voter(number(row[1]), number(row[2]), row[3] or "") for row in rows if row)
+
+
+def _values(text: str) -> dict[str, str]:
+    pairs = (line.partition(":")[::2] for line in text.splitlines() if ":" in line)
+    return {name.strip(): value.strip() for name, value in pairs}
+
+
+def links(world: World) -> KnetLinks | Unknown:
+    before, after, _ = twice(world, lambda: link_states(optional(world)))
+    if isinstance(before, Unknown) or isinstance(after, Unknown):
+        return after
+    known = {(one.nodeid, one.link): one for one in before.links}
+    if not all(one.connected for one in after.links):
+        world.pause(PING)
+        later = link_states(optional(world))
+        after = after if isinstance(later, Unknown) else later
+    return KnetLinks(
+        tuple(
+            one._replace(
+                latency_now=latency_between(known[one.nodeid, one.link], one),
+                one_way=_one_way(known[one.nodeid, one.link], one),
+            )
+            if (one.nodeid, one.link) in known
+            else one
+            for one in after.links
+        )
+    )
+
+
+def _one_way(before: LinkState, after: LinkState) -> bool:
+    return not after.connected and after.heard > before.heard and after.pongs == before.pongs
+
+
+def link_states(world: World) -> KnetLinks | Unknown:
+    ran = ask(world, *STATISTICS)
+    if isinstance(ran, Unknown):
+        old = ran.kind is Missing.NOT_SUPPORTED
+        return ran._replace(why="corosync 2 has no statistics of single links") if old else ran
+    return read_links(ran.out) or Unknown("no knet statistics: corosync uses another transport")
+
+
+def latency_between(before: LinkState, after: LinkState) -> int:
+    """In microseconds. The average covers all round trips until there are this many; from then on,
+    each new one moves it by a part of the difference."""
+    count = after.pongs - before.pongs
+    if count <= 0 or after.samples <= 0:
+        return 0
+    if after.samples == before.samples + count:
+        whole = after.latency * after.samples - before.latency * before.samples
+        return max(0, whole // count)
+    if after.samples == before.samples:
+        return max(0, before.latency + (after.latency - before.latency) * after.samples // count)
+    return 0
+
+
+def read_links(text: str) -> KnetLinks | None:
+    found: dict[tuple[int, int], dict[str, int]] = {}
+    for key, value in _lines(text):
+        match = _KNET.fullmatch(key)
+        if match:
+            found.setdefault((int(match[1]), int(match[2])), {})[match[3]] = number(value)
+    if not found:
+        return None
+    states = [
+        LinkState(
+            node,
+            link,
+            bool(keys.get("connected")),
+            bool(keys.get("enabled", 1)),
+            keys.get("mtu", 0),
+            keys.get("up_count", 0),
+            keys.get("down_count", 0),
+            keys.get("latency_ave", 0),
+            keys.get("latency_max", 0),
+            keys.get("tx_ping_packets", 0),
+            keys.get("rx_pong_packets", 0),
+            keys.get("latency_samples", 0),
+            heard=keys.get("rx_ping_packets", 0),
+        )
+        for (node, link), keys in sorted(found.items())
+        if keys.get("mtu") != LOOPBACK_MTU
+    ]
+    return KnetLinks(tuple(states))
+
+
+def ring(world: World) -> Ring | Unknown:
+    before, after, seconds = twice(world, lambda: _counters(optional(world)))
+    if isinstance(before, Unknown) or isinstance(after, Unknown):
+        return after
+    more = grown({"": before.retransmitted}, {"": after.retransmitted})
+    return after._replace(again=more[""], seconds=seconds)
+
+
+def _counters(world: World) -> Ring | Unknown:
+    said = statistics(world)
+    return said if isinstance(said, Unknown) else read_ring(said)
+
+
+def statistics(world: World) -> str | Unknown:
+    """Those of totem, and of knet's links if there are any."""
+    ran = ask(world, *STATISTICS)
+    if isinstance(ran, Unknown) and ran.kind is Missing.NOT_SUPPORTED:
+        # Corosync 2 stores them in the map itself.
+        ran = ask(world, "corosync-cmapctl", "runtime.totem.pg.mrp.srp.")
+    if isinstance(ran, Unknown):
+        return ran
+    return ran.out if ".srp." in ran.out else Unknown("corosync has no totem counters")
+
+
+def read_ring(text: str) -> Ring:
+    values = {
+        key.rpartition(".")[2]: number(value) for key, value in _lines(text) if ".srp." in key
+    }
+    return Ring(
+        values.get("continuous_gather", 0),
+        bool(values.get("firewall_enabled_or_nic_failure")),
+        values.get("operational_token_lost", 0),
+        values.get("mcast_retx", 0),
+        token_age=values.get("time_since_token_last_received", 0),
+    )
+
+
+def addresses(world: World) -> RingAddresses | Unknown:
+    # Corosync 2 exits with 1 if a ring is faulty.
+    ran = ask(world, *RINGS, codes=(0, 1))
+    if isinstance(ran, Unknown):
+        return ran
+    found = read_addresses(ran.out)
+    if not ran.ok and not any(one.faulty for one in found.links):
+        return refused(world, RINGS, complaint(ran))
+    return found if any(found) else Unknown("unexpected output of corosync-cfgtool")
+
+
+def read_addresses(text: str) -> RingAddresses:
+    found: list[RingAddress] = []
+    for line in text.splitlines():
+        match = _RING.match(line)
+        name, _, value = line.partition("=")
+        if match:
+            found.append(RingAddress(int(match[1]), ""))
+        elif found and name.strip() in ("addr", "id"):
+            found[-1] = found[-1]._replace(address=value.strip())
+        elif found and name.strip() == "status":
+            problems = _PROBLEMS.search(value)
+            found[-1] = found[-1]._replace(
+                faulty="FAULTY" in value, problems=number(problems[1]) if problems else 0
+            )
+    return RingAddresses(tuple(found))
+
+
+def qdevice(world: World) -> QdeviceState | Unknown:
+    ran = ask(world, "corosync-qdevice-tool", "-s")
+    if isinstance(ran, Unknown):
+        return ran
+    found = read_qdevice(ran.out)
+    return found if any(found) else Unknown("unexpected output of corosync-qdevice-tool")
+
+
+def read_qdevice(text: str) -> QdeviceState:
+    values = _values(text)
+    return QdeviceState(
+        values.get("Model", ""),
+        values.get("State", ""),
+        values.get("QNetd host", ""),
+        values.get("Algorithm", ""),
+    )
+
+
+READS = (
+    r"corosync-cmapctl [\w.]+",
+    " ".join(STATISTICS),
+    Recorded("corosync-cmapctl", ") = "),
+    Recorded("corosync-cfgtool -s", " ID ", ("crm_corosync_status",)),
+    Recorded(
+        "corosync-quorumtool -s -i",
+        "Quorate:",
+        ("corosync-quorumtool_-s.*", "Quorum_status", "crm_corosync_status"),
+    ),
+    Recorded(
+        "corosync-qdevice-tool -s", "State:", ("Qdevice_status", "pcs_quorum_device_status.*")
+    ),
+)
+PROBES = (
+    Probe(RunningMap, "corosync's map", running, in_bundle=True),
+    Probe(QuorumState, "quorum", quorum, in_bundle=True),
+    Probe(KnetLinks, "links", links, waits=True, in_bundle=True),
+    Probe(Ring, "ring", ring, waits=True, in_bundle=True),
+    Probe(RingAddresses, "addresses of the links", addresses, in_bundle=True),
+    Probe(QdeviceState, "quorum device", qdevice, in_bundle=True),
+)

@@ -1,0 +1,317 @@
+"""Probes for the cluster's files, free space and mounts."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+
+from hadoctor.collect.probe.configuration import corosync, lines
+from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.query import ask
+from hadoctor.collect.probe.tasks import KeySummary, key_summary
+from hadoctor.collect.probe.world import FileStat, Mounts, World, absent
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.files import (
+    AUTHKEY,
+    LOCAL,
+    REMOTE_KEY,
+    Authkey,
+    ClusterFiles,
+    FileState,
+    HaManager,
+    HaService,
+    HaStatus,
+    Pmxcfs,
+    config_version,
+)
+from hadoctor.facts.node.files import CONF as PROXMOX
+from hadoctor.facts.node.host import BootMounts, Memory, Room, Storage
+from hadoctor.model import host_files
+from hadoctor.model.distributions import LOG_FOLDERS, settings_files
+
+# Owners and permissions of the cluster's files and folders.
+
+FOLDERS = (
+    "/etc/corosync",
+    "/etc/corosync/service.d",
+    "/etc/corosync/uidgid.d",
+    "/etc/pacemaker",
+    "/var/lib/corosync",
+    "/var/lib/pacemaker",
+    "/var/lib/pacemaker/blackbox",
+    "/var/lib/pacemaker/cib",
+    "/var/lib/pacemaker/cores",
+    "/var/lib/pacemaker/pengine",
+    *LOG_FOLDERS,
+    "/var/log/pacemaker",
+)
+PLAIN = (
+    PROXMOX,
+    "/etc/corosync/corosync.conf",
+    *settings_files("corosync", "pacemaker", "sbd"),
+    "/var/lib/pacemaker/cib/cib.xml",
+    "/var/lib/pacemaker/cib/cib.xml.sig",
+)
+STATE = "/var/lib/corosync"
+AGENTS = "/run/resource-agents"
+"""The folder in which agents keep their state."""
+BELOW = ("/etc/corosync/service.d", "/etc/corosync/uidgid.d", "/etc/booth")
+"""Folders in which every file is checked."""
+SHARED = "/dev/shm"
+MOST = 100
+WANTED = {
+    "/var/lib/pacemaker": tuple(
+        f"/var/lib/pacemaker/{name}" for name in ("blackbox", "cib", "cores", "pengine")
+    ),
+    "/etc/corosync": (STATE,),
+    "/usr/lib/tmpfiles.d/resource-agents.conf": (AGENTS,),
+}
+"""The folders that the packages create, by a path that shows whether the package is installed."""
+
+
+def cluster_files(world: World) -> ClusterFiles:
+    found: list[FileState] = []
+    paths = [*FOLDERS, *PLAIN, *log_folders(world)]
+    gone = []
+    for folder, names in zip(BELOW, optional(world).listings(BELOW), strict=True):
+        paths += [f"{folder}/{n}" for n in (() if isinstance(names, Unknown) else names)][:MOST]
+    paths = list(dict.fromkeys(paths))
+    asked = list({*paths, SHARED, *WANTED, *(path for some in WANTED.values() for path in some)})
+    stats = dict(zip(asked, optional(world).stats(asked), strict=True))
+    lacking = {
+        path
+        for path, said in stats.items()
+        if isinstance(said, Unknown) and said.kind is Missing.NO_FILE
+    }
+    for path in paths:
+        said = stats[path]
+        if not isinstance(said, Unknown):
+            found.append(_state(path, said))
+        elif path in lacking:
+            gone.append(path)
+    key = remote_key(world)
+    remote = _key(optional(world), key)
+    if not isinstance(remote, Unknown):
+        found.append(remote[0])
+    elif remote.kind is Missing.NO_FILE:
+        gone.append(key)
+    missing = [
+        path
+        for package, paths in WANTED.items()
+        if not isinstance(stats[package], Unknown)
+        for path in paths
+        if path in lacking and not (path == STATE and _state_elsewhere(world))
+    ]
+    shared = stats[SHARED]
+    return ClusterFiles(
+        tuple(found),
+        tuple(missing),
+        tuple(gone),
+        _users(world),
+        key,
+        None if isinstance(shared, Unknown) else _state(SHARED, shared),
+        pmxcfs(optional(world)),
+    )
+
+
+def _state_elsewhere(world: World) -> bool:
+    conf = corosync(world)
+    return not isinstance(conf, Unknown) and conf.entry("system.state_dir") is not None
+
+
+def remote_key(world: World) -> str:
+    """Pacemaker's settings file is read like a shell script: the last assignment counts."""
+    found = REMOTE_KEY
+    for path in settings_files("pacemaker"):
+        for line in lines(world.read(path, 65536)):
+            setting = re.match(r"\s*(?:export\s+)?PCMK_authkey_location=[\"']?([^\s\"'#]+)", line)
+            found = setting[1] if setting else found
+    return found
+
+
+def log_folders(world: World) -> list[str]:
+    """The folders of corosync's log files."""
+    from hadoctor.model.corosync import logfiles
+
+    conf = corosync(optional(world))
+    if isinstance(conf, Unknown):
+        return []
+    paths = [e.text for e in logfiles(conf) if e.text.startswith("/")]
+    return [folder for path in paths[:MOST] if (folder := path.rpartition("/")[0])]
+
+
+def _users(world: World) -> tuple[str, ...]:
+    found = []
+    for path, name, word in (
+        ("/etc/passwd", "hacluster", "user"),
+        ("/etc/group", "haclient", "group"),
+    ):
+        if any(line.startswith(f"{name}:") for line in lines(world.read(path))):
+            found.append(f"{word} {name}")
+    return tuple(found)
+
+
+def authkey(world: World) -> Authkey | Unknown:
+    conf = corosync(world)
+    entry = None if isinstance(conf, Unknown) else conf.entry("totem.keyfile")
+    # corosync follows links, so the permissions of the target count.
+    path = world.real(entry.text if entry and entry.text.startswith("/") else AUTHKEY)
+    found = _key(world, path)
+    if isinstance(found, Unknown):
+        return found
+    state, key = found
+    folder = path.rpartition("/")[0] or "/"
+    above = world.stat(folder)
+    return Authkey(
+        state,
+        None if isinstance(above, Unknown) else _state(folder, above),
+        key.distinct,
+        key.printable,
+        entry is not None,
+        not isinstance(world.stat("/etc/.git"), Unknown),
+    )
+
+
+def _key(world: World, path: str) -> tuple[FileState, KeySummary] | Unknown:
+    said = world.stat(path)
+    if isinstance(said, Unknown):
+        return said
+    if said.kind != "file":
+        return Unknown(f"{path} is not a regular file", Missing.NOT_A_FILE)
+    key = optional(world).on_node(key_summary, path)
+    return (
+        key if isinstance(key, Unknown) else (_state(path, said)._replace(digest=key.digest), key)
+    )
+
+
+def _state(path: str, said: FileStat) -> FileState:
+    return FileState(path, said.kind, said.mode, said.owner, said.group, said.size)
+
+
+# The cluster file system of Proxmox VE, its copy of corosync.conf, and the HA manager.
+
+_MANAGER = re.compile(r"(?m)^ {0,40}(master|lrm) ([\w.-]{1,64}) \(([^,)\n]{1,60})")
+_SERVICE = re.compile(r"(?m)^ {0,40}service (\w{1,9}:\d{1,10}) \(([\w.-]{1,64}), (\w{1,40})\)")
+
+
+def pmxcfs(world: World) -> Pmxcfs | None:
+    """None on other hosts. The program tells, because /etc/pve is empty while it is down."""
+    if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
+        return None
+    shared, local = world.read(PROXMOX), world.read(LOCAL)
+    if isinstance(shared, Unknown):
+        # Processes can be hidden from other users than root; the mounted folder cannot.
+        visible = world.root or absent(world, "/etc/pve/.version")
+        return Pmxcfs(down=visible and world.processes(("pmxcfs",)) == ())
+    if isinstance(local, Unknown):
+        return Pmxcfs(differs=absent(world, LOCAL), version=config_version(shared))
+    return Pmxcfs(False, shared != local, config_version(shared), config_version(local))
+
+
+def ha_status(world: World) -> HaStatus | Unknown:
+    if isinstance(world.stat("/usr/bin/pmxcfs"), Unknown):
+        return HaStatus()
+    ran = ask(world, "ha-manager", "status")
+    return ran if isinstance(ran, Unknown) else read_ha_status(ran.out)
+
+
+def read_ha_status(text: str) -> HaStatus:
+    return HaStatus(
+        tuple(HaManager(*found) for found in _MANAGER.findall(text)),
+        tuple(HaService(*found) for found in _SERVICE.findall(text)),
+    )
+
+
+# Free space on the file systems that the cluster writes to, and free memory.
+
+PATHS = (
+    "/var/lib/pacemaker/cib",
+    "/var/lib/corosync",
+    "/var/log",
+    "/var/log/pacemaker",
+    *LOG_FOLDERS,
+    "/dev/shm",
+    "/run",
+    "/tmp",
+    "/",
+)
+"""The most important folder first: messages name it instead of its file system."""
+
+
+def storage(world: World) -> Storage | Unknown:
+    known = world.measure(Mounts)
+    mounts = {} if isinstance(known, Unknown) else known.types
+    paths = [*PATHS, *log_folders(world)]
+    found: dict[str, Room] = {}
+    for path, said in zip(paths, world.each(optional(world).space, paths), strict=True):
+        if isinstance(said, Unknown) or not said.total:
+            continue
+        mount = mount_of(path, mounts)
+        # One finding for each file system, with the first folder on it.
+        found.setdefault(
+            mount,
+            Room(
+                path,
+                said.total,
+                said.free,
+                said.inodes,
+                said.inodes_free,
+                said.read_only,
+                mounts.get(mount) in ("tmpfs", "ramfs", "devtmpfs"),
+                mount,
+            ),
+        )
+    return Storage(tuple(found.values())) if found else Unknown("no file system can be read")
+
+
+def mount_of(path: str, mounts: Mapping[str, str]) -> str:
+    """The mount point of a path."""
+    fits = [m for m in mounts if path == m or path.startswith(m.rstrip("/") + "/")]
+    return max(fits, key=len, default="/")
+
+
+def memory(world: World) -> Memory | Unknown:
+    return world.measure(Memory)
+
+
+# Reads fstab, and the links that enable mount units.
+
+UNITS = "/etc/systemd/system"
+_WANTED = (".wants", ".requires")
+_KINDS = (".mount", ".automount")
+
+
+def boot_mounts(world: World) -> BootMounts | Unknown:
+    data = world.read(host_files.FSTAB, 1 << 20)
+    if isinstance(data, Unknown):
+        return data
+    lines = host_files.read(data.decode("utf-8", "replace"))
+    units = dict.fromkeys(_units(optional(world)))
+    return BootMounts((*lines, *map(host_files.of_unit, units)))
+
+
+def _units(world: World) -> Iterator[str]:
+    folders = world.names(UNITS)
+    if isinstance(folders, Unknown):
+        return
+    for names in world.listings([f"{UNITS}/{f}" for f in folders if f.endswith(_WANTED)]):
+        for name in () if isinstance(names, Unknown) else names:
+            # The unit of / begins with a dash, like an option.
+            if name.endswith(_KINDS) and not name.startswith("-"):
+                yield name
+
+
+PROBES = (
+    Probe(ClusterFiles, "files", cluster_files),
+    Probe(Authkey, "key", authkey, in_bundle=True),
+    Probe(HaStatus, "HA manager", ha_status),
+    Probe(Storage, "disks", storage, in_bundle=True),
+    Probe(Memory, "memory", memory, in_bundle=True),
+    Probe(BootMounts, "mounts at boot", boot_mounts, in_bundle=True),
+)
+
+
+READS = (
+    "ha-manager status",
+    host_files.FSTAB,
+)

@@ -1,0 +1,410 @@
+"""Probes for the host: CPU time, kernel settings, open files and automatic upgrades."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from fnmatch import fnmatchcase
+from typing import NamedTuple
+
+from hadoctor.collect.probe.configuration import lines
+from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.identity import daemons
+from hadoctor.collect.probe.query import ask, grown, twice
+from hadoctor.collect.probe.systemd import enabled, show
+from hadoctor.collect.probe.world import ProcessorTimes, World
+from hadoctor.command import sh
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.host import (
+    Confinement,
+    CpuTime,
+    FilesOfDaemon,
+    OpenFiles,
+    Quota,
+    Sysctls,
+    Upgrades,
+)
+from hadoctor.model.distributions import (
+    DNF_AUTOMATIC,
+    OS_UPDATE,
+    UNATTENDED_UPGRADES,
+    YAST_UPDATE,
+    anywhere,
+)
+
+# Whether corosync gets enough CPU time: reads the kernel's counters twice.
+
+GROUPS = "/sys/fs/cgroup"
+POLICIES = (
+    "SCHED_OTHER",
+    "SCHED_FIFO",
+    "SCHED_RR",
+    "SCHED_BATCH",
+    "",
+    "SCHED_IDLE",
+    "SCHED_DEADLINE",
+)
+"""sched(7), by the kernel's numbers."""
+_DEPTH = 12
+"""Maximum depth of nested control groups."""
+
+
+class _Look(NamedTuple):
+    times: dict[str, float]
+    held: dict[str, int]
+
+
+def cpu_time(world: World) -> CpuTime | Unknown:
+    processes = daemons(optional(world))
+    running = () if isinstance(processes, Unknown) else processes
+    daemon = next((one for one in running if one.name == "corosync"), None)
+    groups = _groups(world, daemon.pid) if daemon is not None else ()
+    before, after, seconds = twice(world, lambda: _look(world, groups))
+    if isinstance(after, Unknown):
+        return after
+    if isinstance(before, Unknown):
+        return before
+    times, held = grown(before.times, after.times), grown(before.held, after.held)
+    whole = sum(times.values())
+    found = CpuTime(
+        seconds,
+        times["steal"] / whole if whole else 0.0,
+        times["idle"] / whole if whole else 1.0,
+        read_pressure(lines(world.read("/proc/pressure/cpu", 4096))),
+        quotas=tuple(_quotas(world, groups, held)),
+    )
+    if daemon is None:
+        return found
+    stat = lines(world.read(f"/proc/{daemon.pid}/stat", 4096))
+    # proc_pid_stat(5): policy is the 41st field, the 39th after the name.
+    said = stat[0].rpartition(")")[2].split() if stat else []
+    number = int(said[38]) if len(said) > 38 and said[38].isdecimal() else -1
+    status = lines(world.read(f"/proc/{daemon.pid}/status", 4096))
+    return found._replace(
+        policy=POLICIES[number] if 0 <= number < len(POLICIES) else "",
+        locked=not any(line.split() == ["VmLck:", "0", "kB"] for line in status),
+    )
+
+
+def _look(world: World, groups: tuple[str, ...]) -> _Look | Unknown:
+    held = {group: read_stat(world, group).get("nr_throttled", 0) for group in groups}
+    times = world.measure(ProcessorTimes)
+    return times if isinstance(times, Unknown) else _Look(times._asdict(), held)
+
+
+def read_pressure(text: list[str]) -> float | None:
+    """`some avg10=17.68 avg60=9.99 avg300=4.56 total=8027678093`"""
+    for line in text:
+        words = dict(word.partition("=")[::2] for word in line.split())
+        value = words.get("avg60", "")
+        if line.startswith("some ") and value.replace(".", "", 1).isdecimal():
+            return float(value) / 100
+    return None
+
+
+def _groups(world: World, pid: int) -> tuple[str, ...]:
+    """The control group (v2) of a process, and those above it."""
+    for line in lines(world.read(f"/proc/{pid}/cgroup", 4096)):
+        number, _, path = line.partition("::")
+        parts = path.strip("/").split("/")
+        if number == "0" and path.startswith("/") and ".." not in parts and "" not in parts:
+            return tuple("/" + "/".join(parts[:n]) for n in range(min(len(parts), _DEPTH), 0, -1))
+    return ()
+
+
+def _quotas(world: World, groups: tuple[str, ...], held: dict[str, int]) -> list[Quota]:
+    found = []
+    for group in groups:
+        # cgroup-v2.rst: `max 100000`, or the microseconds that it may use in each period.
+        words = " ".join(lines(world.read(f"{GROUPS}{group}/cpu.max", 256))).split()
+        if len(words) == 2 and all(w.isdecimal() and len(w) < 16 for w in words) and int(words[1]):
+            stat = read_stat(world, group)
+            found.append(
+                Quota(
+                    group,
+                    int(words[0]) / int(words[1]),
+                    stat.get("nr_throttled", 0),
+                    stat.get("throttled_usec", 0) / 1e6,
+                    held.get(group, 0),
+                )
+            )
+    return found
+
+
+def read_stat(world: World, group: str) -> dict[str, int]:
+    """Reads cpu.stat of a control group."""
+    pairs = (line.split() for line in lines(world.read(f"{GROUPS}{group}/cpu.stat", 4096)))
+    return {
+        pair[0]: int(pair[1])
+        for pair in pairs
+        if len(pair) == 2 and pair[1].isdecimal() and len(pair[1]) < 20
+    }
+
+
+# Kernel settings, and restrictions on the daemons.
+
+NET = "/proc/sys/net"
+PLAIN = (
+    "ipv4/ip_nonlocal_bind",
+    "ipv6/ip_nonlocal_bind",
+    "ipv4/ip_forward",
+    "ipv4/tcp_timestamps",
+    "ipv6/conf/all/disable_ipv6",
+)
+PER_INTERFACE = ("promote_secondaries", "rp_filter", "arp_ignore", "arp_announce")
+MOST = 64
+"""Maximum number of interfaces to check."""
+PROFILES = "/sys/kernel/security/apparmor/profiles"
+_CLUSTER = re.compile(
+    r"corosync|pacemaker|sbd\b|drbd|booth|fence|/usr/lib/ocf|haproxy|mysqld|mariadbd"
+)
+
+
+def sysctls(world: World) -> Sysctls | Unknown:
+    interfaces = world.names(f"{NET}/ipv4/conf")
+    if isinstance(interfaces, Unknown):
+        return interfaces
+    paths = [
+        *PLAIN,
+        *(f"ipv4/conf/{one}/{name}" for one in interfaces[:MOST] for name in PER_INTERFACE),
+    ]
+    found: dict[str, str] = {}
+    for path, data in zip(paths, world.reads([f"{NET}/{path}" for path in paths], 64), strict=True):
+        found |= _value(path, data)
+    return Sysctls(found)
+
+
+def _value(path: str, data: bytes | Unknown) -> dict[str, str]:
+    if isinstance(data, Unknown):
+        return {}
+    name = ".".join(part.replace(".", "/") for part in f"net/{path}".split("/"))
+    return {name: data.decode("ascii", "replace").strip()}
+
+
+def confinement(world: World) -> Confinement:
+    enforcing = world.read("/sys/fs/selinux/enforce", 8)
+    words = {b"1": "enforcing", b"0": "permissive"}
+    selinux = "none" if isinstance(enforcing, Unknown) else words.get(enforcing.strip(), "none")
+    profiles = [
+        line.rpartition(" (")[0]
+        for line in lines(optional(world).read(PROFILES))
+        if line.endswith("(enforce)") and _CLUSTER.search(line)
+    ]
+    return Confinement(selinux, tuple(profiles[:50]))
+
+
+# Counts the file descriptors of the cluster's daemons.
+
+_LIMIT = re.compile(rb"^Max open files +(\d{1,19}) ", re.M)
+
+
+def open_files(world: World) -> OpenFiles | Unknown:
+    running = daemons(world)
+    if isinstance(running, Unknown):
+        return running
+    limits = world.reads([f"/proc/{one.pid}/limits" for one in running], 8192)
+    listings = world.listings([f"/proc/{one.pid}/fd" for one in running])
+    found = []
+    for one, data, names in zip(running, limits, listings, strict=True):
+        if isinstance(names, Unknown) and names.kind is not Missing.NO_FILE:
+            return names
+        # A process may have ended meanwhile.
+        limit = _LIMIT.search(data) if isinstance(data, bytes) else None
+        if limit and not isinstance(names, Unknown):
+            found.append(FilesOfDaemon(one.name, one.pid, len(names), int(limit[1])))
+    return OpenFiles(tuple(found))
+
+
+# Automatic package upgrades of the host.
+
+PACKAGES = ("corosync", "pacemaker")
+"""Packages whose upgrade restarts the daemons."""
+UPDATERS = anywhere(lambda row: row.updaters)
+TIMERS = tuple(timer for one in UPDATERS for timer in one.timers)
+PACKAGE_LOGS = tuple(
+    f"/var/log/{one}" for one in ("dpkg.log", "dnf.rpm.log", "yum.log", "zypp/history")
+)
+APT_COMMAND = ("apt-config", "dump")
+_SETTING = re.compile(r'(\S+)\s+"([^"]*)";')
+
+
+def upgrades(world: World) -> Upgrades | Unknown:
+    timers = show(world, TIMERS, ("UnitFileState",))
+    if isinstance(timers, Unknown):
+        return timers
+    on = [t for t, p in timers.items() if enabled(p.get("UnitFileState", "")) is not False]
+    readers = {
+        UNATTENDED_UPGRADES: _apt,
+        DNF_AUTOMATIC: _dnf,
+        OS_UPDATE: _os_update,
+        YAST_UPDATE: _yast,
+    }
+    on += [
+        job for one in UPDATERS for job in one.cron_jobs if not isinstance(world.stat(job), Unknown)
+    ]
+    started = (
+        readers[one](world, starter)
+        for one in UPDATERS
+        for starter in (*one.timers, *one.cron_jobs)
+        if starter in on
+    )
+    found = next((one for one in started if one.program), Upgrades())
+    if not found.program:
+        return found
+    held, packages = _packages(world)
+    return found._replace(
+        excluded=tuple(dict.fromkeys((*found.excluded, *held))), packages=packages
+    )
+
+
+def _apt(world: World, _timer: str) -> Upgrades:
+    if isinstance(world.stat("/usr/bin/unattended-upgrade"), Unknown):
+        return Upgrades()
+    ran = ask(world, *APT_COMMAND)
+    return Upgrades() if isinstance(ran, Unknown) else read_apt(ran.out)
+
+
+def read_apt(said: str) -> Upgrades:
+    """The settings from `apt-config dump`, which prints a line for each value of a list."""
+    settings: dict[str, list[str]] = {}
+    for line in said.splitlines():
+        found = _SETTING.match(line)
+        if found:
+            settings.setdefault(found[1].removesuffix("::"), []).append(found[2])
+    key = "APT::Periodic::Unattended-Upgrade"
+    value = settings.get(key, ["0"])[-1]
+    periodic = settings.get("APT::Periodic::Enable", ["1"])[-1]
+    if value in ("0", "") or periodic == "0":
+        return Upgrades()
+    return Upgrades(
+        UNATTENDED_UPGRADES.program,
+        UNATTENDED_UPGRADES.timers[0],
+        " ".join(APT_COMMAND),
+        f'{key} "{value}";',
+        _matched(settings.get("Unattended-Upgrade::Package-Blacklist", [])),
+    )
+
+
+def _matched(patterns: list[str]) -> tuple[str, ...]:
+    """The packages that match a blacklist of regular expressions, which apply from the beginning of
+    the name."""
+    found = []
+    for package in PACKAGES:
+        for pattern in patterns:
+            try:
+                fits = 0 < len(pattern) < 200 and re.match(pattern, package)
+            except re.error:
+                continue
+            if fits:
+                found.append(package)
+                break
+    return tuple(found)
+
+
+def _dnf(world: World, timer: str) -> Upgrades:
+    line = ""
+    for one in lines(world.read(DNF_AUTOMATIC.conf, 65536)):
+        if re.match(r"\s*apply_updates\s*=\s*(yes|true|1|on)\b", one, re.I):
+            line = one.strip()
+    if not line and not timer.endswith("-install.timer"):
+        return Upgrades()
+    excluded: list[str] = []
+    for path in (DNF_AUTOMATIC.conf, "/etc/dnf/dnf.conf"):
+        for one in lines(world.read(path, 65536)):
+            names = re.match(r"\s*(?:exclude|excludepkgs)\s*=\s*(.*)", one)
+            if names:
+                from fnmatch import fnmatch
+
+                patterns = re.split(r"[\s,]+", names[1])
+                excluded += [p for p in PACKAGES if any(fnmatch(p, x) for x in patterns)]
+    origin = DNF_AUTOMATIC.conf if line else sh("systemctl show {}", timer)
+    return Upgrades(DNF_AUTOMATIC.program, timer, origin, line, tuple(excluded))
+
+
+def _os_update(world: World, timer: str) -> Upgrades:
+    origin = sh("systemctl is-enabled {}", timer)
+    return Upgrades(OS_UPDATE.program, timer, origin, "enabled", _locked(world))
+
+
+def _yast(world: World, job: str) -> Upgrades:
+    """The job reads its settings as a shell script: the last assignment counts."""
+    text = (line.strip() for line in lines(world.read(YAST_UPDATE.conf, 65536)))
+    said = [line for line in text if line.startswith("AOU_ENABLE_CRONJOB=")]
+    if not said or not re.match(r"""\w+=["']?true\b""", said[-1]):
+        return Upgrades()
+    return Upgrades(YAST_UPDATE.program, job, YAST_UPDATE.conf, said[-1], _locked(world))
+
+
+def _locked(world: World) -> tuple[str, ...]:
+    return locked("\n".join(lines(world.read(LOCKS, 65536))), PACKAGES)
+
+
+def _packages(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """The held packages, and the installed ones."""
+    ran = world.run("dpkg-query", "-W", "-f", "${Package} ${Status}\n", *PACKAGES)
+    held, here = [], []
+    if not isinstance(ran, Unknown):
+        for line in ran.out.splitlines():
+            words = line.split()
+            if len(words) == 4 and words[3] == "installed":
+                here.append(words[0])
+                held += [words[0]] if words[1] == "hold" else []
+    if not here:
+        ran = world.run("rpm", "-q", "--qf", "%{NAME}\n", *PACKAGES)
+        said = "" if isinstance(ran, Unknown) else ran.out
+        here = [p for p in PACKAGES if p in said.split("\n")]
+    return tuple(held), tuple(here)
+
+
+# The packages that zypper leaves alone: locks(5) of libzypp.
+
+LOCKS = "/etc/zypp/locks"
+
+
+def locked(text: str, packages: Iterable[str]) -> tuple[str, ...]:
+    """A lock for some versions or repositories counts: somebody controls those upgrades."""
+    locks = [_attributes(block) for block in re.split(r"\n[ \t]*\n", text)]
+    return tuple(name for name in packages if any(_holds(lock, name) for lock in locks))
+
+
+def _attributes(block: str) -> dict[str, list[str]]:
+    found: dict[str, list[str]] = {}
+    for line in block.lower().splitlines():
+        key, _, value = line.partition(":")
+        found.setdefault(key.strip(), []).append(value.strip())
+    return found
+
+
+def _holds(lock: dict[str, list[str]], package: str) -> bool:
+    if "package" not in lock.get("type", ["package"]):
+        return False
+    how = lock.get("match_type", ["substring"])[-1]
+    patterns = [*lock.get("solvable_name", ()), *lock.get("query_string", ())]
+    return any(_matches(how, one, package) for one in patterns if 0 < len(one) < 200)
+
+
+def _matches(how: str, pattern: str, package: str) -> bool:
+    if how == "glob":
+        return fnmatchcase(package, pattern)
+    if how == "regex":
+        try:
+            return re.search(pattern, package) is not None
+        except (re.error, OverflowError):
+            return False
+    return pattern in package if how == "substring" else pattern == package
+
+
+PROBES = (
+    Probe(CpuTime, "processor time", cpu_time, waits=True),
+    Probe(Sysctls, "kernel settings", sysctls, in_bundle=True),
+    Probe(Confinement, "confinement", confinement),
+    Probe(OpenFiles, "open files", open_files),
+    Probe(Upgrades, "automatic upgrades", upgrades),
+)
+
+
+READS = (
+    f"{NET}/(?:{'|'.join(PLAIN)}|ipv4/conf/[^/]+/(?:{'|'.join(PER_INTERFACE)}))",
+    " ".join(APT_COMMAND),
+    *PACKAGE_LOGS,
+)

@@ -1,0 +1,249 @@
+"""Probes for the identity of this host, its installed releases and its running daemons."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+
+from hadoctor.collect.probe.configuration import lines
+from hadoctor.collect.probe.gather import Probe, expecting, optional
+from hadoctor.collect.probe.world import VARIABLES, ProcessInfo, World, absent
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.identity import Identity
+from hadoctor.facts.node.services import DAEMONS, NSSDB, OTHERS, Process, Stack
+
+# The identity of this host, and its installed releases.
+
+PACKAGES = ("corosync", "pacemaker", "crmsh")
+IDENTITY_OTHERS = (
+    "booth booth-core corosync-qdevice fence-agents fence-agents-all fence-agents-common libknet1"
+    " libknet1t64 resource-agents resource-agents-base sbd"
+).split()
+"""Other packages that should be the same on all nodes, with the names of all distributions."""
+CONTAINERS = frozenset(
+    "container-other docker lxc lxc-libvirt openvz podman pouch proot rkt systemd-nspawn wsl".split()
+)
+"""The types in systemd-detect-virt(1) that share the kernel, and so the clock, with a host."""
+AZURE = "7783-7084-3265-9085-8269-3286-77"
+"""The asset tag of Azure's virtual machines."""
+_NUMBER = re.compile(r"(\d+(?:\.\d+)+)")
+
+
+def identity(world: World) -> Identity | Unknown:
+    hostname = world.read("/proc/sys/kernel/hostname", 256)
+    if isinstance(hostname, Unknown):
+        return hostname
+    system = read_os_release(lines(_os_release(world)))
+    packages = package_versions(optional(world), (*PACKAGES, *IDENTITY_OTHERS))
+    kind = virtualization(world)
+    paths = ("/proc/sys/kernel/osrelease", "/etc/hostname", "/etc/nvme/hostnqn")
+    kernel, stored, nqn = map(lines, optional(world).reads(paths, 1024))
+    commands = (("corosync", "-v"), ("pacemakerd", "--version"))
+    corosync, pacemaker = world.each(lambda command: _said(world, *command), commands)
+    return Identity(
+        hostname=hostname.decode("utf-8", "replace").strip(),
+        stored_hostname=_first(stored),
+        machine=_machine(optional(world)),
+        os_id=system.get("ID", ""),
+        os_version=system.get("VERSION_ID", ""),
+        os_name=system.get("PRETTY_NAME", ""),
+        support_end=system.get("SUPPORT_END"),
+        kernel=kernel[0] if kernel else "",
+        virtualization=kind,
+        cloud=cloud(optional(world)),
+        container=kind in CONTAINERS,
+        systemd=runs_systemd(world),
+        corosync=corosync or packages.get("corosync"),
+        pacemaker=pacemaker or packages.get("pacemaker"),
+        crmsh=packages.get("crmsh"),
+        packages={name: release for name, release in packages.items() if name in IDENTITY_OTHERS},
+        initiator=_initiator(optional(world)),
+        host_nqn=_first(nqn),
+        taken=world.now(),
+        os_like=tuple(system.get("ID_LIKE", "").split()),
+        pcs=any(not isinstance(world.stat(f"/usr/{d}/pcs"), Unknown) for d in ("sbin", "bin")),
+    )
+
+
+def runs_systemd(world: World) -> bool:
+    """The method of sd_booted(3)."""
+    return not isinstance(world.stat("/run/systemd/system"), Unknown)
+
+
+def virtualization(world: World) -> str:
+    """The output of systemd-detect-virt, which gives exit code 1 if it finds nothing."""
+    ran = optional(world).run("systemd-detect-virt")
+    if not isinstance(ran, Unknown):
+        return ran.out.strip()
+    if lines(world.read("/run/systemd/container", 64)):
+        return lines(world.read("/run/systemd/container", 64))[0].strip()
+    if not isinstance(world.stat("/.dockerenv"), Unknown):
+        return "docker"
+    flags = (line for line in lines(world.read("/proc/cpuinfo", 65536)) if line[:5] == "flags")
+    return "vm-other" if " hypervisor" in next(flags, "") else ""
+
+
+def cloud(world: World) -> str:
+    """By the firmware data of the virtual machine, as documented by each cloud."""
+    names = ("sys_vendor", "product_name", "bios_version", "chassis_asset_tag")
+    files = world.reads([f"/sys/class/dmi/id/{name}" for name in names], 256)
+    vendor, product, bios, tag = (_first(lines(data)) or "" for data in files)
+    if vendor == "Amazon EC2" or "amazon" in bios.lower():
+        return "aws"
+    if vendor == "Google" and product == "Google Compute Engine":
+        return "gcp"
+    # Hyper-V has the same vendor everywhere, not only in Azure.
+    return "azure" if vendor == "Microsoft Corporation" and tag == AZURE else ""
+
+
+def read_os_release(text: list[str]) -> dict[str, str]:
+    """os-release(5): shell assignments that use no shell features except quotes."""
+    found = {}
+    for line in text:
+        name, mark, value = line.partition("=")
+        if mark and not line.startswith("#"):
+            found[name.strip()] = value.strip().strip("\"'")
+    return found
+
+
+def _os_release(world: World) -> bytes | Unknown:
+    found = world.read("/etc/os-release", 16384)
+    return world.read("/usr/lib/os-release", 16384) if isinstance(found, Unknown) else found
+
+
+def _first(text: list[str]) -> str | None:
+    return next((s for line in text if (s := line.strip()) and not s.startswith("#")), None)
+
+
+def _machine(world: World) -> str | None:
+    """Not the ID itself, which should not leave the host: machine-id(5)."""
+    from hashlib import sha256
+
+    data = world.read("/etc/machine-id", 64)
+    if isinstance(data, Unknown) or len(data.strip()) != 32:
+        return None
+    return sha256(b"hadoctor machine " + data.strip()).hexdigest()[:16]
+
+
+def _said(world: World, *command: str) -> str | None:
+    ran = optional(world).run(*command)
+    number = None if isinstance(ran, Unknown) or not ran.ok else _NUMBER.search(ran.out)
+    return number[1] if number else None
+
+
+def _initiator(world: World) -> str | None:
+    """initiatorname.iscsi(5): the last line InitiatorName=... counts."""
+    found = None
+    for line in lines(world.read("/etc/iscsi/initiatorname.iscsi", 4096)):
+        name, mark, value = line.strip().partition("=")
+        if mark and name == "InitiatorName":
+            found = value.strip()
+    return found
+
+
+def package_versions(world: World, names: Collection[str]) -> dict[str, str]:
+    """The releases in the package database: the upstream part of the version."""
+    ran = world.run("dpkg-query", "-W", "-f", "${Package} ${Status} ${Version}\n", *names)
+    if not isinstance(ran, Unknown) and ran.out.strip():
+        return read_packages(ran.out, names, installed=" ok installed ")
+    ran = world.run("rpm", "-q", "--qf", "%{NAME} %{VERSION}\n", *names)
+    return {} if isinstance(ran, Unknown) else read_packages(ran.out, names)
+
+
+def read_packages(
+    said: str, names: Collection[str] = PACKAGES, installed: str = " "
+) -> dict[str, str]:
+    """Lines with name, state and version, the version last; other lines are about missing packages."""
+    found = {}
+    for line in said.splitlines():
+        name, number = line.split(" ")[0], _NUMBER.search(line.rpartition(" ")[2])
+        if name in names and installed in line and number:
+            found[name] = number[1]
+    return found
+
+
+IDENTITY_PROBES = (Probe(Identity, "host", identity, in_bundle=True),)
+
+
+# Finds the running daemons of a cluster.
+
+(CONFIGURATION,) = VARIABLES
+NAMES = frozenset(
+    (*DAEMONS, *OTHERS, "corosync", "pacemakerd", "sbd", "corosync-qdevic", "corosync-qnetd")
+)
+ASKED = {
+    "corosync": "-t -v -h",
+    "sbd": "allocate create dump list message ping query-watchdog test-watchdog",
+    **dict.fromkeys(("pacemakerd", *DAEMONS), "--features -F --version -$ --help -? metadata"),
+}
+"""Arguments with which a program is not a daemon: it only answers a question."""
+
+
+def stack(world: World) -> Stack | Unknown:
+    found = daemons(world)
+    if isinstance(found, Unknown):
+        return found
+    return Stack(
+        tuple(Process(one.name, one.pid, _configuration(world, one), one.state) for one in found),
+        configured=not _no_file(optional(world), "/etc/corosync/corosync.conf"),
+        pacemaker_installed=not isinstance(world.stat("/usr/sbin/pacemakerd"), Unknown),
+        pacemaker_used=_stored(world),
+        # Older releases of NSS, which contains them, use another name.
+        device_certified=not all(absent(optional(world), f"{NSSDB}/cert{n}.db") for n in (8, 9)),
+    )
+
+
+def daemons(world: World) -> tuple[ProcessInfo, ...] | Unknown:
+    """The running daemons of a cluster, without tools of the same name."""
+    found = world.processes(NAMES)
+    return found if isinstance(found, Unknown) else tuple(filter(_is_daemon, found))
+
+
+def _no_file(world: World, path: str) -> bool:
+    """Whether no file can be read there: also true for a broken link or a folder."""
+    found = world.read(path, 1)
+    return isinstance(found, Unknown) and found.kind in (Missing.NO_FILE, Missing.NOT_A_FILE)
+
+
+def _stored(world: World) -> bool:
+    found = expecting(world, Missing.NO_PERMISSION).stat("/var/lib/pacemaker/cib/cib.xml")
+    # Without root, the folder cannot be read; Pacemaker has probably been used then.
+    return not isinstance(found, Unknown) or found.kind is Missing.NO_PERMISSION
+
+
+def _is_daemon(process: ProcessInfo) -> bool:
+    if not process.arguments:
+        # It has just started. A daemon is checked again; but this may be one of our own tools.
+        return False
+    program, *words = process.arguments
+    # Tools that answer a question may be ours: other probes run at the same time.
+    tool = process.name == "corosync-qdevic" and not program.endswith("corosync-qdevice")
+    return not tool and not set(ASKED.get(process.name, "").split()).intersection(words)
+
+
+def _configuration(world: World, process: ProcessInfo) -> str:
+    """The file that corosync was told to read: corosync 3 has `-c FILE`, and ignores the variable that
+    corosync 2 has instead."""
+    if process.name != "corosync":
+        return ""
+    words = process.arguments
+    after = {word: words[n + 1] for n, word in enumerate(words[:-1])}
+    if "-c" in after or CONFIGURATION not in process.variables:
+        return after.get("-c", "")
+    ran = world.run("corosync", "-v")
+    old = not isinstance(ran, Unknown) and "version '2." in ran.out
+    return process.variables[CONFIGURATION] if old else ""
+
+
+PROBES = (
+    *IDENTITY_PROBES,
+    Probe(Stack, "daemons", stack, in_bundle=True),
+)
+
+
+READS = (
+    "/(?:usr/lib/os-release|etc/(?:os-release|hostname|iscsi/initiatorname.iscsi))",
+    "/proc/sys/kernel/(?:hostname|osrelease)",
+    *("corosync -v", "pacemakerd --version", "systemd-detect-virt"),
+    *("dpkg-query -W -f .*", "rpm -q --qf .*"),
+)

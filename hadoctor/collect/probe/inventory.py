@@ -1,0 +1,273 @@
+"""How the host is set up, for comparisons. It takes too long for every look, so it is not in PROBES."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any, cast
+
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text, pacemaker_of
+from hadoctor.collect.probe.applications import SERVICE_CONFIGS_SIZE_MAX, own_words
+from hadoctor.collect.probe.configuration import lines
+from hadoctor.collect.probe.file_history import discreet, public
+from hadoctor.collect.probe.gather import Probe, Watched, attempt, gather, optional, unanswered
+from hadoctor.collect.probe.query import ask
+from hadoctor.collect.probe.tasks import digests
+from hadoctor.collect.probe.world import FileStat, Mounts, World
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.host import Inventory, UsedFile
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.services import mount_points, used_paths, values_of
+from hadoctor.target import DEFAULTS
+from hadoctor.util.secrets import mentioned
+
+PATIENCE = 5.0
+"""Seconds for all of it."""
+SYSCTL = "/proc/sys"
+NETWORK = ("net/core", "net/ipv4", "net/ipv6", "net/bridge", "net/netfilter", "net/unix")
+PER_INTERFACE = ("net/ipv4/conf", "net/ipv6/conf")
+KERNEL = ("kernel", "vm", "fs", "user")
+INTERFACES = 12
+_NOT_SET = re.compile(
+    r"hostname|domainname|tainted|(?:tcp|udp)_mem|threads-max|file-max|\w+_kbytes|max_\w+_namespaces"
+    r"|tcp_max_(?:orphans|tw_buckets|syn_backlog)|max_\w+_watches|nf_conntrack_(?:buckets|expect_max)"
+    r"|perf_\w+|hung_task_warnings|\w+_next_id|\w*(?:secret|_key)\w*|mtu"
+)
+"""The kernel changes these itself, or derives them from the free memory at boot."""
+_OWN_OPTIONS = re.compile(
+    r"(?:BOOT_IMAGE|BOOTIF|(?:net)?root|resume|initrd|ip|rd\..*|.*machine_id)$"
+)
+"""Kernel options that name the host's own disks and addresses."""
+_ROUTING = {
+    "route": ("ip", "-4", "route", "show", "table", "all"),
+    "IPv6 route": ("ip", "-6", "route", "show", "table", "all"),
+    "routing rule": ("ip", "rule", "show"),
+    "permanent neighbour": ("ip", "neigh", "show", "nud", "permanent"),
+}
+_IMPLIED_ROUTE = re.compile(r"^\s|proto (?:kernel|ra)\b|^(?:local|broadcast|multicast|anycast) ")
+_PASSING_MOUNT = re.compile(r"/(?:proc|sys|snap|run|var/lib/(?:docker|containers|kubelet|nfs))/")
+_RESTRICTIONS = ("ro", "noexec", "nosuid", "nodev")
+_LIMIT = re.compile(r"Max (?!processes|pending)(\D+?) {2,}(\w+)")
+"""The two others depend on the free memory at boot."""
+SETTINGS = (
+    *(f"/etc/{folder}/pacemaker" for folder in ("default", "sysconfig")),
+    *("/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/gai.conf", "/etc/ld.so.preload"),
+    *("/etc/security/limits.conf", "/sys/kernel/security/lsm"),
+)
+SETTINGS_FOLDERS = ("/etc/corosync/uidgid.d", "/etc/modprobe.d", "/etc/security/limits.d")
+_PACKAGES = (
+    ("dpkg-query", "-W", "-f", "${db:Status-Status} ${Package} ${Version}\\n"),
+    ("rpm", "-qa", "--nodigest", "--nosignature", "--qf", "installed %{NAME} %{EVR}\\n"),
+)
+
+
+def with_inventory(world: World, node: NodeSnapshot) -> NodeSnapshot:
+    watched = optional(cast("World", Watched(world)))
+    probe = Probe(Inventory, "inventory", lambda _: _inventory(watched, node))
+    return node._replace(facts={**node.facts, **gather(world, [probe], whole=PATIENCE).facts})
+
+
+def _inventory(world: World, node: NodeSnapshot) -> Inventory:
+
+    cib = node.texts.get(CIB)
+    pacemaker = pacemaker_of(cib, DEFAULTS) if isinstance(cib, Text) else None
+    parts: dict[str, Callable[[World], Any]] = {
+        "packages": _packages,
+        "network": _network,
+        "kernel": lambda world: _sysctls(world, KERNEL),
+        "boot": _boot,
+        "routing": _routing,
+        "mounts": _mounts,
+        "limits": _limits,
+        "settings": _settings,
+        "accounts": lambda world: accounts(world, pacemaker),
+        "files": lambda world: used_files(world, pacemaker),
+    }
+    found = world.each(lambda part: attempt(lambda: part(world)), parts.values())
+    known = zip(parts, found, strict=True)
+    return Inventory(**{name: one for name, one in known if not isinstance(one, Unknown)})
+
+
+def _inside(world: World, folders: list[str]) -> Iterator[str]:
+    for folder, names in zip(folders, world.listings(folders), strict=True):
+        if not isinstance(names, Unknown):
+            yield from (f"{folder}/{name}" for name in names)
+
+
+def _network(world: World) -> dict[str, str]:
+    folders = list(NETWORK)
+    for top in PER_INTERFACE:
+        names = world.names(f"{SYSCTL}/{top}")
+        if not isinstance(names, Unknown):
+            folders += (f"{top}/{name}" for name in names[:INTERFACES] if name != "default")
+    return _sysctls(world, tuple(folders))
+
+
+def _sysctls(world: World, folders: tuple[str, ...]) -> dict[str, str]:
+    """Only those with mode 644: the others are counters or secrets, or do something when read."""
+    listed = _inside(world, [f"{SYSCTL}/{folder}" for folder in folders])
+    paths = [path for path in listed if not _NOT_SET.fullmatch(path.rpartition("/")[2])]
+    states = zip(paths, world.stats(paths), strict=True)
+    paths = [path for path, one in states if not isinstance(one, Unknown) and one.mode == 0o644]
+    swapped = str.maketrans("./", "/.")
+    return {
+        path[len(SYSCTL) + 1 :].translate(swapped): " ".join(" ".join(lines(data)).split())
+        for path, data in zip(paths, world.reads(paths, 4096), strict=True)
+        if not isinstance(data, Unknown)
+    }
+
+
+def _boot(world: World) -> dict[str, str] | Unknown:
+    data = world.read("/proc/cmdline", 8192)
+    if isinstance(data, Unknown):
+        return data
+    every = re.findall(r'(?:"[^"]*"|\S)+', " ".join(lines(data)))
+    words = (one for one in every if not mentioned(one.encode()) and "***" not in discreet(one))
+    options = (word.partition("=") for word in words)
+    return {name: value or "set" for name, _, value in options if not _OWN_OPTIONS.match(name)}
+
+
+def _routing(world: World) -> tuple[str, ...] | Unknown:
+    found = []
+    for what, command in _ROUTING.items():
+        ran = ask(world, *command)
+        if isinstance(ran, Unknown):
+            return ran
+        for line in ran.out.splitlines()[:500]:
+            if not _IMPLIED_ROUTE.search(line):
+                words = re.sub(r" (?:expires \S+|linkdown|pref medium)", "", line).split()
+                found.append(" ".join((what, *words)))
+    return tuple(found)
+
+
+def _mounts(world: World) -> dict[str, str] | Unknown:
+    data = world.read("/proc/mounts")
+    if isinstance(data, Unknown):
+        return data
+    return {
+        row[1]: ", ".join((row[2], *(one for one in _RESTRICTIONS if one in row[3].split(","))))
+        for row in map(str.split, lines(data))
+        if len(row) > 3 and not _PASSING_MOUNT.match(row[1])
+    }
+
+
+def _limits(world: World) -> dict[str, str] | Unknown:
+    running = world.processes(("corosync", "pacemakerd"))
+    if isinstance(running, Unknown):
+        return running
+    return {
+        f"{one.name}, limit of {match[1]}": match[2]
+        for one in running
+        for match in map(_LIMIT.match, lines(world.read(f"/proc/{one.pid}/limits", 8192)))
+        if match
+    }
+
+
+def _settings(world: World) -> tuple[str, ...] | Unknown:
+    paths = [*SETTINGS, *_inside(world, list(SETTINGS_FOLDERS))][:100]
+    found = []
+    for path, data in zip(paths, world.reads(paths, 65536), strict=True):
+        if isinstance(data, Unknown) and unanswered(data):
+            return data
+        said = (" ".join(line.partition("#")[0].split()) for line in lines(data))
+        safe = (discreet(line) if "=" in line else line for line in said if line)
+        found += [f"{path}, line '{line}'" for line in safe]
+    return tuple(found)
+
+
+def _packages(world: World) -> dict[str, str] | None:
+    for command in _PACKAGES:
+        ran = ask(world, *command, limit=2)
+        versions: dict[str, list[str]] = {}
+        for row in () if isinstance(ran, Unknown) else map(str.split, ran.out.splitlines()):
+            if len(row) == 3 and row[0] == "installed":
+                versions.setdefault(row[1], []).append(row[2])
+        if versions:
+            return {name: ", ".join(sorted(set(some))) for name, some in versions.items()}
+    return None
+
+
+# The files and accounts that the daemons and the configured resources depend on.
+
+PLACES = (
+    *("/", "/etc", "/tmp", "/var", "/var/lib", "/var/log", "/run", "/dev/shm", "/dev/null"),
+    *("/etc/corosync", "/etc/hosts", "/etc/passwd", "/etc/group", "/var/lib/corosync"),
+    *(f"/var/lib/pacemaker{one}" for one in ("", "/cib", "/pengine", "/cores")),
+    *("/var/log/pacemaker", "/var/log/corosync", "/var/log/cluster", "/usr/lib/ocf"),
+    *(f"/usr/sbin/{one}" for one in ("corosync", "pacemakerd", "crm_attribute", "attrd_updater")),
+)
+LIBRARIES = tuple(
+    f"/usr/lib/ocf/lib/heartbeat/{one}" for one in ("ocf-shellfuncs", "ocf-binaries", "findif.sh")
+)
+MOST = 500
+
+
+def used_files(world: World, pacemaker: Pacemaker | None) -> tuple[UsedFile, ...] | Unknown:
+    mounts = world.measure(Mounts)
+    if isinstance(mounts, Unknown):
+        return mounts
+    wanted = dict.fromkeys(PLACES, False) | dict.fromkeys(LIBRARIES, True)
+    avoided = {"/proc", "/sys", "/run", "/var/run", "/dev", *mounts.shared}
+    mounted: set[str] = set()
+    if pacemaker:
+        mounted = mount_points(pacemaker)
+        for resource in pacemaker.primitives:
+            for path, content in used_paths(resource).items():
+                if not _below(path, avoided | mounted):
+                    wanted[path] = content or wanted.get(path, False)
+    paths = list(wanted)[:MOST]
+    states = dict(zip(paths, world.stats(paths), strict=True))
+    targets = {path: world.real(path) for path in paths if _is(states[path], "link")}
+    for path, target in targets.items():
+        if path in PLACES or not _below(target, mounts.shared):
+            states[path] = world.stat(target)
+        else:
+            del states[path]
+    # A short secret could be guessed from its digest.
+    texts = [p for p, one in states.items() if wanted[p] and public(targets.get(p, p), one)]
+    sums = world.on_node(digests, texts, SERVICE_CONFIGS_SIZE_MAX, tuple(own_words(world)))
+    found = []
+    for path, one in states.items():
+        if isinstance(one, FileStat):
+            digest = None if isinstance(sums, Unknown) else sums.get(path)
+            found.append(UsedFile(path, one.kind, one.mode, one.owner, one.group, digest))
+        elif one.kind is Missing.NO_FILE:
+            found.append(UsedFile(path, "missing"))
+    return tuple(found)
+
+
+def _is(state: FileStat | Unknown, kind: str) -> bool:
+    return isinstance(state, FileStat) and state.kind == kind
+
+
+def _below(path: str, folders: Iterable[str]) -> bool:
+    return f"{path}/".startswith(tuple(f"{folder}/" for folder in folders))
+
+
+def accounts(world: World, pacemaker: Pacemaker | None) -> dict[str, str] | Unknown:
+    """Only local ones: a directory service may not answer."""
+    names = {"hacluster", "haclient"}
+    names |= values_of(pacemaker, "user", "group", "pgdba") if pacemaker else set()
+    found = {}
+    for what, path in (("user", "/etc/passwd"), ("group", "/etc/group")):
+        data = world.read(path)
+        if isinstance(data, Unknown):
+            return data
+        rows = {row[0]: row for line in lines(data) if len(row := line.split(":")) > 3}
+        for name in sorted(names):
+            found[f"{what} {name}"] = _account(rows[name]) if name in rows else f"not in {path}"
+    return found
+
+
+def _account(row: list[str]) -> str:
+    return f"ID {row[2]}, group {row[3]}, shell {row[6]}" if row[6:] else f"ID {row[2]}"
+
+
+READS = (
+    *(
+        tuple(
+            " ".join((program, *map(re.escape, arguments)))
+            for program, *arguments in (*_ROUTING.values(), *_PACKAGES)
+        )
+    ),
+)

@@ -1,0 +1,52 @@
+"""The releases installed on this machine. Every check asks for them, so no probe is loaded if it can
+be avoided."""
+
+from __future__ import annotations
+
+import os
+
+from hadoctor.target import PROGRAMS, Targets
+
+IGNORE_INSTALLED = "HADOCTOR_IGNORE_INSTALLED"
+DPKG_STATUS = "/var/lib/dpkg/status"
+BINARIES = ("/usr/sbin/corosync", "/usr/sbin/crm_verify", "/usr/sbin/crm")
+
+
+def with_installed(targets: Targets) -> Targets:
+    """The chosen releases; for the other programs, those installed on this machine."""
+    if os.environ.get(IGNORE_INSTALLED) or not any(one.assumed for one in targets):
+        return targets
+    return targets.with_found(_installed(), "installed")
+
+
+def _installed() -> dict[str, str]:
+    if not any(map(os.path.exists, BINARIES)):
+        return {}
+    try:
+        # Loading the probes and running dpkg-query would take longer than checking a file.
+        with open(DPKG_STATUS, "rb") as stream:
+            found = dpkg_versions(stream.read())
+    except OSError:
+        found = {}
+    if found:
+        return found
+    from hadoctor.collect.probe.identity import package_versions
+    from hadoctor.collect.probe.machine import Machine
+
+    return package_versions(Machine(), tuple(PROGRAMS))
+
+
+def dpkg_versions(status: bytes) -> dict[str, str]:
+    """The installed versions in dpkg's status file, without their epochs."""
+    found = {}
+    for program in PROGRAMS:
+        # A workstation may have Pacemaker's tools without the daemon; both need this package.
+        package = "pacemaker-common" if program == "pacemaker" else program
+        start = status.find(f"Package: {package}\n".encode())
+        if start < 0:
+            continue
+        lines = status[start : status.find(b"\n\n", start)].decode("latin-1").split("\n")
+        fields = dict(line.partition(": ")[::2] for line in lines)
+        if fields.get("Status", "").endswith(" installed"):
+            found[program] = fields.get("Version", "").split(":", 1)[-1]
+    return found

@@ -1,0 +1,272 @@
+"""Probes for the logs of the daemons, for what failed actions logged, and for discarded CIBs."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from hadoctor.collect.probe.configuration import corosync, lines
+from hadoctor.collect.probe.corosync import running as corosync_running
+from hadoctor.collect.probe.gather import Probe, expecting, optional
+from hadoctor.collect.probe.identity import daemons, runs_systemd
+from hadoctor.collect.probe.pacemaker import cluster
+from hadoctor.collect.probe.query import running
+from hadoctor.collect.probe.tasks import Excerpt, journal, log_file
+from hadoctor.collect.probe.world import World
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.logs.catalogue import clues
+from hadoctor.facts.logs.events import PERIOD, Event, events
+from hadoctor.facts.logs.records import wall_time
+from hadoctor.facts.node.cluster import (
+    FOLDER,
+    ClusterState,
+    DiscardedCib,
+    DiscardedCibs,
+    Failure,
+    plain,
+)
+from hadoctor.facts.node.log import Log, LogStorage
+from hadoctor.facts.node.services import CONF
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.distributions import CHRONY_UNITS
+from hadoctor.source import Source
+
+# The events in the logs of the cluster's daemons, and where the journal is stored.
+
+HOUR = 3600.0
+LOG_LINES, EARLIER_LINES = 5000, 500
+"""Maximum numbers of lines to read from the journal: of the current period, and before it."""
+KEPT = 100
+"""Maximum number of events of one kind to keep from one log. Symptoms count all of them."""
+DAEMONS = ("corosync", "pacemaker", "sbd")
+_OWN = [f"_SYSTEMD_UNIT={name}.service" for name in DAEMONS]
+# What systemd says about them. Any user can log with UNIT=, but not with _PID=1.
+_OWN += [f"_PID=1 UNIT={name}.service" for name in DAEMONS]
+MATCHES = [*_OWN, *(f"_SYSTEMD_UNIT={n}.service" for n in ("corosync-qdevice", *CHRONY_UNITS))]
+MATCHES += ["_TRANSPORT=kernel", "_TRANSPORT=audit"]
+EARLIER_MATCHES = [*_OWN, "_TRANSPORT=kernel PRIORITY=3"]
+"""Only the errors of the kernel, as its other lines can be countless."""
+PACEMAKER_LOG = "/var/log/pacemaker/pacemaker.log"
+
+
+def log(world: World) -> Log | Unknown:
+    world = optional(world)
+    found = period(world)
+    sources = list(_sources(world, found))
+    read = [(origin, one) for origin, one in sources if isinstance(one, Excerpt)]
+    if not read:
+        return next(one for _, one in reversed(sources) if isinstance(one, Unknown))
+    every = [event for origin, one in read for event in events(origin, one.records, one.zone)]
+    found = logged(world, found, every, [origin for origin, _ in read])
+    return found._replace(events=_latest(found.events), cut=any(one.cut for _, one in read))
+
+
+def logged(world: World, period: Log, every: Sequence[Event], read: Sequence[str]) -> Log:
+    """The fact for these events."""
+    return period._replace(
+        events=tuple(one for one in every if not 0 < one.time < period.now - PERIOD),
+        read=tuple(read),
+        names=node_names(corosync(world)),
+    ).summarized()
+
+
+def node_names(conf: Corosync | Unknown) -> dict[str, str]:
+    """By ID."""
+    nodes = () if isinstance(conf, Unknown) else conf.nodes
+    return {str(one.nodeid): one.label[:64] for one in nodes if one.nodeid and one.nameable}
+
+
+def period(world: World) -> Log:
+    """The fact without any events."""
+    now, processes = world.now(), daemons(world)
+    every = () if isinstance(processes, Unknown) else processes
+    if start := [one.started or 0.0 for one in every if one.name == "corosync"]:
+        return Log(since=max(now - HOUR, start[0] - 1), now=now)
+    conf = world.stat(CONF)
+    # A bundle that has lost the time gives that of its collection.
+    written = 0.0 if isinstance(conf, Unknown) or conf.modified >= now else conf.modified
+    return Log(since=now - HOUR, now=now, conf_written=written, running=False)
+
+
+def _sources(world: World, period: Log) -> Iterator[tuple[str, Excerpt | Unknown]]:
+    # The times are rounded, so that a recorded answer is found again.
+    begin, since, wanted = int(period.now - PERIOD), int(period.since), clues()
+    if runs_systemd(world):
+        recent = world.on_node(journal, since, 0, MATCHES, LOG_LINES, wanted)
+        if isinstance(recent, Excerpt):
+            earlier = world.on_node(journal, begin, since, EARLIER_MATCHES, EARLIER_LINES, wanted)
+            if isinstance(earlier, Excerpt):
+                recent = recent._replace(records=earlier.records + recent.records)
+        yield "journalctl", recent
+    yield from ((path, world.on_node(log_file, path, begin, wanted)) for path in _files(world))
+
+
+def _latest(every: Sequence[Event]) -> tuple[Event, ...]:
+    left = Counter((one.kind, one.origin) for one in every)
+    kept = []
+    for one in every:
+        left[one.kind, one.origin] -= 1
+        kept += [one] if left[one.kind, one.origin] < KEPT else []
+    return tuple(kept)
+
+
+def _files(world: World) -> list[str]:
+    from hadoctor.model.corosync import logfiles, on
+
+    conf = corosync(world)
+    found = [PACEMAKER_LOG]
+    if not isinstance(conf, Unknown) and on(conf, "to_logfile"):
+        found += [e.text for e in logfiles(conf) if e.text.startswith("/")]
+    return list(dict.fromkeys(found))[:8]
+
+
+JOURNALD = "/etc/systemd/journald.conf"
+
+
+def log_storage(world: World) -> LogStorage | Unknown:
+    if not runs_systemd(world):
+        return Unknown("systemd is not running", Missing.NOT_RUNNING)
+    found = LogStorage()
+    folder = f"{JOURNALD}.d"
+    names = world.names(folder)
+    paths = [JOURNALD, *(f"{folder}/{n}" for n in (() if isinstance(names, Unknown) else names))]
+    for path in paths:
+        for line in lines(world.read(path, 65536)):
+            setting = re.match(r"\s*Storage\s*=\s*(\w+)", line)
+            if setting and path.endswith(".conf"):
+                found = found._replace(storage=setting[1].lower(), origin=path, line=line.strip())
+    others = running(world, ("rsyslogd", "syslog-ng"))
+    return found._replace(
+        folder=not isinstance(world.stat("/var/log/journal"), Unknown),
+        other=(
+            *(() if isinstance(others, Unknown) else sorted(others)),
+            *(p for p in _files(world) if not isinstance(world.stat(p), Unknown)),
+        ),
+    )
+
+
+# The state of the cluster, with what the agents and units of failed actions logged on this node.
+
+MOST_UNITS = 5
+"""Each takes a process."""
+FAILED_ACTIONS_LINES = 200
+SLACK = 2
+"""Seconds by which a line may seem older than its action."""
+
+
+def cluster_state(world: World) -> ClusterState | Unknown:
+    state = cluster(world)
+    if isinstance(state, Unknown) or not (state.failures or state.unfit):
+        return state
+    return _with_logged(world, state)
+
+
+def _with_logged(world: World, state: ClusterState) -> ClusterState:
+    """Only adds detail, so a log that cannot be read leaves no gap."""
+    for kind in Missing:
+        world = expecting(world, kind)
+    ring = corosync_running(world)
+    own = str(ring.own_id) if not isinstance(ring, Unknown) else ""
+    name = next((one.name for one in state.nodes if one.id == own), None)
+    here = [one for one in (*state.failures, *state.unfit) if one.node == name]
+    agents = {plain(one.id): one.agent for one in state.resources}
+    kinds = {one: agents.get(plain(one.resource), "") for one in here}
+    units = [one for one in here if kinds[one].startswith(("systemd:", "service:"))]
+    logged = _of_agents(world, [one for one in here if one not in units])
+    for one in units[:MOST_UNITS] if units and runs_systemd(world) else ():
+        logged[one] = _of_unit(world, one, kinds[one].partition(":")[2])
+    return state._replace(
+        failures=tuple(logged.get(one, one) for one in state.failures),
+        unfit=tuple(logged.get(one, one) for one in state.unfit),
+    )
+
+
+def _of_agents(world: World, failures: list[Failure]) -> dict[Failure, Failure]:
+    from hadoctor.facts.logs.events import of_agent, of_killed_agent
+
+    names = {plain(one.resource).lower() for one in failures}
+    clues = {clue: 0 for name in sorted(names) for clue in (f"({name}", f" {name}_", f" {name}:")}
+    log = world.on_node(log_file, PACEMAKER_LOG, 0, clues) if failures else None
+    if not isinstance(log, Excerpt):
+        return {}
+    found = {}
+    for one in failures:
+        name, task = plain(one.resource), one.task.replace("probe", "monitor")
+        if (wall := wall_time(one.when)) is not None:
+            since = wall - log.zone
+        else:
+            # The status has no time for a probe that found something missing.
+            probes = (line.time for line in log.records if f" {name}_{task}_0" in line.line)
+            since = max(probes, default=float("inf"))
+        later = [line for line in log.records if line.time >= since - SLACK]
+        if one.status.lower() == "timed out":
+            lines = of_killed_agent(later, name, task)
+        else:
+            lines = of_agent(later, name, task, one.reason)
+        found[one] = one._replace(logged=lines, log=PACEMAKER_LOG if lines else "")
+    return found
+
+
+def _of_unit(world: World, failure: Failure, name: str) -> Failure:
+    from hadoctor.facts.logs.events import of_unit
+
+    unit = name if name.endswith((".service", ".mount", ".socket")) else f"{name}.service"
+    if unit.split() != [unit]:
+        return failure
+    matches = [f"_SYSTEMD_UNIT={unit}", f"_PID=1 UNIT={unit}"]
+    log = world.on_node(journal, 0, 0, matches, FAILED_ACTIONS_LINES, {"": 0})
+    if not isinstance(log, Excerpt) or (wall := wall_time(failure.when)) is None:
+        return failure
+    lines = of_unit(log.records, wall - log.zone, starting=failure.task == "start")
+    return failure._replace(logged=lines, log="journalctl" if lines else "")
+
+
+# Looks for configurations that Pacemaker has discarded.
+
+PREFIX = "cib.auto."
+"""Pacemaker's name for them, followed by six random characters."""
+MOST = 4
+"""Maximum number of files. Each discarded configuration has two, as its checksum is a separate file."""
+
+
+def discarded(world: World) -> DiscardedCibs | Unknown:
+    names = world.names(FOLDER)
+    if isinstance(names, Unknown):
+        return DiscardedCibs() if names.kind is Missing.NO_FILE else names
+    found = []
+    for name in names:
+        path = f"{FOLDER}/{name}"
+        state = world.stat(path) if name.startswith(PREFIX) else None
+        if state is not None and not isinstance(state, Unknown) and state.kind == "file":
+            found.append((state.modified, path))
+    files = []
+    for modified, path in sorted(found, reverse=True)[:MOST]:
+        data = world.read(path)
+        if isinstance(data, Unknown):
+            return data
+        # Without resources, nothing was lost.
+        if b"<primitive" in data:
+            files.append(_read(path, modified, data))
+    return DiscardedCibs(tuple(files))
+
+
+def _read(path: str, modified: float, data: bytes) -> DiscardedCib:
+    from hadoctor.syntax.xml import parse
+
+    document = parse(Source(path, data))
+    resources = sum(e.tag == "primitive" for e in document.root.walk()) if document.root else 0
+    return DiscardedCib(path, modified, resources, document.complete)
+
+
+PROBES = (
+    Probe(Log, "log", log),
+    Probe(LogStorage, "journal", log_storage),
+    Probe(ClusterState, "state of the cluster", cluster_state),
+    Probe(DiscardedCibs, "discarded configurations", discarded),
+)
+
+
+READS = (
+    r"journalctl -o json --output-fields=\S+ --no-pager -q -r -n \d+( --(since|until)=@\d+)+( \w+=\S+| \+)+",
+)

@@ -1,0 +1,44 @@
+"""The machine that hadoctor runs on, as a `World`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import TypeVar
+
+from hadoctor.collect.probe.system import ProcessList, System
+from hadoctor.collect.probe.world import Answered, ProcessInfo
+from hadoctor.facts import Unknown
+
+T = TypeVar("T")
+
+try:
+    from hadoctor.collect.probe.local import details, measure
+except ImportError:
+    # psutil is compiled, so hadoctor.pyz cannot contain it.
+    from hadoctor.collect.probe import system
+    from hadoctor.collect.probe.system import details
+
+    def measure(kind: type[T]) -> T | Unknown:
+        found = system.measure(kind.__name__)
+        return kind(**found) if isinstance(found, dict) else found
+
+
+class Machine(System):
+    """The machine itself. `one_look`: list its processes only once, for all probes."""
+
+    def __init__(self, *, one_look: bool = False) -> None:
+        super().__init__()
+        self._listed = ProcessList(details) if one_look else None
+
+    def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
+        return (self._listed or ProcessList(details)).named(names)
+
+    def measure(self, kind: type[T]) -> T | Unknown:
+        return measure(kind)
+
+    def send(
+        self, paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
+    ) -> Answered | Unknown:
+        from hadoctor.collect.probe.packets import send
+
+        return send(paths, addresses)

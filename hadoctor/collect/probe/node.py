@@ -1,0 +1,201 @@
+"""Runs all probes, and returns all facts about this node."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Callable, Iterator, Mapping
+from functools import partial
+from typing import Any, NamedTuple
+
+from hadoctor.collect.inputs.snapshot import CIB, NodeSnapshot, Text
+from hadoctor.collect.probe import configuration, identity
+from hadoctor.collect.probe.configuration import Texts
+from hadoctor.collect.probe.gather import (
+    Probe,
+    SharedAnswers,
+    Watched,
+    attempt,
+    declared,
+    gather,
+    optional,
+)
+from hadoctor.collect.probe.pacemaker import confirmed, glance
+from hadoctor.collect.probe.world import World
+from hadoctor.facts import Unknown
+from hadoctor.facts.logs.catalogue import known
+from hadoctor.facts.node.cluster import ClusterState, Failure
+from hadoctor.facts.node.gaps import Gaps, timed_out
+from hadoctor.facts.node.links import KnetLinks, Ring
+from hadoctor.facts.node.log import Log
+from hadoctor.facts.node.running import QuorumState, RunningMap, number
+from hadoctor.facts.node.services import Services, Stack
+
+HEAD_START = 0.2
+"""At most, in seconds."""
+AFTERWARDS = 10.0
+"""Seconds for finding the changes."""
+
+
+class Asked(NamedTuple):
+    node: NodeSnapshot
+    seconds: dict[str, float]
+    """The duration of each probe, by name."""
+
+
+def probes(*, sending: bool = False) -> Iterator[Probe]:
+    """Of two probes for one kind of fact, the later one replaces the other."""
+    return iter({one.kind: one for one in declared("PROBES") if sending or not one.sends}.values())
+
+
+def ask(
+    world: World,
+    progress: Callable[[str, int], None] = lambda name, total: None,
+    *,
+    sending: bool = False,
+    meanwhile: Callable[[], object] = lambda: None,
+) -> Asked:
+    """The current state of the node. `progress` is called as by `gather`, `meanwhile` once, to use
+    the time that the probes wait."""
+    # The modules of the probes are imported while crm_mon runs.
+    first = gather(
+        world, [Probe(ClusterState, "glance", glance)], meanwhile=partial(declared, "PROBES")
+    )
+    before = first.facts[ClusterState]
+    shared = SharedAnswers()
+    in_order = sorted(probes(sending=sending), key=lambda one: not one.waits)
+    watched = {probe: Watched(world, shared, sends=probe.sends) for probe in in_order}
+    gathered = gather(world, _guarded(watched), progress, meanwhile=meanwhile)
+    facts = {**gathered.facts, Gaps: _gaps(watched, gathered.facts)}
+    if isinstance(state := facts.get(ClusterState), ClusterState):
+        facts[ClusterState] = attempt(lambda: confirmed(world, state, before))
+    found = facts.pop(Texts)
+    by_name = {} if isinstance(found, Unknown) else found.by_name
+    if isinstance(later := facts.get(ClusterState), ClusterState):
+        facts[ClusterState] = without_passwords(later, by_name.get(CIB))
+    node = NodeSnapshot(_name(world), world.now(), by_name, facts)
+    cib, trouble = by_name.get(CIB), troubled(facts)
+    if trouble or (isinstance(cib, Text) and quietly_set(cib.data)):
+        node = _with_changes(world, node, trouble=trouble)
+    return Asked(node, dict(gathered.seconds))
+
+
+def without_passwords(state: ClusterState, cib: Text | Unknown | None) -> ClusterState:
+    """An agent may log the command that failed, with a password from the CIB in it."""
+    if not isinstance(cib, Text) or not any(one.logged for one in (*state.failures, *state.unfit)):
+        return state
+    from hadoctor.facts.logs.catalogue import vocabulary
+    from hadoctor.util.secrets import Masks
+
+    masks = Masks([cib.data], map(str.encode, vocabulary()))
+
+    def masked(one: Failure) -> Failure:
+        return one._replace(logged=tuple(map(masks.line, one.logged)))
+
+    return state._replace(
+        failures=tuple(map(masked, state.failures)), unfit=tuple(map(masked, state.unfit))
+    )
+
+
+def _with_changes(world: World, node: NodeSnapshot, *, trouble: bool) -> NodeSnapshot:
+    from hadoctor.collect.probe.changes import changes, only_origins
+    from hadoctor.facts.node.changes import Changes
+
+    def ask_for_changes(watched: World) -> Changes:
+        return (changes if trouble else only_origins)(optional(watched), node)
+
+    probe = Probe(Changes, "changes", partial(Watched(world).fact, ask_for_changes))
+    return node._replace(facts={**node.facts, **gather(world, [probe], whole=AFTERWARDS).facts})
+
+
+def configurations(world: World) -> NodeSnapshot:
+    """Only the texts of the node and its releases, which takes a fraction of the time."""
+    facts = gather(world, (*configuration.TEXTS_PROBES, *identity.IDENTITY_PROBES)).facts
+    found = facts.pop(Texts)
+    by_name = {} if isinstance(found, Unknown) else found.by_name
+    return NodeSnapshot(_name(world), world.now(), by_name, facts)
+
+
+def _guarded(watched: dict[Probe, Watched]) -> Iterator[Probe]:
+    """The probes that wait get a head start. Otherwise they would compete with all others for their
+    first reading, and then wait while the processors are idle."""
+    ahead = [one for probe, one in watched.items() if probe.waits]
+    deadline = time.monotonic() + HEAD_START
+    for probe, one in watched.items():
+        while ahead and not probe.waits:
+            ahead.pop().idle.wait(deadline - time.monotonic())
+        yield probe._replace(ask=partial(one.fact, probe.ask))
+
+
+def _gaps(watched: dict[Probe, Watched], facts: dict[type, Any]) -> Gaps:
+    found = {}
+    for probe, one in watched.items():
+        fact = facts[probe.kind]
+        late = [gap for gap in (fact, *one.needed, *one.gaps) if timed_out(gap)]
+        # A fact that is Unknown has no gaps. But a timeout is always reported.
+        if gaps := late or ([] if isinstance(fact, Unknown) else one.gaps):
+            found[probe.kind.__name__] = gaps[0]
+    return Gaps(found)
+
+
+def _name(world: World) -> str:
+    found = world.read("/proc/sys/kernel/hostname", 256)
+    return "this node" if isinstance(found, Unknown) else found.decode("utf-8", "replace").strip()
+
+
+# Whether a node shows enough trouble to follow its packets, or to ask what has changed.
+
+_QUIET = re.compile(
+    rb'<rsc_location [^>]*?id="cli-[^>]*(?:/>|>(?:(?!date_expression)[\s\S]){0,2000}?</rsc_location>)'
+    rb'|<nvpair [^>]*?value="(?:Slave|Unpromoted)"'
+)
+"""A move or ban without an end, or a role that prevents promotion."""
+
+
+def troubled(facts: Mapping[type, Any]) -> bool:
+    """All nodes see a missing node, a broken link or a failed resource. So a node on which a change
+    was made counts as troubled even if the harm is on another one."""
+    stack, quorum, cluster = facts.get(Stack), facts.get(QuorumState), facts.get(ClusterState)
+    services, log = facts.get(Services), facts.get(Log)
+    if not isinstance(stack, Stack) or not (stack.configured or stack.corosync):
+        return False
+    return (
+        (quorum.total < quorum.expected if isinstance(quorum, QuorumState) else True)
+        or (_unwell(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
+        or ring_troubled(facts)
+        or (isinstance(services, Services) and any(s.active == "failed" for s in services.services))
+        or (isinstance(log, Log) and _noisy(log))
+    )
+
+
+def quietly_set(cib: bytes) -> bool:
+    """Whether the CIB has a temporary setting with which the cluster still looks healthy."""
+    # Searching for plain text is much faster, and most CIBs have none of these.
+    suspect = any(text in cib for text in (b'id="cli-', b'value="Slave"', b'value="Unpromoted"'))
+    return suspect and _QUIET.search(cib) is not None
+
+
+def ring_troubled(facts: Mapping[type, Any]) -> bool:
+    """The part that corosync itself reports: a missing node, a broken link or a late token."""
+    running, links, ring = facts.get(RunningMap), facts.get(KnetLinks), facts.get(Ring)
+    running = running if isinstance(running, RunningMap) else RunningMap({})
+    listed = {node.nodeid for node in running.nodes if node.nodeid}
+    token = number(running.keys.get("runtime.config.totem.token"))
+    return (
+        (bool(listed) and listed != running.joined)
+        or any(running.rings.values())
+        or (isinstance(links, KnetLinks) and not all(one.connected for one in links.links))
+        or (isinstance(ring, Ring) and (ring.gather_in_a_row > 0 or ring.token_age > token / 2 > 0))
+    )
+
+
+def _unwell(cluster: ClusterState) -> bool:
+    return (
+        bool(cluster.failures or cluster.unfit or cluster.maintenance or not cluster.dc)
+        or any(not one.steady or one.standby or one.maintenance for one in cluster.nodes)
+        or any(not one.active or not one.managed for one in cluster.resources)
+    )
+
+
+def _noisy(log: Log) -> bool:
+    return any((kind := known(one.kind)) and one.times >= kind.least for one in log.symptoms)

@@ -1,0 +1,308 @@
+"""Asks Pacemaker for the state of the cluster."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from datetime import datetime
+from html import unescape
+
+from hadoctor.collect.probe.gather import Recorded, optional
+from hadoctor.collect.probe.query import ask, error, refused, reply, running
+from hadoctor.collect.probe.world import World
+from hadoctor.facts import Unknown
+from hadoctor.facts.node.cluster import (
+    Attribute,
+    Ban,
+    ClusterState,
+    FailCount,
+    Failure,
+    NodeState,
+    Operation,
+    ResourceState,
+    by_resource,
+    telling,
+)
+from hadoctor.facts.node.running import number
+from hadoctor.model.pacemaker.options import spellings
+from hadoctor.syntax.element import Element
+from hadoctor.target import PACEMAKERS
+
+COMMAND = ("crm_mon", "-1", "-r", "--output-as=xml")
+OLDER = ("crm_mon", "-1", "-r", "--as-xml")
+"""The same for releases before 2.0.3."""
+GLANCE = 2.0
+"""Seconds for the look before all probes, which wait for it."""
+UNFIT = (2, 5)
+"""Invalid parameter, not installed: after such a probe, the resource silently stays off that node."""
+ELECTION = 30
+"""Seconds after the start within which a first designated controller is elected: dc-deadtime, 20 s
+by default, and then the election."""
+AROUND = ("group", "clone", "bundle", "replica")
+_KEY = re.compile(r"(.+)_[a-z-]+_\d+")
+_STATE = re.compile(r"\bS_[A-Z_]+")
+
+
+def cluster(world: World) -> ClusterState | Unknown:
+    state = _shown(world)
+    if isinstance(state, Unknown):
+        return state
+    return state._replace(at_work=_at_work(optional(world), state), starting=starting(world, state))
+
+
+def glance(world: World) -> ClusterState | Unknown:
+    """The state before any probe runs: see `confirmed`."""
+    return _shown(world, GLANCE)
+
+
+def confirmed(world: World, state: ClusterState, before: ClusterState | Unknown) -> ClusterState:
+    """Looks again after the last probe. Probes read at different moments, so if a resource has moved
+    meanwhile, addresses, units and the CIB may contradict `state` although nothing is wrong."""
+    changed = any(
+        (one.nodes, one.resources) != (state.nodes, state.resources)
+        for one in (before, _shown(world))
+        if isinstance(one, ClusterState)
+    )
+    return state._replace(at_work=state.at_work or changed, changed=changed)
+
+
+def _shown(world: World, limit: float = 10.0) -> ClusterState | Unknown:
+    ran = world.run(*COMMAND, limit=limit)
+    if isinstance(ran, Unknown):
+        return ran
+    root = reply(" ".join(COMMAND), ran.out)
+    if root is None and not ran.ok:
+        older = world.run(*OLDER, limit=limit)
+        root = None if isinstance(older, Unknown) else reply(" ".join(OLDER), older.out)
+    if root is None:
+        return refused(world, COMMAND, (ran.err.strip().splitlines() or ["no XML"])[-1])
+    return read_cluster(root) or refused(world, COMMAND, error(root))
+
+
+def dc_state(world: World, cluster: ClusterState) -> str:
+    """The state of the designated controller, e.g. S_IDLE or S_TRANSITION_ENGINE; empty if unknown."""
+    if not cluster.dc:
+        return ""
+    ran = world.run("crmadmin", "--status", cluster.dc, limit=3.0)
+    # Releases before 2.1 print to standard error.
+    found = None if isinstance(ran, Unknown) else _STATE.search(ran.out + ran.err)
+    return found[0] if found else ""
+
+
+def live_cib(world: World) -> bytes | Unknown:
+    """The configuration and status that the cluster uses now."""
+    ran = ask(world, "cibadmin", "--query", limit=8.0)
+    if isinstance(ran, Unknown):
+        return ran
+    if "<cib" not in ran.out:
+        return Unknown("unexpected output of cibadmin")
+    return ran.out.encode("utf-8", "replace")
+
+
+def _at_work(world: World, cluster: ClusterState) -> bool:
+    """Whether the cluster is acting now. Only asked if a resource may not have its final role."""
+    unpromoted = any(one.unpromoted for one in by_resource(cluster))
+    final = all(one.active and not (one.changing or one.orphaned) for one in cluster.resources)
+    return (unpromoted or not final) and dc_state(world, cluster) not in ("", IDLE)
+
+
+def starting(world: World, cluster: ClusterState) -> bool:
+    found = {} if cluster.dc else running(world, ("pacemakerd",))
+    if isinstance(found, Unknown) or not found:
+        return False
+    since = found["pacemakerd"].started
+    return since is not None and 0 <= world.now() - since < ELECTION
+
+
+def read_cluster(root: Element) -> ClusterState | None:
+    """None if there are no nodes, because crm_mon could not reach the daemons."""
+    by_tag = {child.tag: child for child in root.children}
+    if "nodes" not in by_tag:
+        return None
+    summary = {c.tag: c for c in by_tag["summary"].children} if "summary" in by_tag else {}
+    dc, options = summary.get("current_dc"), summary.get("cluster_options")
+    present = dc is not None and dc.get("present") == "true"
+    now = summary["last_update"].get("time") if "last_update" in summary else None
+    operations = tuple(dict.fromkeys(_pending(by_tag.get("node_history"), now)))
+    return ClusterState(
+        (dc.get("name") or "") if dc is not None and present else "",
+        quorate=_true(dc, "with_quorum"),
+        mixed=_true(dc, "mixed_version"),
+        maintenance=_true(options, "maintenance-mode"),
+        fencing=_true(options, *spellings("fencing-enabled", PACEMAKERS["3.0"])),
+        stopped=_true(options, "stop-all-resources"),
+        no_quorum_policy=(options.get("no-quorum-policy") or "") if options is not None else "",
+        nodes=tuple(_node(e) for e in by_tag["nodes"].all("node")),
+        resources=tuple(_resources(by_tag.get("resources"))),
+        failures=tuple(_failure(e) for e in _all(by_tag.get("failures"), "failure")),
+        fail_counts=tuple(_counts(by_tag.get("node_history"), now)),
+        bans=tuple(
+            Ban(e.get("id") or "", e.get("resource") or "", e.get("node") or "")
+            for e in _all(by_tag.get("bans"), "ban")
+        ),
+        pending=tuple(dict.fromkeys(one.resource for one in operations)),
+        operations=operations,
+        unfit=tuple(dict.fromkeys(_unfit(by_tag.get("node_history")))),
+        attributes=telling(
+            Attribute(node.get("name") or "", one.get("name") or "", one.get("value") or "")
+            for node in _all(by_tag.get("node_attributes"), "node")
+            for one in node.all("attribute")
+        ),
+    )
+
+
+def _pending(history: Element | None, now: str | None) -> Iterator[Operation]:
+    """An operation without a result has the code 193, PCMK_OCF_UNKNOWN."""
+    for node in _all(history, "node"):
+        for resource in node.all("resource_history"):
+            for one in resource.all("operation_history"):
+                if one.get("rc") == "193":
+                    task, age = one.get("task") or "", between(one.get("last-rc-change"), now)
+                    yield Operation(resource.id, task, node.get("name") or "", age or 0)
+
+
+def between(*times: str | None) -> int | None:
+    """Seconds between two local times of crm_mon."""
+    try:
+        start, end = (datetime.strptime(one or "", "%a %b %d %H:%M:%S %Y") for one in times)
+    except ValueError:
+        return None
+    return int((end - start).total_seconds())
+
+
+def _unfit(history: Element | None) -> Iterator[Failure]:
+    for node in _all(history, "node"):
+        for resource in node.all("resource_history"):
+            for one in resource.all("operation_history"):
+                code = number(one.get("rc"))
+                if one.get("task") == "probe" and code in UNFIT:
+                    meaning, where = one.get("rc_text") or "", node.get("name") or ""
+                    yield Failure(resource.get("id") or "", "probe", where, code, meaning)
+
+
+def _all(element: Element | None, tag: str) -> Iterator[Element]:
+    return element.all(tag) if element is not None else iter(())
+
+
+def _true(element: Element | None, *names: str) -> bool:
+    return element is not None and any(element.get(name) == "true" for name in names)
+
+
+def _node(element: Element) -> NodeState:
+    return NodeState(
+        element.get("name") or "",
+        _true(element, "online"),
+        _true(element, "standby", "standby_onfail"),
+        _true(element, "maintenance"),
+        _true(element, "pending"),
+        _true(element, "unclean"),
+        element.get("type") or "member",
+        element.get("feature_set") or "",
+        element.get("id") or "",
+        _true(element, "standby_onfail"),
+        element.get("health") or "",
+        _true(element, "shutdown"),
+    )
+
+
+def _resources(section: Element | None) -> Iterator[ResourceState]:
+    children = section.children if section is not None else []
+    todo: list[tuple[Element, tuple[str, ...], tuple[str, ...], bool]] = [
+        (element, (), (), False) for element in reversed(children)
+    ]
+    while todo:
+        element, ids, kinds, disabled = todo.pop()
+        if element.tag == "resource":
+            yield _resource(element, ids, kinds, disabled)
+        elif element.tag in AROUND:
+            own = element.get("id") or ""
+            # A replica is a numbered part of its bundle.
+            ids_in = ids if element.tag == "replica" else (*ids, own)
+            disabled = disabled or _true(element, "disabled")
+            inside = (ids_in, (*kinds, element.tag), disabled)
+            todo += [(child, *inside) for child in reversed(element.children)]
+
+
+def _resource(
+    element: Element, ids: tuple[str, ...], kinds: tuple[str, ...], disabled: bool
+) -> ResourceState:
+    kind = kinds[-1] if kinds else ""
+    return ResourceState(
+        element.get("id") or "",
+        element.get("resource_agent") or "",
+        element.get("role") or "",
+        tuple(n.get("name") or "" for n in element.all("node")),
+        element.get("target_role") or "",
+        _true(element, "orphaned"),
+        _true(element, "blocked"),
+        element.get("managed") != "false",
+        _true(element, "failed"),
+        _true(element, "failure_ignored"),
+        "bundle" if kind == "replica" else kind,
+        ids,
+        disabled,
+        element.get("locked_to") or "",
+    )
+
+
+def _failure(element: Element) -> Failure:
+    key, task = element.get("op_key") or "", element.get("task") or ""
+    interval = element.get("interval") or "0"
+    suffix = f"_{task}_{interval}"
+    match = _KEY.fullmatch(key)
+    name = key[: -len(suffix)] if key.endswith(suffix) else match[1] if match else key
+    return Failure(
+        # The keys of migrations have an additional part.
+        name or element.get("id") or "?",
+        task,
+        element.get("node") or "",
+        number(element.get("exitcode")),
+        element.get("exitstatus") or "",
+        # Pacemaker 2.1 escapes it twice.
+        unescape(element.get("exitreason") or ""),
+        element.get("status") or "complete",
+        number(interval),
+        element.get("last-rc-change") or "",
+    )
+
+
+def _counts(history: Element | None, now: str | None) -> Iterator[FailCount]:
+    for node in _all(history, "node"):
+        for resource in node.all("resource_history"):
+            count = number(resource.get("fail-count"))
+            if count:
+                yield FailCount(
+                    resource.get("id") or "",
+                    node.get("name") or "",
+                    count,
+                    number(resource.get("migration-threshold")),
+                    between(resource.get("last-failure"), now),
+                )
+
+
+# Whether the cluster is idle. Drills and repairs change only one that is.
+
+IDLE = "S_IDLE"
+
+
+def unready(cluster: ClusterState, controller: str) -> Iterator[str]:
+    """Why the cluster must not be changed now. `controller`: what `pacemaker.dc_state` says; an
+    unknown state is for the caller to judge."""
+    if not cluster.dc:
+        yield "there is no designated controller"
+        return
+    if not cluster.quorate:
+        yield "the cluster is not quorate"
+    for node in cluster.nodes:
+        if node.unclean or node.pending:
+            yield f"node '{node.name}' is {'unclean' if node.unclean else 'pending'}"
+    if controller not in ("", IDLE):
+        yield f"the cluster is busy ({controller})"
+
+
+READS = (
+    " ".join(COMMAND),
+    " ".join(OLDER),
+    "crmadmin --status .+",
+    Recorded("cibadmin --query", "</cib>", ("cibadmin_-Q",)),
+)

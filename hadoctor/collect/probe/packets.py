@@ -1,0 +1,310 @@
+"""Sends the test packets of `World.send`. Also runs on remote nodes, under Python 3.6.
+
+The ARP requests are probes (RFC 5227): they have no sender address, so neither they nor their answers change
+any host's neighbour table. IPv6 has no such request.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import select
+import socket
+import struct
+import threading
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, closing, suppress
+
+from hadoctor.collect.probe.world import Answered
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.pings import ArpAnswer, Ping
+
+LIMIT = 2.5
+"""Seconds for everything."""
+ARP_PROBES = 3
+ARP_GAP = 0.08
+_ARP = 0x0806
+_REQUEST, _REPLY = (b"\0\1\x08\0\6\4\0" + kind for kind in (b"\1", b"\2"))
+
+
+def send(
+    paths: Sequence[tuple[int, str, str, int]], addresses: Sequence[tuple[str, str]]
+) -> Answered | Unknown:
+    deadline = time.monotonic() + LIMIT
+    found: dict[int, Ping] = {}
+
+    def work(number: int, echo: Echo, path: Ping) -> None:
+        found[number] = measure(echo, path)
+
+    with ExitStack() as stack:
+        threads = []
+        for number, (link, own, peer, size) in enumerate(paths):
+            try:
+                echo = stack.enter_context(closing(Echo(own, peer, deadline)))
+            except PermissionError:
+                if not _may_ping():
+                    return Unknown("sending pings needs root", Missing.NO_PERMISSION)
+            except OSError:
+                continue  # There is no route, which Routes shows.
+            else:
+                arguments = number, echo, Ping(link, peer, size, answered=False)
+                threads.append(threading.Thread(target=work, args=arguments, daemon=True))
+        wires = _wires(stack, {interface for interface, _ in addresses})
+        asked = [(interface, address) for interface, address in addresses if interface in wires]
+        for thread in threads:
+            thread.start()
+        for _ in range(ARP_PROBES if asked else 0):
+            for interface, address in asked:
+                _ask(wires[interface], address)
+            # Nothing tells when the last host has answered, so each probe gets a fixed time.
+            time.sleep(ARP_GAP)
+        for thread in threads:
+            thread.join()
+        heard = {one for name, wire in wires.items() for one in _answers(name, wire)}
+    return Answered(
+        tuple(found[number] for number in sorted(found)),
+        tuple(sorted(one for one in heard if (one.interface, one.address) in asked)),
+        tuple(sorted(wires)),
+    )
+
+
+def _may_ping() -> bool:
+    """A route of type prohibit gives the same error as a lack of privileges."""
+    for kind in (socket.SOCK_RAW, socket.SOCK_DGRAM):
+        with suppress(OSError), socket.socket(socket.AF_INET, kind, socket.IPPROTO_ICMP):
+            return True
+    return False
+
+
+def _wires(stack: ExitStack, interfaces: set[str]) -> dict[str, socket.socket]:
+    """A socket for ARP on each interface where that is possible. It needs root."""
+    found = {}
+    for name in interfaces:
+        with suppress(OSError):
+            wire = stack.enter_context(socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, 0))
+            wire.bind((name, _ARP))
+            wire.setblocking(False)
+            found[name] = wire
+    return found
+
+
+def _ask(wire: socket.socket, address: str) -> None:
+    with suppress(OSError):
+        name, *_, mac = wire.getsockname()
+        packet = _REQUEST + mac + bytes(10) + socket.inet_aton(address)
+        wire.sendto(packet, (name, _ARP, 0, 0, b"\xff" * 6))
+
+
+def _answers(interface: str, wire: socket.socket) -> Iterator[ArpAnswer]:
+    with suppress(OSError):
+        # Not without end: the network may be flooded.
+        for _ in range(10_000):
+            data = wire.recv(64)
+            if len(data) >= 28 and data.startswith(_REPLY):
+                mac = ":".join(f"{byte:02x}" for byte in data[8:14])
+                yield ArpAnswer(socket.inet_ntoa(data[14:18]), interface, mac)
+
+
+# Measures one path with ICMP echo requests. Also runs on remote nodes, under Python 3.6.
+#
+# A healthy path costs 21 packets and 0.2 s. More follow only if some are lost, at most 150.
+
+SMALL = 104
+"""Bytes, with the headers."""
+FIRST, MORE, BURST = 20, 40, 30
+"""Small pings: to notice a loss, to count it, and to tell it from a rate limit."""
+GAP = 0.01
+STEPS = 8
+"""Each round of the search for the largest packet divides the range by this."""
+ROUNDS = 5
+_SO_TIMESTAMP, _SOL_RAW, _FILTER, _DO_NOT_FRAGMENT = 29, 255, 1, 2
+_MTU_DISCOVER = {False: (socket.IPPROTO_IP, 10), True: (socket.IPPROTO_IPV6, 23)}
+_TIME = struct.Struct("@ll")
+
+
+class Echo:
+    """A socket that can only send to one peer, and what became of each ping. Raises OSError."""
+
+    def __init__(self, own: str, peer: str, deadline: float) -> None:
+        self.deadline = deadline
+        self.too_large = False
+        """Whether the kernel knows that the path's MTU is smaller. It then fragments other packets."""
+        self.times: dict[int, float] = {}
+        """The round trips in seconds, by sequence number."""
+        self._sent: list[float] = []
+        self._six = ":" in peer
+        self._mark = os.urandom(8)
+        self._socket = open_socket(six=self._six)
+        try:
+            self._socket.setsockopt(*_MTU_DISCOVER[self._six], _DO_NOT_FRAGMENT)
+            # The kernel's time of arrival does not depend on how busy this process is.
+            self._socket.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMP, 1)
+            self._socket.setblocking(False)
+            self._socket.bind((own, 0))
+            self._socket.connect((peer, 0))
+        except OSError:
+            self.close()
+            raise
+        self._poll = select.poll()
+        self._poll.register(self._socket, select.POLLIN)
+
+    def close(self) -> None:
+        self._socket.close()
+
+    def send(self, sizes: Sequence[int], gap: float = 0.0) -> list[int]:
+        """Returns the sequence numbers. The deadline may cut a series short."""
+        first = len(self._sent)
+        for size in sizes:
+            if time.monotonic() > self.deadline:
+                break
+            packet = echo_request(self._mark, len(self._sent), size, six=self._six)
+            self._sent.append(time.time())
+            try:
+                self._socket.send(packet)
+            except OSError as error:
+                self._note(error)
+            if gap:
+                # In a burst, all would meet the same short disturbance or rate limit.
+                time.sleep(gap)
+        return list(range(first, len(self._sent)))
+
+    def wait(self, numbers: Sequence[int]) -> bool:
+        """Until these pings are answered or overdue. False if the deadline comes first."""
+        start = time.monotonic()
+        while True:
+            now = time.monotonic()
+            self._receive()
+            if all(number in self.times for number in numbers):
+                return True
+            overdue = start + self.patience
+            if now >= min(overdue, self.deadline):
+                return now >= overdue
+            self._poll.poll(1000 * (min(overdue, self.deadline) - now))
+
+    def answered(self, numbers: Sequence[int]) -> int:
+        return sum(number in self.times for number in numbers)
+
+    @property
+    def patience(self) -> float:
+        """Seconds after which a ping counts as lost."""
+        return 0.1 + 1.5 * max(self.times.values(), default=float("inf"))
+
+    def _receive(self) -> None:
+        # Not without end: the peer may flood this socket.
+        for _ in range(1000):
+            try:
+                data, extra, _, _ = self._socket.recvmsg(128, 64)
+            except BlockingIOError:
+                return
+            except OSError as error:
+                self._note(error)
+                continue
+            number = reply_number(self._mark, data, six=self._six)
+            if number is not None and number < len(self._sent):
+                self.times.setdefault(number, max(0.0, _arrival(extra) - self._sent[number]))
+
+    def _note(self, error: OSError) -> None:
+        """Other errors only mean that a ping is lost."""
+        self.too_large |= error.errno == errno.EMSGSIZE
+
+
+def echo_request(mark: bytes, number: int, size: int, *, six: bool) -> bytes:
+    """Builds a request of `size` bytes with all headers. `mark`: eight bytes that identify its reply."""
+    kind, headers = (128, 48) if six else (8, 28)
+    # The padding adds nothing to the checksum. For IPv6 the kernel replaces it.
+    total = (kind << 8) + number + sum(struct.unpack("!4H", mark))
+    checksum = 0xFFFF - (total % 0xFFFF or 0xFFFF)
+    return struct.pack("!BBHHH", kind, 0, checksum, 0, number) + mark.ljust(size - headers, b"\0")
+
+
+def reply_number(mark: bytes, data: bytes, *, six: bool) -> int | None:
+    """Returns the sequence number if the packet is a reply with this mark. An IP header may come first."""
+    at = data.find(mark)
+    is_reply = at >= 8 and data[at - 8] == (129 if six else 0)
+    return int.from_bytes(data[at - 2 : at], "big") if is_reply else None
+
+
+def open_socket(*, six: bool) -> socket.socket:
+    family, protocol = (socket.AF_INET6, 58) if six else (socket.AF_INET, 1)
+    try:
+        made = socket.socket(family, socket.SOCK_RAW, protocol)
+    except PermissionError:
+        # Many systems allow these to all users.
+        return socket.socket(family, socket.SOCK_DGRAM, protocol)
+    # Only echo replies: the peer's own pings must not fill the buffer.
+    blocked = [0xFFFFFFFF] * 8
+    blocked[4 if six else 0] ^= 2 if six else 1
+    mask = struct.pack("@8I", *blocked)
+    made.setsockopt(protocol if six else _SOL_RAW, _FILTER, mask if six else mask[:4])
+    return made
+
+
+def _arrival(extra: list[tuple[int, int, bytes]]) -> float:
+    for _, kind, data in extra:
+        if kind == _SO_TIMESTAMP and len(data) == _TIME.size:
+            seconds, microseconds = _TIME.unpack(data)
+            return float(seconds + microseconds / 1e6)
+    return time.time()
+
+
+def measure(echo: Echo, path: Ping) -> Ping:
+    """Fills in a path of which only the peer and the size are known."""
+    # The large one goes first, before a rate limit can take effect.
+    large = echo.send([path.size])
+    small = echo.send([SMALL] * FIRST, GAP)
+    echo.wait(small)
+    limited = False
+    if 0 < echo.answered(small) < len(small):
+        more, limited = _count_loss(echo)
+        small += more
+    times = sorted(echo.times[number] for number in small if number in echo.times)
+    path = path._replace(
+        answered=bool(echo.times),
+        sent=len(small),
+        received=len(times),
+        limited=limited,
+        round_trip=round(1000 * times[len(times) // 2], 2) if times else 0.0,
+    )
+    if echo.answered(large):
+        return path._replace(largest=path.size)
+    if not times or limited or path.lossy or echo.too_large:
+        return path
+    return _search(echo, path)
+
+
+def _count_loss(echo: Echo) -> tuple[list[int], bool]:
+    """Further pings, and whether a rate limit may explain the loss. A limit lets the same number pass
+    per second however many are sent, but a bad link loses the same share."""
+    if time.monotonic() + 2 * GAP * MORE + echo.patience > echo.deadline:
+        return [], True
+    start = time.monotonic()
+    paced = echo.send([SMALL] * MORE, 2 * GAP)
+    middle = time.monotonic()
+    burst = echo.send([SMALL] * BURST)
+    end = time.monotonic()
+    if not echo.wait(paced + burst) or len(burst) < BURST:
+        return [], True
+    slow, fast = echo.answered(paced), echo.answered(burst)
+    by_limit = slow * (end - middle) / (middle - start)
+    if fast <= 2 * by_limit + 2 or fast / BURST < 0.4 * slow / MORE:
+        return paced, True
+    # If only the burst has lost some, it was too much for a queue or a limit.
+    return (paced, True) if slow == MORE else (paced + burst, False)
+
+
+def _search(echo: Echo, path: Ping) -> Ping:
+    """Each round ends with a small ping, whose answer shows that the others had their chance."""
+    low, high = SMALL, path.size
+    for turn in range(ROUNDS):
+        sizes = sorted({low + (high - low) * n // STEPS for n in range(1, STEPS)} - {low})
+        sizes += [] if turn else [high] * 3
+        numbers = echo.send([*sizes, SMALL]) if sizes else []
+        if len(numbers) <= len(sizes) or not echo.wait(numbers) or not echo.answered(numbers[-1:]):
+            break
+        low = max([low, *(size for n, size in enumerate(sizes) if numbers[n] in echo.times)])
+        if low == path.size or echo.too_large:
+            return path._replace(large_lost=False, largest=low if low == path.size else 0)
+        high = min([high, *(size for size in sizes if size > low)])
+        path = path._replace(large_lost=True, largest=low)
+    return path

@@ -1,0 +1,153 @@
+"""Helpers for probes: the output of commands, counters, processes and drop-in files."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from functools import lru_cache
+from typing import TypeVar
+
+from hadoctor.collect.probe.gather import missed
+from hadoctor.collect.probe.world import LIMIT, NAME_MAX, ProcessInfo, Ran, World
+from hadoctor.command import sh
+from hadoctor.facts import Missing, Unknown
+from hadoctor.source import Source
+from hadoctor.syntax.element import Element
+
+# The output of a command, or its own explanation why there is none.
+
+BUSY = ("TRY_AGAIN", "error 6", "timed out")
+"""What corosync's tools print when the daemon runs but is not ready."""
+NO_OPTION = "invalid option"
+"""getopt(3), before the usage text."""
+
+
+def ask(
+    world: World,
+    *command: str,
+    limit: float = LIMIT,
+    codes: tuple[int, ...] = (0,),
+    having: str = "",
+) -> Ran | Unknown:
+    """`codes`: the exit codes that come with an answer. `having`: a text in every answer that is not
+    empty."""
+    ran = world.run(*command, limit=limit)
+    if isinstance(ran, Unknown):
+        return ran
+    if ran.code not in codes:
+        return refused(world, command, complaint(ran))
+    if ran.out.strip() and having not in ran.out:
+        return missed(world, Unknown(f"unexpected output of {command[0]}"))
+    return ran
+
+
+def refused(world: World, command: tuple[str, ...], why: str) -> Unknown:
+    """The daemons reject other users in many ways, and rarely mention missing permissions."""
+    rights = "" if world.root else " (not asked as root)"
+    found = Unknown(f"{sh('{}', command)}: {why}{rights}", _kind(why, root=world.root))
+    return missed(world, found)
+
+
+def _kind(why: str, *, root: bool) -> Missing:
+    if NO_OPTION in why:
+        return Missing.NOT_SUPPORTED
+    if any(word in why for word in BUSY):
+        return Missing.NO_ANSWER
+    return Missing.OTHER if root else Missing.NO_PERMISSION
+
+
+def complaint(ran: Ran) -> str:
+    """The error message of a failed command: the last line, unless that belongs to a usage text."""
+    said = (ran.err.strip() or ran.out.strip()).splitlines() or ["<"]
+    line = next((one for one in said if NO_OPTION in one), said[-1]).strip()
+    return f"exit code {ran.code}" if line.startswith("<") else line
+
+
+# Reads the XML output of Pacemaker's tools (--output-as=xml).
+
+
+# Most nodes give the same answers, and crm_mon is asked three times on each.
+@lru_cache(maxsize=8)
+def reply(command: str, text: str) -> Element | None:
+    """The `<pacemaker-result>`; None if there is none (old release, broken tool)."""
+    from hadoctor.syntax.xml import parse
+
+    if not text.lstrip().startswith("<"):
+        return None
+    document = parse(Source(command, text.encode("utf-8", "replace")))
+    root = document.root
+    return root if root is not None and document.complete else None
+
+
+def error(root: Element) -> str:
+    """The error message of the tool."""
+    for status in root.all("status"):
+        message = status.get("message") or ""
+        if message and message != "OK":
+            return message.lower()
+    return "Pacemaker's daemons do not answer"
+
+
+def text(element: Element) -> str:
+    """The text of an element that only contains text."""
+    from html import unescape
+
+    inside = element.source.data[element.head_end : element.end].partition(b"<")[0]
+    return unescape(inside.decode("utf-8", "replace")).strip()
+
+
+# Reads counters twice: only those that increase show a current problem.
+
+T = TypeVar("T")
+N = TypeVar("N", int, float)
+BETWEEN = 0.4
+"""In seconds. Corosync requests a lost message about every 0.2 s, and the other probes take this
+long anyway."""
+
+
+def twice(world: World, ask: Callable[[], T]) -> tuple[T, T, float]:
+    """The first and second answer, and the seconds between them."""
+    before, start = ask(), world.now()
+    world.pause(BETWEEN)
+    after = ask()
+    passed = world.now() - start
+    # The clock may have been changed meanwhile.
+    return before, after, passed if BETWEEN <= passed <= 10 * BETWEEN else BETWEEN
+
+
+def grown(before: dict[str, N], after: dict[str, N]) -> dict[str, N]:
+    """The increase of each counter; a counter that was reset counts from 0."""
+    return {
+        name: count - before[name] if count >= before[name] else count
+        for name, count in after.items()
+        if name in before
+    }
+
+
+# Finds running programs on this node.
+
+
+def running(world: World, names: Iterable[str]) -> dict[str, ProcessInfo] | Unknown:
+    """The running ones of these programs, with the first process of each."""
+    full = {name[:NAME_MAX]: name for name in names}
+    found = world.processes(full)
+    if isinstance(found, Unknown):
+        return found
+    return {full[one.name]: one for one in reversed(found)}
+
+
+# Files from several folders, in the way that systemd and kmod read them: sorted by name, and a
+# file hides those with the same name in less important folders.
+
+FOLDERS = ("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
+"""The most important folder first; systemd(1), modprobe.d(5)."""
+
+
+def files(world: World, folder: str) -> tuple[str, ...]:
+    """The effective files in `folder` (`systemd/logind.conf.d`, `modules-load.d`), in reading order."""
+    found: dict[str, str] = {}
+    listed = world.listings([f"{top}/{folder}" for top in FOLDERS])
+    for top, names in zip(FOLDERS, listed, strict=True):
+        for name in () if isinstance(names, Unknown) else names:
+            if name.endswith(".conf"):
+                found.setdefault(name, f"{top}/{folder}/{name}")
+    return tuple(found[name] for name in sorted(found))

@@ -1,0 +1,488 @@
+"""Files, commands, processes and the clock of this machine. This module also runs on remote nodes,
+under Python 3.6."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import fcntl
+import grp
+import os
+import pwd
+import re
+import select
+import signal
+import stat
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import suppress
+from functools import lru_cache
+from importlib import import_module
+from typing import IO, Any
+
+from hadoctor.collect.probe.capture import listen
+from hadoctor.collect.probe.world import (
+    ENVIRONMENT,
+    FOLDERS,
+    LIMIT,
+    NAME_MAX,
+    SIZE_MAX,
+    VARIABLES,
+    Direct,
+    FileStat,
+    Mounts,
+    ProcessInfo,
+    ProcessorTimes,
+    Ran,
+    Space,
+)
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.traffic import Capture
+
+# Files, commands and the clock of this machine. Also runs on remote nodes, under Python 3.6.
+
+_COMPRESSED = {"gz": "gzip", "bz2": "bz2", "xz": "lzma"}
+# A look at all of /etc would read passwd and group thousands of times.
+_user_entry, _group_entry = lru_cache(64)(pwd.getpwuid), lru_cache(64)(grp.getgrgid)
+
+
+class System(Direct):
+    """The part of a `World` that needs only the standard library."""
+
+    def __init__(self) -> None:
+        self.root = os.geteuid() == 0
+
+    def read(self, path: str, size: int = SIZE_MAX) -> bytes | Unknown:
+        return _read(path, size)
+
+    def tail(self, path: str, size: int) -> bytes | Unknown:
+        return _read(path, size, end=True)
+
+    def stat(self, path: str) -> FileStat | Unknown:
+        try:
+            found = os.lstat(path)
+        except OSError as error:
+            return _unreadable(path, error)
+        return FileStat(
+            _kind(found.st_mode),
+            stat.S_IMODE(found.st_mode),
+            _user(found.st_uid),
+            _group(found.st_gid),
+            found.st_size,
+            found.st_mtime,
+            found.st_ctime,
+        )
+
+    def real(self, path: str) -> str:
+        return os.path.realpath(path)
+
+    def names(self, folder: str) -> tuple[str, ...] | Unknown:
+        try:
+            return tuple(sorted(os.listdir(folder)))
+        except OSError as error:
+            return _unreadable(folder, error)
+
+    def space(self, path: str) -> Space | Unknown:
+        try:
+            found = os.statvfs(path)
+        except OSError as error:
+            return _unreadable(path, error)
+        return Space(
+            found.f_blocks * found.f_frsize,
+            found.f_bavail * found.f_frsize,
+            found.f_files,
+            found.f_favail,
+            bool(found.f_flag & os.ST_RDONLY),
+        )
+
+    def run(self, *command: str, limit: float = LIMIT) -> Ran | Unknown:
+        program = find(command[0])
+        if isinstance(program, Unknown):
+            return program
+        return run((program, *command[1:]), limit)
+
+    def output(self, *command: str, limit: float) -> Iterator[bytes]:
+        """In pieces, for an output of any size. Raises OSError if the program fails."""
+        program = find(command[0])
+        if isinstance(program, Unknown):
+            raise OSError(program.why)
+        return streamed((program, *command[1:]), limit)
+
+    def content(self, path: str) -> Iterator[bytes]:
+        """In pieces, and decompressed. Raises OSError."""
+        method = _COMPRESSED.get(path.rpartition(".")[2])
+        try:
+            handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC | os.O_NOFOLLOW)
+            with os.fdopen(handle, "rb") as file:
+                stream = import_module(method).open(file) if method else file
+                yield from iter(lambda: stream.read(PIECE), b"")
+        except OSError as error:
+            raise OSError(_unreadable(path, error).why) from error
+        except Exception as error:  # each method has errors of its own
+            raise OSError(f"{path} cannot be decompressed") from error
+
+    def resolve(self, name: str) -> tuple[str, ...] | Unknown:
+        return resolve(name)
+
+    def listen(self, peers: list[str], ports: list[int], seconds: float) -> Capture | Unknown:
+        return listen(peers, ports, seconds)
+
+    def now(self) -> float:
+        return time.time()
+
+    def pause(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+
+def _read(path: str, size: int, *, end: bool = False) -> bytes | Unknown:
+    """The first or last bytes of a file."""
+    try:
+        # A pipe instead of a file must not block us.
+        handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
+        with os.fdopen(handle, "rb") as stream:
+            found = os.fstat(handle)
+            if not stat.S_ISREG(found.st_mode):
+                return Unknown(f"{path} is not a regular file", Missing.NOT_A_FILE)
+            if end and found.st_size > size:
+                stream.seek(found.st_size - size)
+                return stream.read(size).partition(b"\n")[2]
+            return stream.read(size)
+    except OSError as error:
+        return _unreadable(path, error)
+
+
+def _unreadable(path: str, error: OSError) -> Unknown:
+    if isinstance(error, FileNotFoundError):
+        return Unknown(f"{path} does not exist", Missing.NO_FILE)
+    if isinstance(error, IsADirectoryError):
+        return Unknown(f"{path} is a directory", Missing.NOT_A_FILE)
+    if isinstance(error, PermissionError):
+        return Unknown(f"{path} needs root to be read", Missing.NO_PERMISSION)
+    why = f"{path}: {(error.strerror or str(error)).lower()}"
+    if isinstance(error, NotADirectoryError):
+        return Unknown(why, Missing.NOT_A_FILE)
+    # /proc and /sys have files for values that this kernel or driver does not provide.
+    lacking = error.errno in (errno.EINVAL, errno.EOPNOTSUPP)
+    return Unknown(why, Missing.NOT_SUPPORTED if lacking else Missing.OTHER)
+
+
+def _kind(mode: int) -> str:
+    kinds: Mapping[str, bool] = {
+        "file": stat.S_ISREG(mode),
+        "folder": stat.S_ISDIR(mode),
+        "link": stat.S_ISLNK(mode),
+    }
+    return next((name for name, is_it in kinds.items() if is_it), "other")
+
+
+def _user(number: int) -> str:
+    try:
+        return _user_entry(number).pw_name
+    except KeyError:
+        return str(number)
+
+
+def _group(number: int) -> str:
+    try:
+        return _group_entry(number).gr_name
+    except KeyError:
+        return str(number)
+
+
+# Runs commands and resolves names, with limits on time and size. Also runs on remote nodes, under
+# Python 3.6.
+
+PIECE = 256 * 1024
+RESOLVE_LIMIT = 4.0
+"""Timeout of the resolver in seconds; its own timeouts for a silent name server are longer."""
+# From linux/memfd.h and linux/fcntl.h; Python has names for them since 3.8.
+_CLOEXEC_AND_SEALING = 1 | 2
+_ADD_SEALS = 1033
+_FIXED_SIZE = 2 | 4
+
+
+def find(
+    name: str, allowed: frozenset[str] | None = None, folders: tuple[str, ...] = ()
+) -> str | Unknown:
+    """The path of a program. `folders`: where to search instead of the default folders."""
+    if allowed is not None and name not in allowed:
+        raise ValueError(f"{name} is not an allowed command")
+    found = list(filter(os.path.isfile, (f"{folder}/{name}" for folder in folders or FOLDERS)))
+    for path in found:
+        if os.access(path, os.X_OK):
+            return path
+    if not found:
+        return Unknown(f"{name} is not installed", Missing.NOT_INSTALLED)
+    if os.geteuid() != 0:
+        return Unknown(f"{found[0]} cannot be executed by this user", Missing.NO_PERMISSION)
+    return Unknown(f"{found[0]} is not executable", Missing.NOT_EXECUTABLE)
+
+
+def run(command: tuple[str, ...], limit: float) -> Ran | Unknown:
+    """`command` begins with a path. The output goes to files in memory with a maximum size: the disk
+    may be full, a program may print endlessly, and a child that keeps a pipe open would block us."""
+    name = os.path.basename(command[0])
+    with _room() as out, _room() as err:
+        try:
+            process = _start(command, out, err)
+        except OSError as error:
+            return Unknown(f"cannot run {name}: {(error.strerror or str(error)).lower()}")
+        try:
+            code = _wait(process, limit)
+        except subprocess.TimeoutExpired:
+            _end(process)
+            return Unknown(f"{name} did not answer in {limit:g} s", Missing.NO_ANSWER)
+        return Ran(code, _command_text(out), _command_text(err))
+
+
+def streamed(command: tuple[str, ...], limit: float) -> Iterator[bytes]:
+    """Like `run`, for an output that is too large to keep. Raises OSError if the program fails."""
+    name, deadline = os.path.basename(command[0]), time.monotonic() + limit
+    source, sink = os.pipe()
+    with _room() as err, open(source, "rb", 0) as pipe:
+        with open(sink, "wb", 0) as out:
+            process = _start(command, out, err)
+        poll = select.poll()
+        poll.register(source, select.POLLIN)
+        try:
+            while time.monotonic() < deadline:
+                if poll.poll(1000):
+                    piece = pipe.read(PIECE)
+                    if not piece:
+                        break
+                    yield piece
+            if _wait(process, max(0, deadline - time.monotonic())):
+                raise OSError(f"{name}: {_command_text(err).strip()[-200:] or 'failed'}")
+        except subprocess.TimeoutExpired as error:
+            raise OSError(f"{name} did not finish in {limit:g} s") from error
+        finally:
+            if process.poll() is None:
+                _end(process)
+
+
+def _start(command: tuple[str, ...], out: IO[bytes], err: IO[bytes]) -> subprocess.Popen[bytes]:
+    return subprocess.Popen(
+        command,
+        stdin=subprocess.DEVNULL,
+        stdout=out,
+        stderr=err,
+        env=ENVIRONMENT,
+        cwd="/",
+        start_new_session=True,
+    )
+
+
+def _wait(process: subprocess.Popen[bytes], limit: float) -> int:
+    """`wait` with a limit polls, and notices the end up to 50 ms late."""
+    try:
+        handle = os.pidfd_open(process.pid)
+    except (OSError, AttributeError):  # before Linux 5.3 or Python 3.9
+        return process.wait(limit)
+    try:
+        poll = select.poll()
+        poll.register(handle, select.POLLIN)
+        poll.poll(limit * 1000)
+    finally:
+        os.close(handle)
+    return process.wait(0)
+
+
+def _end(process: subprocess.Popen[bytes]) -> None:
+    try:
+        os.killpg(process.pid, signal.SIGKILL)
+    except OSError:
+        process.kill()
+    # A process that hangs in the kernel cannot be killed.
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(0.5)
+
+
+def _room() -> IO[bytes]:
+    """A file of SIZE_MAX bytes in memory that only uses what is written; on disk if the kernel has
+    no such files."""
+    try:
+        handle = _memory_file()
+    except (OSError, ImportError, AttributeError):
+        import tempfile
+
+        return tempfile.TemporaryFile()
+    os.ftruncate(handle, SIZE_MAX)
+    fcntl.fcntl(handle, _ADD_SEALS, _FIXED_SIZE)
+    return os.fdopen(handle, "w+b")
+
+
+def _memory_file() -> int:
+    if hasattr(os, "memfd_create"):
+        return os.memfd_create("output", _CLOEXEC_AND_SEALING)
+    import ctypes
+
+    handle: int = ctypes.CDLL(None).memfd_create(b"output", _CLOEXEC_AND_SEALING)
+    if handle < 0:
+        raise OSError("memfd_create failed")
+    return handle
+
+
+def _command_text(stream: IO[bytes]) -> str:
+    # The program shares our file offset, which is now the end of its output.
+    end = os.lseek(stream.fileno(), 0, os.SEEK_CUR)
+    stream.seek(0)
+    return stream.read(min(end, SIZE_MAX)).decode("utf-8", "replace")
+
+
+def resolve(name: str) -> tuple[str, ...] | Unknown:
+    """In a separate thread, as the C library's resolver has no timeout."""
+    answer: list[tuple[str, ...] | Unknown] = []
+
+    def ask() -> None:
+        import socket
+
+        try:
+            found = socket.getaddrinfo(name, None, type=socket.SOCK_DGRAM)
+            answer.append(tuple(dict.fromkeys(str(entry[4][0]) for entry in found)))
+        except (OSError, UnicodeError) as error:
+            answer.append(Unknown(f"{name} does not resolve: {error}"))
+
+    thread = threading.Thread(target=ask, daemon=True)
+    thread.start()
+    thread.join(RESOLVE_LIMIT)
+    late = Unknown(f"{name}: the resolver did not answer", Missing.NO_ANSWER)
+    return answer[0] if answer else late
+
+
+# Finds processes by name. Also runs on remote nodes, under Python 3.6.
+
+
+class ProcessList:
+    """The processes at one moment. `details` completes those that are asked for."""
+
+    def __init__(self, details: Callable[[ProcessInfo], ProcessInfo | None]) -> None:
+        self._details = details
+        pids = sorted(int(entry) for entry in os.listdir("/proc") if entry.isdecimal())
+        self._names = {pid: name_of(pid) for pid in pids}
+
+    def named(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
+        if os.geteuid() != 0 and not self._names.get(1):
+            why = "needs root: other users' processes are hidden here"
+            return Unknown(why, Missing.NO_PERMISSION)
+        wanted = {name[:NAME_MAX] for name in names}
+        found = (self._process(pid, name) for pid, name in self._names.items() if name in wanted)
+        return tuple(filter(None, found))
+
+    def _process(self, pid: int, name: str) -> ProcessInfo | None:
+        # A new process has its name before its arguments; an ending one loses its arguments first.
+        found = self._details(ProcessInfo(name, pid))
+        try:
+            state, own = _state(pid)
+        except OSError:
+            return None
+        if found is None or not own or state in "ZX" or name_of(pid) != name:
+            return None
+        return found._replace(state=state)
+
+
+def name_of(pid: int) -> str:
+    """Read directly from the kernel: this runs for each process of the node, and psutil takes five
+    times as long."""
+    try:
+        handle = os.open(f"/proc/{pid}/comm", os.O_RDONLY | os.O_CLOEXEC)
+    except OSError:
+        return ""
+    try:
+        return os.read(handle, 64).decode("latin-1").strip()
+    except OSError:
+        return ""
+    finally:
+        os.close(handle)
+
+
+def _state(pid: int) -> tuple[str, bool]:
+    """The letter of its state, and whether the process is in our own process namespace. A process in a
+    nested namespace, such as a container, has several IDs. psutil does not support namespaces."""
+    with open(f"/proc/{pid}/status", encoding="latin-1") as stream:
+        fields = dict(line.partition(":")[::2] for line in stream)
+    return fields["State"].strip()[:1], len(fields.get("NSpid", "").split()) < 2
+
+
+# Reads from /proc what `probe.local` gets from psutil, which a node need not have. See proc(5).
+
+_TICKS = os.sysconf("SC_CLK_TCK")
+_PARENT, _START = 1, 19
+"""Fields of /proc/PID/stat, counted after the name."""
+
+
+def details(found: ProcessInfo) -> ProcessInfo | None:
+    """Adds arguments, start time and variables. None if the process has ended."""
+    try:
+        line = _procfs_text(f"{found.pid}/cmdline").rstrip("\0")
+        started = int(_table("stat")["btime"][0]) + int(_stat(found.pid)[_START]) / _TICKS
+    except OSError:
+        return None
+    variables = {}
+    with suppress(OSError):
+        pairs = (one.partition("=") for one in _procfs_text(f"{found.pid}/environ").split("\0"))
+        variables = {name: value for name, _, value in pairs if name in VARIABLES}
+    # A process that has changed its title separates the words by blanks.
+    arguments = tuple(line.split("\0" if "\0" in line else None))
+    return found._replace(arguments=arguments, started=started, variables=variables)
+
+
+def children() -> Iterator[int]:
+    """The processes that this one has started."""
+    for pid in map(int, filter(str.isdecimal, os.listdir("/proc"))):
+        with suppress(OSError, IndexError):
+            if int(_stat(pid)[_PARENT]) == os.getpid():
+                yield pid
+
+
+def measure(kind: str) -> Any:
+    try:
+        return _MEASURES[kind]()
+    except (OSError, LookupError) as error:
+        return Unknown(f"the kernel does not show its {kind.lower()}: {error}")
+
+
+def _memory() -> dict[str, int]:
+    table = _table("meminfo")
+    rows = {
+        "total": "MemTotal:",
+        "available": "MemAvailable:",
+        "swap": "SwapTotal:",
+        "swap_free": "SwapFree:",
+    }
+    return {field: int(table[row][0]) * 1024 for field, row in rows.items()}
+
+
+def _mounts() -> Mounts:
+    rows = (line.split(" ") for line in _procfs_text("self/mounts").split("\n") if line)
+    escape = re.compile(r"\\([0-7]{3})")
+    return Mounts({escape.sub(lambda m: chr(int(m[1], 8)), row[1]): row[2] for row in rows})
+
+
+def _times() -> ProcessorTimes:
+    ticks = _table("stat")["cpu"][: len(ProcessorTimes._fields)]
+    return ProcessorTimes(*(int(one) / _TICKS for one in ticks))
+
+
+def _stat(pid: int) -> list[str]:
+    return _procfs_text(f"{pid}/stat").rpartition(")")[2].split()
+
+
+def _table(name: str) -> dict[str, list[str]]:
+    return {row[0]: row[1:] for row in map(str.split, _procfs_text(name).splitlines()) if row}
+
+
+def _procfs_text(name: str) -> str:
+    data = System().read(f"/proc/{name}")
+    if isinstance(data, Unknown):
+        raise OSError(data.why)
+    return data.decode("utf-8", "replace")
+
+
+_MEASURES: dict[str, Callable[[], Any]] = {
+    "Memory": _memory,
+    "Mounts": _mounts,
+    "ProcessorTimes": _times,
+    "Sockets": lambda: Unknown("ss is needed to list the sockets", Missing.NOT_INSTALLED),
+}

@@ -1,0 +1,387 @@
+"""Probes for the units of the cluster and of its services."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+
+from hadoctor.collect.probe.configuration import CIB_PATH, lines
+from hadoctor.collect.probe.gather import Probe, expecting, missed, optional
+from hadoctor.collect.probe.identity import runs_systemd
+from hadoctor.collect.probe.query import ask
+from hadoctor.collect.probe.tasks import Excerpt, journal, possible_units
+from hadoctor.collect.probe.world import World
+from hadoctor.command import sh
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.logs.events import LAST_WORDS, SHOWN, complaints_in, quotable
+from hadoctor.facts.node.services import (
+    KINDS,
+    Override,
+    Restarting,
+    Restarts,
+    Service,
+    Services,
+    UnitFiles,
+)
+from hadoctor.model.pacemaker.services import CLASSES, SERVICES
+
+# Reads the properties of units with `systemctl show`.
+
+UNIT_FOLDERS = tuple(
+    f"{folder}/systemd/system" for folder in ("/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib")
+)
+"""The folders with unit files, the most important first: systemd.unit(5)."""
+_MADE_AT_RUN_TIME = (
+    *(
+        f"/run/systemd/{name}"
+        for name in "generator generator.early generator.late transient".split()
+    ),
+    *(f"{folder}/systemd/system.attached" for folder in ("/etc", "/run")),
+)
+
+
+def show(
+    world: World, units: Iterable[str], properties: Iterable[str]
+) -> dict[str, dict[str, str]] | Unknown:
+    """By the given names, without units that are not installed."""
+    if not runs_systemd(world):
+        return Unknown("systemd is not running", Missing.NOT_RUNNING)
+    folders = [*UNIT_FOLDERS, *_MADE_AT_RUN_TIME]
+    units = list(units)
+    possible = expecting(world, Missing.NO_PERMISSION).on_node(possible_units, units, folders)
+    if not (units := units if isinstance(possible, Unknown) else list(possible)):
+        return {}
+    wanted = ",".join(("LoadState", *properties))
+    ran = ask(world, "systemctl", "show", "--no-pager", f"--property={wanted}", *units)
+    if isinstance(ran, Unknown):
+        return ran
+    blocks = read_show(ran.out)
+    if len(blocks) != len(units):
+        return missed(world, Unknown("unexpected output of 'systemctl show'"))
+    both = zip(units, blocks, strict=True)
+    return {unit: found for unit, found in both if found.get("LoadState") != "not-found"}
+
+
+def read_show(said: str) -> list[dict[str, str]]:
+    """A block of NAME=VALUE lines for each unit, in the given order, separated by empty lines."""
+    blocks = []
+    for block in said.split("\n\n"):
+        pairs = (line.partition("=") for line in block.splitlines())
+        found = {name: value for name, mark, value in pairs if mark}
+        if found:
+            blocks.append(found)
+    return blocks
+
+
+def enabled(state: str) -> bool | None:
+    """Whether a unit with this UnitFileState starts at boot."""
+    if state in ("enabled", "enabled-runtime", "linked", "linked-runtime"):
+        return state.startswith("enabled")
+    return False if state in ("disabled", "masked", "masked-runtime") else None
+
+
+# The state of the cluster's services: `systemctl show`, or the links of old init scripts.
+
+NAMES = (
+    "corosync pacemaker sbd corosync-qdevice corosync-qnetd pcsd pacemaker_remote hawk booth dlm"
+    " corosync-notifyd"
+).split()
+PROPERTIES = (
+    "Id UnitFileState ActiveState SubState Result ExecMainStatus NRestarts DropInPaths FragmentPath"
+    " NeedDaemonReload After Wants Requires KillMode SendSIGKILL TimeoutStopUSec"
+    " TimeoutStartUSec MemoryMax"
+).split()
+RUNLEVELS = ("/etc/rc2.d", "/etc/rc3.d", "/etc/rc5.d", "/etc/rc.d/rc3.d", "/etc/rc.d/rc5.d")
+"""The runlevels for normal operation."""
+_UNITS = {"s": 1.0, "ms": 1e-3, "us": 1e-6, "min": 60.0, "h": 3600.0, "d": 86400.0, "w": 604800.0}
+_SPAN = re.compile(r"(\d+(?:\.\d+)?)(us|ms|s|min|h|d|w)\b")
+
+
+def services(world: World) -> Services | Unknown:
+    if not runs_systemd(world):
+        return _sysv(world)
+    names = [f"{name}.service" for name in NAMES]
+    shown = show(world, names, PROPERTIES)
+    if isinstance(shown, Unknown):
+        return shown
+    world = optional(world)
+    found = [
+        with_reasons(
+            world, read_service(unit.removesuffix(".service"), p), p.get("Requires", "").split()
+        )
+        for unit, p in shown.items()
+    ]
+    return Services(
+        tuple(world.each(lambda s: s._replace(stale=s.stale or _unread(world, s)), found))
+    )
+
+
+def _unread(world: World, service: Service) -> bool:
+    """Whether systemd has not read a drop-in yet. If the folder itself is new, systemd does not
+    notice the change (systemd 252)."""
+    if service.masked:
+        return False  # systemd reports no drop-ins for a masked unit.
+    known = {path.rpartition("/")[2] for path in service.drop_ins}
+    seen: dict[str, bool] = {}
+    paths = [f"{folder}/{service.name}.service.d" for folder in UNIT_FOLDERS]
+    for path, names in zip(paths, world.listings(paths), strict=True):
+        for name in () if isinstance(names, Unknown) else names:
+            if name.endswith(".conf") and name not in seen:
+                # An empty drop-in, or a link to /dev/null, disables all others with its name.
+                found = world.stat(f"{path}/{name}")
+                there = not isinstance(found, Unknown) and found.kind == "file"
+                seen[name] = there and not isinstance(found, Unknown) and found.size > 0
+    return any(there for name, there in seen.items() if name not in known)
+
+
+def read_service(name: str, properties: dict[str, str]) -> Service:
+    def text(key: str) -> str:
+        return properties.get(key, "")
+
+    def words(*keys: str) -> tuple[str, ...]:
+        return tuple(w for key in keys for w in text(key).split())
+
+    refused = text("LoadState") in ("bad-setting", "error")
+    return Service(
+        name,
+        enabled(text("UnitFileState")),
+        text("UnitFileState"),
+        text("ActiveState"),
+        text("SubState"),
+        text("Result"),
+        int(text("ExecMainStatus")) if text("ExecMainStatus").isdecimal() else 0,
+        int(text("NRestarts")) if text("NRestarts").isdecimal() else 0,
+        words("DropInPaths"),
+        text("FragmentPath"),
+        # systemd always says yes for a unit that it rejects.
+        text("NeedDaemonReload") == "yes" and not refused,
+        words("After"),
+        words("Wants", "Requires"),
+        text("KillMode"),
+        {"yes": True, "no": False}.get(text("SendSIGKILL")),
+        read_span(text("TimeoutStopUSec")),
+        read_span(text("TimeoutStartUSec")),
+        int(text("MemoryMax")) if text("MemoryMax").isdecimal() else None,
+        sh("systemctl show {}.service", name),
+        refused,
+    )
+
+
+def read_span(text: str) -> float | None:
+    """The seconds of a value like `1min 30s`; None for `infinity` or an invalid value."""
+    parts = _SPAN.findall(text)
+    return sum(float(n) * _UNITS[unit] for n, unit in parts) if parts else None
+
+
+def _sysv(world: World) -> Services | Unknown:
+    links: dict[str, str] = {}
+    known = False
+    for folder in RUNLEVELS:
+        names = world.names(folder)
+        if isinstance(names, Unknown):
+            continue
+        known = True
+        for name in names:
+            link = re.fullmatch(r"S\d\d(.+)", name)
+            if link:
+                links.setdefault(link[1], f"{folder}/{name}")
+    if not known:
+        return Unknown("neither systemd nor init scripts found: unknown what starts services")
+    found = []
+    scripts = world.stats([f"/etc/init.d/{name}" for name in NAMES])
+    for name, script in zip(NAMES, scripts, strict=True):
+        if name in links:
+            found.append(Service(name, True, origin=links[name]))
+        elif not isinstance(script, Unknown):
+            found.append(Service(name, False, origin=f"/etc/init.d/{name}"))
+    return Services(tuple(found), systemd=False)
+
+
+# What may keep a daemon of the cluster from starting: its drop-ins, the units that it requires, and
+# what it logged last.
+
+DAEMONS = ("corosync", "pacemaker", "sbd", "corosync-qdevice")
+EXITED = ("exit-code", "start-limit-hit", "protocol", "timeout")
+"""Results of a unit whose daemon may have said why; one that was killed has not."""
+NOT_LOADED = 127
+"""The exit code of a program that lacks a library."""
+VERSION = {"corosync": ("corosync", "-v"), "pacemaker": ("pacemakerd", "--version")}
+UNIT_FAILURE_MOST = 200
+"""Lines of the journal. Pacemaker logs dozens while it shuts down after an error."""
+LAST_MOMENT = 5.0
+"""Seconds before its last line in which a daemon has logged why it gives up."""
+_SETTING = re.compile(r"\s*([A-Z]\w*)\s*=\s*(.*)")
+_PRIVATE = ("Environment=", "SetCredential", "StandardInput", "Exec")
+"""Settings with free text, which may hold a password."""
+
+
+def with_reasons(world: World, service: Service, requires: list[str]) -> Service:
+    if service.name not in DAEMONS:
+        return service
+    service = service._replace(overrides=tuple(_overrides(world, service)))
+    if service.gave_up or (service.active != "active" and service.result in EXITED):
+        return service._replace(
+            last_lines=_last_lines(world, service), loader_error=_loader_error(world, service)
+        )
+    if service.active == "inactive" and service.drop_ins:
+        return service._replace(
+            failed_requirements=_failed(world, requires), unmet_condition=_skipped(world, service)
+        )
+    return service
+
+
+def _overrides(world: World, service: Service) -> Iterator[Override]:
+    for path in service.drop_ins:
+        continued = False
+        for line in lines(world.read(path, 65536)):
+            found = None if continued else _SETTING.match(line)
+            continued = line.endswith("\\")
+            if found and found[2]:
+                value = "…" if f"{found[1]}=".startswith(_PRIVATE) else found[2].strip()
+                yield Override(path, f"{found[1]}={value}"[:SHOWN])
+
+
+def _properties(world: World, service: Service, *names: str) -> dict[str, str]:
+    unit = f"{service.name}.service"
+    shown = show(world, (unit,), names)
+    return {} if isinstance(shown, Unknown) else shown.get(unit, {})
+
+
+def _skipped(world: World, service: Service) -> bool:
+    # The result is also "no" before the first start.
+    found = _properties(world, service, "ConditionResult", "ConditionTimestamp")
+    return found.get("ConditionResult") == "no" and bool(found.get("ConditionTimestamp"))
+
+
+def _loader_error(world: World, service: Service) -> str:
+    """The units discard standard error, so the program has to be asked."""
+    if service.status != NOT_LOADED or service.name not in VERSION:
+        return ""
+    ran = world.run(*VERSION[service.name])
+    return "" if isinstance(ran, Unknown) or ran.ok else quotable(ran.err.strip())
+
+
+def _last_lines(world: World, service: Service) -> tuple[str, ...]:
+    run = _properties(world, service, "InvocationID").get("InvocationID")
+    matches = [f"_SYSTEMD_INVOCATION_ID={run}"]
+    found = world.on_node(journal, 0, 0, matches, UNIT_FAILURE_MOST, {"": 0}) if run else None
+    if not isinstance(found, Excerpt) or not found.records:
+        return ()
+    last = [one.line for one in found.records if one.time >= found.records[-1].time - LAST_MOMENT]
+    return telling(last)
+
+
+def telling(last: list[str]) -> tuple[str, ...]:
+    """The lines to quote."""
+    found = complaints_in(last)[:LAST_WORDS] or last[-LAST_WORDS:]
+    return tuple(map(quotable, found))
+
+
+def _failed(world: World, requires: list[str]) -> tuple[str, ...]:
+    # systemctl would take the root file system, -.mount, for an option.
+    units = [unit for unit in requires if unit[0].isalnum()]
+    found = show(world, units, ("ActiveState",)) if units else {}
+    states = {} if isinstance(found, Unknown) else found
+    return tuple(unit for unit, one in states.items() if one.get("ActiveState") == "failed")
+
+
+# Units of clustered services: which start at boot, and which run.
+#
+# Only those are asked for that a resource may have: for a list of all units systemd looks at every file, which
+# takes it a second on a busy host, and meanwhile it answers nobody else.
+
+COMMAND = "systemctl list-unit-files --no-legend --no-pager --full".split()
+ACTIVE = "systemctl list-units --no-legend --no-pager --full --plain --state=active".split()
+UNITS_MOST = 500
+"""Maximum number of names from the CIB to check."""
+PRIMITIVE = re.compile(rb"<(?:primitive|template)\b[^<>]*>")
+_CLASS = re.compile(rf'\bclass="(?:{"|".join(CLASSES)})"'.encode())
+# Wildcards do not occur in the names of units.
+_TYPE = re.compile(rb'\btype="([\w@:.\\-]+)"')
+
+
+def unit_files(world: World) -> UnitFiles | Unknown:
+    if isinstance(world.stat("/run/systemd/system"), Unknown):
+        return Unknown("systemd is not running", Missing.NOT_RUNNING)
+    names = {name for names in SERVICES.values() for name in names.split()}
+    stored = optional(world).read(CIB_PATH)
+    clustered = [] if isinstance(stored, Unknown) else sorted(set(of_cib(stored)))[:UNITS_MOST]
+    names.update(clustered)
+    active = _active(world, clustered) if clustered else ()
+    stems = sorted({name.removesuffix(".service") for name in names})
+    patterns = [f"{stem}.{kind}" for stem in stems for kind in KINDS]
+    # Newer releases give exit code 1 if none of them exists.
+    ran = ask(world, *COMMAND, "--", *patterns, codes=(0, 1), having=".")
+    if isinstance(ran, Unknown):
+        return ran
+    if ran.code and ran.err.strip():
+        return Unknown(f"systemctl list-unit-files: {ran.err.strip().splitlines()[-1]}")
+    return read_unit_files(ran.out)._replace(active=active)
+
+
+def _active(world: World, names: list[str]) -> tuple[str, ...]:
+    ran = ask(world, *ACTIVE, "--", *(f"{name.removesuffix('.service')}.service" for name in names))
+    return () if isinstance(ran, Unknown) else tuple(re.findall(r"^\S+", ran.out, re.MULTILINE))
+
+
+def of_cib(stored: bytes) -> Iterator[str]:
+    """The units of resources that are units, from a CIB as Pacemaker stores it."""
+    for found in PRIMITIVE.finditer(stored):
+        name = _TYPE.search(found[0])
+        if name and _CLASS.search(found[0]):
+            yield name[1].decode("ascii")
+
+
+def read_unit_files(said: str) -> UnitFiles:
+    """Lines with a unit, its state, and in newer releases the preset."""
+    lines = (line.split() for line in said.splitlines())
+    return UnitFiles({words[0]: words[1] for words in lines if len(words) >= 2})
+
+
+# Running units of clustered services that systemd restarts automatically.
+
+_AGENT = re.compile(rb'<(?:primitive|template)\b[^<>]*\btype="([\w-]+)"')
+_PROPERTIES = ("Id", "ActiveState", "SubState", "Restart", "FragmentPath")
+
+
+def restarts(world: World) -> Restarts | Unknown:
+    stored = world.read(CIB_PATH)
+    if isinstance(stored, Unknown):
+        return stored
+    names = sorted(set(_names(stored)))[:UNITS_MOST]
+    if not names:
+        return Restarts()
+    shown = show(world, names, _PROPERTIES)
+    if isinstance(shown, Unknown):
+        return shown
+    found = []
+    for name, told in shown.items():
+        runs = told.get("ActiveState") == "active" and told.get("SubState") == "running"
+        if runs and told.get("Restart", "no") != "no" and told.get("Id", name) == name:
+            found.append(Restarting(name, told["Restart"], told.get("FragmentPath", "")))
+    return Restarts(tuple(found))
+
+
+def _names(stored: bytes) -> Iterator[str]:
+    for name in of_cib(stored):
+        stem = name.removesuffix(".service")
+        # A template without an instance name never runs.
+        if not stem.endswith("@") and "." not in stem and not stem.startswith("-"):
+            yield f"{stem}.service"
+    for found in _AGENT.finditer(stored):
+        yield from (f"{unit}.service" for unit in SERVICES.get(found[1].decode(), "").split())
+
+
+PROBES = (
+    Probe(Services, "services", services, in_bundle=True),
+    Probe(UnitFiles, "units at boot", unit_files, in_bundle=True),
+    Probe(Restarts, "restarts by systemd", restarts, in_bundle=True),
+)
+
+
+READS = (
+    "systemctl show --no-pager --property=.*",
+    r"/systemd/system/(?:corosync|pacemaker|sbd)[^/]*\.d/.*",
+    f"{' '.join(COMMAND)} -- .*",
+    f"{' '.join(ACTIVE)} -- .*",
+)

@@ -1,0 +1,150 @@
+"""The agent behind `remote.world`: answers the questions of a `World`, and changes nothing."""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from typing import Any
+
+from hadoctor.collect.probe.file_history import difference, stored_cibs
+from hadoctor.collect.probe.packets import send
+from hadoctor.collect.probe.system import ProcessList, System, children, details, measure
+from hadoctor.collect.probe.tasks import TASKS, Excerpt, OldLogs, excerpts
+from hadoctor.collect.probe.world import ProcessInfo
+from hadoctor.facts import Missing, Unknown
+from hadoctor.util.secrets import Masks
+
+CIBS = "/var/lib/pacemaker/cib"
+CIBS_MAX = 5
+"""Passwords are collected from the CIB and its latest backups: the logs may have an earlier one."""
+
+
+class Node:
+    """This node during one look."""
+
+    def __init__(self) -> None:
+        self.system = System()
+        self._processes = ProcessList(details)
+        self._masks = Masks(())
+        self._commands: set[int] = set()
+        self._finished = False
+
+    def start(self, vocabulary: bytes) -> tuple[bool, tuple[int, int]]:
+        """The first request. Returns whether this is root, and the release of Python."""
+        dated = []
+        with suppress(OSError):
+            for name in os.listdir(CIBS):
+                state = self.system.stat(f"{CIBS}/{name}")
+                if not isinstance(state, Unknown) and not name.endswith((".sig", ".last")):
+                    dated.append((name == "cib.xml", state.modified, name))
+        cibs = (self.system.read(f"{CIBS}/{one[2]}") for one in sorted(dated)[-CIBS_MAX:])
+        self._masks = Masks((one for one in cibs if isinstance(one, bytes)), vocabulary.split())
+        return self.system.root, sys.version_info[:2]
+
+    def reads(self, paths: list[str], size: int) -> list[bytes | Unknown]:
+        files = ((path, _withheld(path) or self.system.read(path, size)) for path in paths)
+        return [
+            data if isinstance(data, Unknown) else self._masks.text(data, path)
+            for path, data in files
+        ]
+
+    def tail(self, path: str, size: int) -> bytes | Unknown:
+        data = _withheld(path) or self.system.tail(path, size)
+        return data if isinstance(data, Unknown) else self._masks.messages(data)
+
+    def run(self, command: list[str], limit: float) -> tuple[int, bytes, bytes] | Unknown:
+        with self._running():
+            ran = Unknown("too late") if self._finished else self.system.run(*command, limit=limit)
+        if isinstance(ran, Unknown):
+            return ran
+        return ran.code, self._masks.text(ran.out.encode()), self._masks.messages(ran.err.encode())
+
+    def processes(self, names: list[str]) -> list[ProcessInfo] | Unknown:
+        found = self._processes.named(names)
+        if isinstance(found, Unknown):
+            return found
+        return [one._replace(arguments=self._arguments(one.arguments)) for one in found]
+
+    def _arguments(self, words: tuple[str, ...]) -> tuple[str, ...]:
+        """Masked as one line, because an option and its value can be two words."""
+        line = self._masks.messages(" ".join(words).encode())
+        masked = []
+        for word in words:
+            length = len(word.encode())
+            masked.append(line[:length].decode("utf-8", "replace"))
+            line = line[length + 1 :]
+        return tuple(masked)
+
+    def task(self, name: str, arguments: list[Any]) -> Any:
+        tasks: dict[str, Callable[..., Any]] = {one.__name__: one for one in TASKS}
+        with self._running():
+            found = tasks[name](self.system, *arguments)
+        if tasks[name] is excerpts:
+            return {path: self._masks.text(data) for path, data in found.items()}
+        if tasks[name] is difference:
+            return [self._masks.line(one) for one in found]
+        if tasks[name] is stored_cibs:
+            # They may have passwords that the latest versions no longer have.
+            earlier = Masks(one.text for one in found)
+            return [one._replace(text=self._masks.text(earlier.text(one.text))) for one in found]
+        if isinstance(found, OldLogs):
+            scans = (one._replace(text=self._masks.messages(one.text)) for one in found.scans)
+            return found._replace(scans=tuple(scans))
+        if isinstance(found, Excerpt):
+            records = tuple(one._replace(line=self._masks.line(one.line)) for one in found.records)
+            return found._replace(records=records)
+        return found
+
+    @contextmanager
+    def _running(self) -> Iterator[None]:
+        self._commands.add(threading.get_ident())
+        try:
+            yield
+        finally:
+            self._commands.discard(threading.get_ident())
+
+    def finish(self) -> None:
+        """Ends the running commands, including those that are just starting."""
+        self._finished = True
+        deadline = time.monotonic() + 5
+        while self._commands and time.monotonic() < deadline:
+            for pid in children():
+                with suppress(OSError):
+                    os.killpg(pid, signal.SIGKILL)
+            time.sleep(0.02)
+
+
+def _withheld(path: str) -> Unknown | None:
+    """No probe reads a key, but a link or a wrong setting could lead to one."""
+    target = os.path.realpath(path) if os.path.islink(path) else path
+    if os.path.basename(target).startswith("authkey"):
+        return Unknown(f"{path} is a key, which stays on its node", Missing.NO_PERMISSION)
+    return None
+
+
+_node = Node()
+finish = _node.finish
+QUESTIONS = {
+    "start": _node.start,
+    "reads": _node.reads,
+    "tail": _node.tail,
+    "run": _node.run,
+    "processes": _node.processes,
+    "task": _node.task,
+    "measure": measure,
+    "send": send,
+    "stat": _node.system.stat,
+    "stats": _node.system.stats,
+    "listings": _node.system.listings,
+    "real": _node.system.real,
+    "names": _node.system.names,
+    "space": _node.system.space,
+    "resolve": _node.system.resolve,
+    "listen": _node.system.listen,
+    "now": _node.system.now,
+}

@@ -1,0 +1,91 @@
+"""Calls the functions of an agent, none waiting for another, until the near side is gone.
+
+An agent is a module with `QUESTIONS`, its functions by name, and `finish()`, which is called
+once however the connection ends.
+"""
+
+from __future__ import annotations
+
+import os
+import resource
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from queue import Queue
+from types import ModuleType
+from typing import Any
+
+from hadoctor.facts.wire import HEARTBEAT, decode, encode, fits
+
+PATIENCE = 10
+"""Seconds without a heartbeat. If the network is cut, sshd keeps our input open for much longer."""
+_ENDINGS = (signal.SIGALRM, signal.SIGHUP, signal.SIGINT, signal.SIGTERM)
+
+
+def serve(program: ModuleType) -> None:
+    # A core dump would be a file on the node, and contain secrets.
+    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    # Any thread may get a signal; the pipe wakes this one.
+    ended, end = os.pipe()
+    os.set_blocking(end, False)
+    signal.set_wakeup_fd(end)
+    for number in _ENDINGS:
+        signal.signal(number, lambda *_: None)
+    signal.alarm(PATIENCE)
+    server = _Server(program.QUESTIONS)
+    _start(server.listen, end)
+    _start(server.beat)
+    try:
+        os.read(ended, 1)
+        program.finish()
+    finally:
+        os._exit(0)
+
+
+def _start(function: Callable[..., None], *arguments: Any) -> None:
+    threading.Thread(target=function, args=arguments, daemon=True).start()
+
+
+class _Server:
+    def __init__(self, questions: dict[str, Callable[..., Any]]) -> None:
+        self._questions = questions
+        self._writing = threading.Lock()
+        self._requests: Queue[list[Any]] = Queue()
+        self._idle = threading.Semaphore(0)
+
+    def listen(self, end: int) -> None:
+        try:
+            for line in sys.stdin.buffer:
+                signal.alarm(PATIENCE)
+                if line.endswith(b"]\n"):
+                    self._requests.put(decode(line))
+                    if not self._idle.acquire(blocking=False):
+                        _start(self._work)
+        finally:
+            os.write(end, b".")
+
+    def beat(self) -> None:
+        while True:
+            self._send(b"\n")
+            time.sleep(HEARTBEAT)
+
+    def _work(self) -> None:
+        """Stays for further requests, as starting a thread takes longer than most answers."""
+        while True:
+            self._answer(*self._requests.get())
+            self._idle.release()
+
+    def _answer(self, number: int, name: str, arguments: list[Any]) -> None:
+        try:
+            line = encode([number, True, self._questions[name](*arguments)])
+        except Exception as error:  # reported by the near side
+            line = encode([number, False, f"{type(error).__name__}: {error}"])
+        self._send(line if fits(line) else encode([number, False, "the answer is too large"]))
+
+    def _send(self, line: bytes) -> None:
+        with self._writing, suppress(OSError):
+            sys.stdout.buffer.write(line)
+            sys.stdout.buffer.flush()

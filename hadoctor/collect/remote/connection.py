@@ -1,0 +1,357 @@
+"""One ssh process with an agent behind it. Many threads can ask at once.
+
+The node may be hostile: nothing that it sends is executed, and sizes and waiting times are limited.
+"""
+
+from __future__ import annotations
+
+import itertools
+import os
+import re
+import selectors
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from queue import Empty, SimpleQueue
+from typing import IO, Any
+
+from hadoctor.collect.remote.program import text
+from hadoctor.collect.remote.route import CONNECT_LIMIT, NO_PYTHON, PROMPT, READY, Route
+from hadoctor.command import sh
+from hadoctor.facts.kinds import Failure, Unreachable
+from hadoctor.facts.wire import HEARTBEAT, LINE_MAX, decode, encode
+
+__all__ = ["AgentError", "Connection", "LostError", "connect"]
+
+START_LIMIT = 12.0
+"""Seconds for the whole login; ssh has no limit for a login shell that hangs."""
+SILENCE = 6.0
+"""Seconds without a heartbeat."""
+TOTAL_MAX = 192 * 1024 * 1024
+"""Bytes in all answers together."""
+CHATTER_MAX = 256 * 1024
+"""Bytes of greetings, error messages and heartbeats."""
+
+
+def connect(route: Route, program: str) -> Connection:
+    """Starts an agent (see `agent.server`) by the name of its module. Raises LostError."""
+    connection = Connection(route, program)
+    connection.wait_ready()
+    return connection
+
+
+class Connection:
+    def __init__(self, route: Route, program: str) -> None:
+        self.route = route
+        self.lost: LostError | None = None
+        self._program = text(program)
+        self._numbers = itertools.count()
+        self._waiting: dict[int, SimpleQueue[tuple[bool, Any] | LostError]] = {}
+        self._outbox: SimpleQueue[bytes | None] = SimpleQueue()
+        self._ready = threading.Event()
+        self._exited = threading.Event()
+        self._lock = threading.Lock()
+        self._printed = bytearray()
+        self._password_sent = False
+        try:
+            # In its own session, ssh survives Ctrl-C, and tells the node that our input has ended.
+            self._process = subprocess.Popen(
+                route.command(),
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+                start_new_session=True,
+            )
+        except OSError as error:
+            why = f"cannot run ssh: {(error.strerror or str(error)).lower()}"
+            raise LostError(
+                Failure.OTHER, why, "check that the OpenSSH client is installed"
+            ) from error
+        threading.Thread(target=self._write, args=(self._process.stdin,), daemon=True).start()
+        threading.Thread(target=self._read, daemon=True).start()
+
+    def __enter__(self) -> Connection:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def wait_ready(self) -> None:
+        self._ready.wait()
+        if self.lost is not None:
+            raise self.lost
+
+    def ask(self, name: str, *arguments: Any, limit: float = 10.0) -> Any:
+        """The unvalidated result of an agent's function. Raises LostError or AgentError."""
+        answers: SimpleQueue[tuple[bool, Any] | LostError] = SimpleQueue()
+        with self._lock:
+            if self.lost is not None:
+                raise self.lost
+            number = next(self._numbers)
+            self._waiting[number] = answers
+        self._outbox.put(encode([number, name, arguments]))
+        try:
+            answer = answers.get(timeout=limit)
+        except Empty:
+            raise LateError(f"the node did not answer in {limit:g} s") from None
+        if isinstance(answer, LostError):
+            raise answer
+        succeeded, value = answer
+        if not succeeded:
+            raise AgentError(last_line(str(value)))
+        return value
+
+    def close(self) -> None:
+        """Gives the agent a moment to finish; it does that without ssh as well."""
+        self.end(
+            LostError(Failure.LOST, "the connection is closed"),
+            1.0 if self._ready.is_set() else 0.0,
+        )
+
+    def end(self, error: LostError, grace: float = 0.0) -> None:
+        """All current and future questions fail with the first error."""
+        with self._lock:
+            if self.lost is not None:
+                return
+            self.lost = error
+            waiting = list(self._waiting.values())
+        self._outbox.put(None)
+        # `wait` with a limit polls, and notices the end up to 50 ms late.
+        if not self._exited.wait(grace) and self._process.poll() is None:
+            # Not SIGKILL: on this machine, the process is the agent itself.
+            with suppress(OSError):
+                os.killpg(self._process.pid, signal.SIGTERM)
+        for answers in waiting:
+            answers.put(error)
+        self._ready.set()
+
+    def _write(self, stream: IO[bytes]) -> None:
+        with suppress(OSError), stream:
+            while True:
+                try:
+                    data = self._outbox.get(timeout=HEARTBEAT)
+                except Empty:
+                    # Until then, sudo would mistake a heartbeat for a password.
+                    data = b"\n" if self._ready.is_set() and self._outbox.empty() else b""
+                if data is None:
+                    return
+                stream.write(data)
+                stream.flush()
+
+    def _read(self) -> None:
+        try:
+            for line in self._lines():
+                if self._ready.is_set() and line:
+                    self._deliver(line)
+                elif line.endswith(READY.encode()):
+                    self._outbox.put(self._program)
+                    self._printed.clear()
+                    self._ready.set()
+                else:
+                    self._note(line + b"\n")
+            self.end(self._ended())
+        except LostError as error:
+            self.end(error)
+        for stream in filter(None, (self._process.stdout, self._process.stderr)):
+            stream.close()
+        self._process.wait()
+        self._exited.set()
+
+    def _lines(self) -> Iterator[bytes]:
+        pending, total = bytearray(), 0
+        for data in self._output():
+            pending += data
+            total += len(data)
+            if len(pending) > LINE_MAX or total > TOTAL_MAX:
+                raise invalid("too much data")
+            if b"\n" in data:
+                *lines, pending = pending.split(b"\n")
+                yield from map(bytes, lines)
+
+    def _output(self) -> Iterator[bytes]:
+        """Standard output as it arrives; standard error is noted on the way."""
+        deadline = time.monotonic() + START_LIMIT
+        with selectors.PollSelector() as selector:
+            for stream in filter(None, (self._process.stdout, self._process.stderr)):
+                selector.register(stream, selectors.EVENT_READ)
+            while selector.get_map():
+                events = selector.select(deadline - time.monotonic())
+                if not events:
+                    what = "it stopped answering" if self._ready.is_set() else "the login hangs"
+                    kind = Failure.LOST if self._ready.is_set() else Failure.HANGS
+                    raise LostError(kind, what, "check the node on its console")
+                for key, _ in events:
+                    data = os.read(key.fd, 1 << 16)
+                    if not data:
+                        selector.unregister(key.fileobj)
+                    elif key.fileobj is self._process.stderr:
+                        self._note(data)
+                    else:
+                        yield data
+                        if self._ready.is_set():
+                            deadline = time.monotonic() + SILENCE
+
+    def _note(self, data: bytes) -> None:
+        """Keeps other output to explain a failure, and replies to sudo, but only once."""
+        self._printed += data
+        if len(self._printed) > CHATTER_MAX:
+            raise invalid("too much data")
+        if self.route.password is None or self._ready.is_set():
+            return
+        if PROMPT.encode() in self._printed[-len(data) - len(PROMPT) + 1 :]:
+            if self._password_sent:
+                raise LostError(Failure.SUDO_PASSWORD, "sudo rejected the password")
+            self._password_sent = True
+            self._outbox.put(os.fsencode(self.route.password) + b"\n")
+
+    def _deliver(self, line: bytes) -> None:
+        try:
+            number, succeeded, value = decode(line)
+            with self._lock:
+                answers = self._waiting.pop(number)
+        except (ValueError, TypeError, KeyError):
+            raise invalid("an invalid answer") from None
+        answers.put((succeeded is True, value))
+
+    def _ended(self) -> LostError:
+        printed = self._printed.decode("utf-8", "replace")
+        if not self._ready.is_set():
+            return explain(self.route, printed)
+        return LostError(
+            Failure.LOST, ": ".join(filter(None, ("the connection was lost", last_line(printed))))
+        )
+
+
+def invalid(what: str) -> LostError:
+    return LostError(Failure.INVALID, f"it sent {what}", "check what its login scripts print")
+
+
+# Why there is no connection, from what ssh, sudo and the shell have printed.
+
+
+class LostError(Exception):
+    """The connection could not be opened, or has ended. `busy`: another attempt may work."""
+
+    def __init__(self, kind: Failure, why: str, hint: str = "", *, busy: bool = False) -> None:
+        super().__init__(why)
+        self.kind = kind
+        self.why = why
+        self.hint = hint
+        self.busy = busy
+
+    def of(self, name: str) -> Unreachable:
+        return Unreachable(name, self.kind, self.why, self.hint)
+
+
+class AgentError(Exception):
+    """A function of the agent has failed. The connection still works."""
+
+
+class LateError(AgentError):
+    """It has not answered in time, and may still be running."""
+
+
+_AS_ROOT = "allow this user to run Python with sudo, or log in as root"
+# A banner or a login script may print anything, so the patterns must not match ordinary sentences.
+_KNOWN = (
+    (
+        f"(?m)^{NO_PYTHON}",
+        Failure.NO_PYTHON,
+        "it has no Python 3.6 or newer",
+        "install python3 there",
+    ),
+    # Before those of ssh: if sudo has spoken, the login has worked, whatever else was printed.
+    (
+        r"sudo(-rs)?: .{0,40}(password|authentication) is required",
+        Failure.SUDO_PASSWORD,
+        "sudo needs a password",
+        "run hadoctor on a terminal, or log in as root",
+    ),
+    (
+        "sudo: (command )?not found",
+        Failure.SUDO,
+        "the user is not root, and sudo is not installed",
+        "log in as root",
+    ),
+    (
+        "must have a tty",
+        Failure.SUDO,
+        "sudo requires a terminal",
+        "turn off requiretty for this user, or log in as root",
+    ),
+    (
+        "not in the sudoers|is not allowed to (execute|run sudo)|may not run sudo"
+        "|I'm afraid I can't do that",
+        Failure.SUDO,
+        "sudo does not allow it",
+        _AS_ROOT,
+    ),
+    (
+        "IDENTIFICATION HAS CHANGED",
+        Failure.CHANGED_HOST_KEY,
+        "its ssh host key has changed",
+        "it was reinstalled, or another host has its address: '{}' shows the new key",
+    ),
+    (
+        "Host key verification failed",
+        Failure.UNKNOWN_HOST_KEY,
+        "its ssh host key is unknown",
+        "run '{}' once, and compare the fingerprint",
+    ),
+    (
+        r"Permission denied \(|Too many authentication",
+        Failure.LOGIN,
+        "ssh login was denied",
+        "'{}' must work without a prompt: use ssh-add or ssh-copy-id, or --on USER@NODE",
+    ),
+    (
+        "Could not resolve hostname",
+        Failure.NO_NAME,
+        "its name does not resolve",
+        "give its address with --on, or add it to ~/.ssh/config",
+    ),
+    (
+        "Connection refused",
+        Failure.REFUSED,
+        "it refuses ssh connections",
+        "check that sshd runs there, and that the firewall allows it",
+    ),
+    (
+        "during banner exchange",
+        Failure.HANGS,
+        f"its sshd did not answer in {CONNECT_LIMIT} s",
+        "check the node on its console",
+    ),
+    (
+        r"(Connection|Operation|port \d+) timed out|No route to host|Network is unreachable|Host is down",
+        Failure.OFF,
+        "it does not answer on the network",
+        "check its power, its network and its firewall",
+    ),
+)
+_BUSY = r"_exchange_identification|Connection (closed|reset) by \S+ port"
+"""sshd drops connections if many come at once (MaxStartups), as they do on a jump host."""
+
+
+def explain(route: Route, printed: str) -> LostError:
+    ssh = sh("ssh -- {}", route.destination)
+    for pattern, kind, why, hint in _KNOWN:
+        if re.search(pattern, printed):
+            if kind is Failure.LOGIN and "SUDO_USER" in os.environ:
+                hint = "under sudo, ssh has only root's keys: run hadoctor without sudo"
+            return LostError(kind, why, hint.format(ssh))
+    return LostError(
+        Failure.OTHER,
+        last_line(printed.replace(PROMPT, "")) or "the login ended without a message",
+        f"try '{ssh}'" if route.destination else "",
+        busy=re.search(_BUSY, printed) is not None,
+    )
+
+
+def last_line(printed: str) -> str:
+    """Short, and safe to show."""
+    line = printed.strip().rpartition("\n")[2][:200]
+    return "".join(one if one.isprintable() else "?" for one in line)

@@ -1,0 +1,60 @@
+"""The source that is sent to a node: an agent with all modules that it imports."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from functools import cache
+from importlib.util import find_spec
+from typing import Any
+
+LOADER = "hadoctor.collect.remote.agent.loader"
+SERVER = "hadoctor.collect.remote.agent.server"
+PROGRAM = "hadoctor.collect.remote.agent.questions"
+"""The agent for the probes."""
+_IMPORT = re.compile(r"^from (hadoctor\.[\w.]+) import (\([^)]*|.*)", re.MULTILINE)
+
+
+@cache
+def text(program: str) -> bytes:
+    """One line of Python, which does not parse if it is cut off."""
+    return _line(modules(program), f"sys.modules[{SERVER!a}].serve(sys.modules[{program!a}])")
+
+
+@cache
+def script(module: str) -> bytes:
+    """A file that needs no hadoctor, and passes its arguments to the `main` of a module."""
+    return _line(modules(module), f"sys.modules[{module!a}].main(*sys.argv[1:])")
+
+
+def _line(sources: dict[str, str], start: str) -> bytes:
+    code = f"{source(LOADER)}\nmain({list(sources.items())!a})\n{start}"
+    return f"exec({code!a})\n".encode("ascii")
+
+
+def modules(program: str) -> dict[str, str]:
+    """The sources by name, each after those that it imports at its top."""
+    found: dict[str, str] = {}
+
+    def add(name: str) -> None:
+        if name not in found:
+            for other in _imported(name):
+                add(other)
+            found[name] = source(name)
+
+    add(SERVER)
+    add(program)
+    return found
+
+
+def _imported(name: str) -> Iterator[str]:
+    for module, names in _IMPORT.findall(source(name)):
+        yield module
+        if getattr(find_spec(module), "submodule_search_locations", None):
+            yield from filter(find_spec, (f"{module}.{one}" for one in re.findall(r"\w+", names)))
+
+
+@cache
+def source(name: str) -> str:
+    spec: Any = find_spec(name)
+    return str(spec.loader.get_source(name))

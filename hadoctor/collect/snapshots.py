@@ -1,0 +1,166 @@
+"""What a diagnosis starts from: the nodes, and the names that findings use for them."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.collect.inputs.snapshot import NodeSnapshot, subjects
+from hadoctor.facts import Facts
+from hadoctor.facts.kinds import Unreachable
+from hadoctor.facts.node.cluster import FailedOn
+from hadoctor.facts.node.running import RunningMap
+from hadoctor.facts.peers import Paths, gather
+from hadoctor.facts.subject import Input, Subject
+from hadoctor.finding import Reported
+from hadoctor.source import Span
+from hadoctor.target import Targets
+from hadoctor.thing import Kind
+
+if TYPE_CHECKING:
+    from hadoctor.collect.remote.survey import Visit
+
+
+class Member(NamedTuple):
+    """A node whose facts are known."""
+
+    name: str
+    inputs: tuple[Subject | Input, ...]
+    """Its configurations, then the node itself."""
+    targets: Targets
+    undecided: Mapping[str, str] = {}
+    """Codes and layers of rules whose silence proves nothing with these facts, with the reason."""
+
+    @property
+    def subject(self) -> Subject:
+        return [one for one in self.inputs if isinstance(one, Subject)][-1]
+
+    @property
+    def facts(self) -> Facts:
+        return self.subject.facts
+
+
+def member(name: str, node: NodeSnapshot, targets: Targets) -> Member:
+    """All places on the node begin with `name:`."""
+    return Member(name, tuple(subjects(node, targets, name)), targets)
+
+
+class Origin(NamedTuple):
+    """One node in one bundle."""
+
+    path: str
+    tool: str
+    node: str
+    taken: float
+    zone: int
+    cleaned: bool
+    used: bool
+
+
+class Shown(NamedTuple):
+    """A kind of part in pasted text."""
+
+    what: str
+    node: str
+    """Empty if the text does not say."""
+
+
+class Wanted(NamedTuple):
+    """A command whose output would decide what the cause is."""
+
+    command: str
+    node: str
+    """Empty for any node."""
+
+
+class Pasted(NamedTuple):
+    recognised: tuple[Shown, ...]
+    wanted: tuple[Wanted, ...] = ()
+
+
+class Snapshots(NamedTuple):
+    """The nodes of one cluster, at least one, and how they were obtained."""
+
+    members: tuple[Member, ...]
+    unreachable: tuple[Unreachable, ...] = ()
+    asked_from: str = ""
+    """The member from which the others were asked, if it was one."""
+    seconds: float = 0.0
+    """How long live nodes took to answer."""
+    visits: Sequence[Visit] = ()
+    """How each member was reached over ssh."""
+    origins: tuple[Origin, ...] = ()
+    absent: tuple[str, ...] = ()
+    """The nodes of the cluster that are in no bundle."""
+    unreadable: tuple[Input, ...] = ()
+    pasted: Pasted | None = None
+    paths: tuple[str, ...] = ()
+    """Of pasted text: the files with a CIB."""
+
+    @property
+    def live(self) -> bool:
+        return not self.origins and not self.pasted
+
+    @property
+    def alone(self) -> bool:
+        """Whether a node was asked only about itself."""
+        return not self.members[0].subject.saved
+
+
+def this_node(node: NodeSnapshot, targets: Targets, seconds: float = 0.0) -> Snapshots:
+    """Its places have no prefix, and its findings do not say where they are."""
+    return Snapshots((Member(node.name, tuple(subjects(node, targets)), targets),), seconds=seconds)
+
+
+class Roster:
+    """Maps places, host names and names in the nodelist to the names of the diagnosis."""
+
+    def __init__(self, members: Sequence[Member], unreachable: Sequence[str] = ()) -> None:
+        self.asked = tuple(one.name for one in members)
+        self.names = (*self.asked, *unreachable)
+        self._files = {one.subject.saved: one.name for one in members if one.subject.saved}
+        self.aliases = {
+            peer.name: self._files[peer.file]
+            for one in (gather(one.subject for one in members).clusters if members[1:] else ())
+            for peer in (*one.members, *one.unconfigured)
+        }
+        for one in members:
+            running = one.facts.get(RunningMap)
+            if isinstance(running, RunningMap) and running.own:
+                self.aliases.setdefault(running.own.name, one.name)
+        self.aliases.update({name: name for name in self.names})
+
+    def owner(self, at: Span) -> str:
+        """The node that a place is on."""
+        return self._files.get(saved_in(at, self._files), self.asked[0])
+
+    def paths(self, reported: Reported) -> Paths | None:
+        """The failing paths that a finding is about."""
+        data = reported.finding.data
+        if not isinstance(data, Paths):
+            return None
+        pairs, separated = (
+            frozenset(frozenset(self._files.get(file, file) for file in pair) for pair in some)
+            for some in (data.pairs, data.separated)
+        )
+        return Paths(pairs, data.exact, separated)
+
+    def named(self, reported: Reported) -> frozenset[str]:
+        """The nodes that a finding is about; unknown names stay as they are."""
+        names = [thing.name for thing in reported.finding.about if thing.kind is Kind.NODE]
+        if isinstance(reported.finding.data, FailedOn):
+            names += reported.finding.data.nodes
+        return frozenset(self.aliases.get(name, name) for name in names)
+
+    def ordered(self, names: frozenset[str]) -> tuple[str, ...]:
+        if not self._files:
+            return ()
+        return (*(name for name in self.names if name in names), *sorted(names - set(self.names)))
+
+
+def saved_in(at: Span, files: Container[str]) -> str:
+    """Which of these files of saved nodes a place is in; nothing if it is in none."""
+    name = at.source.name
+    while (name := name.rpartition(":")[0]) and name not in files:
+        pass
+    return name

@@ -1,0 +1,270 @@
+"""What happened just before a node was lost. Only the timing links it to the loss."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Callable, Collection, Iterator, Sequence
+from itertools import accumulate
+from typing import NamedTuple
+
+from hadoctor.diagnosis.history.incident import Incident, Seen, Step, Trigger, Typed
+from hadoctor.diagnosis.history.nodes.absences import STARTS, UNSTEADY
+from hadoctor.diagnosis.history.nodes.splits import (
+    DETECTION,
+    NEVER,
+    TOGETHER,
+    Index,
+    duration,
+    seconds,
+)
+from hadoctor.phrase import listed
+
+BEFORE = 15.0
+"""Seconds from a command to its effect."""
+STRAIN = 120.0
+"""Seconds before a loss in which signs of overload count."""
+_FILTERS = {
+    "nft",
+    "iptables",
+    "ip6tables",
+    "iptables-nft",
+    "iptables-legacy",
+    "ufw",
+    "firewall-cmd",
+}
+_FILTERING = {"-A", "-I", "-P", "-f", "add", "insert", "enable", "reload", "deny", "--reload"}
+_NETWORK = {"ip", "tc", "nmcli", "netplan", "ifconfig", "networkctl"}
+_CHANGING = {"down", "del", "delete", "flush", "add", "replace", "set", "apply", "disconnect"}
+_OF_GUESTS = ("veth", "tap", "vnet", "fwbr", "fwln", "fwpr", "docker")
+_CLUSTER = ("corosync", "pacemaker", "sbd")
+_POWER = {"reboot", "shutdown", "poweroff", "halt"}
+_UPGRADES = {"apt", "apt-get", "dpkg", "dnf", "yum", "zypper", "needrestart"}
+
+
+class Suspect(NamedTuple):
+    node: str
+    text: str
+    """A clause: "alice reloaded nftables on node2"."""
+    steps: tuple[Step, ...]
+    advice: str = ""
+
+
+def of_cut(index: Index, nodes: Collection[str], onset: float, noticed: float) -> Suspect | None:
+    """`nodes`: those whose own connection is in doubt."""
+    since = onset - BEFORE
+    units = index.find("network-unit", since=since, until=noticed)
+    unit = next((one for one in reversed(units) if one.node in nodes), None)
+    if unit:
+        return _unit(index, unit)
+    if command := last_command(index, lambda one: cuts(one.text), since, noticed):
+        return _ran(command, _allow(command.node) if command.tool in _FILTERS else "")
+    downs = index.find("nic-down", since=onset - 5, until=noticed)
+    downs = [one for one in downs if not one.get("interface").startswith(_OF_GUESTS)]
+    if down := next((one for one in downs if one.node in nodes), None):
+        what = f"interface {down.get('interface')}" if down.get("interface") else "the interface"
+        how = "hung" if down.get("hung") else "went down"
+        check = "the driver and firmware" if down.get("hung") else "the cable and the switch port"
+        step = down.step(f"{what} {how}", decisive=True)
+        advice = f"check {check} of {what} on {down.node}"
+        return Suspect(down.node, f"{what} on {down.node} {how}", (step,), advice)
+    # Packets of another cluster may have been rejected all along.
+    rejected = index.first("key-differs", since=onset - STRAIN, until=noticed)
+    if rejected and rejected.time >= onset - 1:
+        step = rejected.step("could not authenticate packets", decisive=True)
+        advice = "compare the authkey and the crypto settings of all nodes"
+        return Suspect(rejected.node, f"{rejected.node} {step.text}", (step,), advice)
+    return None
+
+
+def strain(index: Index, node: str, onset: float, until: float) -> list[Step]:
+    """Signs of overload on a node, or of a lossy network; the first of each kind."""
+    kinds = ("kernel-stalled", "task-hung", "oom-kill", "pve-task", "retransmits")
+    found: dict[str, Step] = {}
+    for one in index.find(*kinds, on=node, since=onset - STRAIN, until=until):
+        if text := _strain(one):
+            found.setdefault(one.kind, one.step(text))
+    return list(found.values())
+
+
+def last_command(
+    index: Index, fits: Callable[[Typed], bool], since: float, until: float, on: str = ""
+) -> Typed | None:
+    commands = reversed(index.commands(since, until))
+    return next((one for one in commands if on in ("", one.node) and fits(one)), None)
+
+
+def stops(node: str) -> Callable[[Typed], bool]:
+    def fits(command: Typed) -> bool:
+        words = command.text.split()
+        ending = {"stop", "restart"} & set(words)
+        if command.tool in ("pcs", "crm") and "cluster" in words and ending:
+            others = [one for one in words[3:] if not one.startswith("-")]
+            return "--all" in words or node in (others or [command.node])
+        return command.node == node and bool(
+            _POWER & {command.tool, *words[1:2]}
+            or command.tool in (*_UPGRADES, "corosync-cfgtool" if "-H" in words else "")
+            or (ending and any(word.startswith(_CLUSTER) for word in words))
+        )
+
+    return fits
+
+
+def fences(command: Typed) -> bool:
+    words = set(command.text.split())
+    if command.tool == "stonith_admin":
+        return any(word.startswith(("-B", "-F", "--reboot", "--fence")) for word in words)
+    return (command.tool in ("pcs", "crm") and "fence" in words) or "terminate" in words
+
+
+def kills(command: Typed) -> bool:
+    words = command.text.split()
+    named = any(word.startswith(_CLUSTER) for word in words)
+    return named and (command.tool in ("pkill", "killall") or "kill" in words[:2])
+
+
+def resets(command: Typed) -> bool:
+    words = set(command.text.split())
+    return "sysrq-trigger" in command.text or bool(_POWER & words and {"-f", "-ff"} & words)
+
+
+def cuts(command: str) -> bool:
+    """Whether it may cut a node off."""
+    tool, words = command.partition(" ")[0], set(command.split())
+    return bool(
+        tool in ("ifdown", "ifreload", "iptables-restore")
+        or (tool in _FILTERS and words & _FILTERING)
+        or (tool in _NETWORK and words & _CHANGING)
+    )
+
+
+def _ran(command: Typed, advice: str) -> Suspect:
+    text = f"{command.user} ran '{command.text}' on {command.node}"
+    return Suspect(command.node, text, (command.step(),), advice)
+
+
+def _unit(index: Index, seen: Seen) -> Suspect:
+    name = seen.get("firewall") or seen.get("network")
+    # Before release 250, systemd logs the description of a unit instead of its name.
+    name = "networking" if " " in name else name
+    done = {"reloading": "reloaded", "stopping": "stopped"}.get(seen.get("verb").lower(), "started")
+    what = f"the firewall ({name})" if seen.get("firewall") else name
+    advice = f"use maintenance mode before changing the network of {seen.node}"
+    advice = _allow(seen.node) if seen.get("firewall") else advice
+    step = seen.step(f"{what} was {done}", decisive=True)
+    command = last_command(index, lambda c: name in c.text, seen.time - 5, seen.time + 1, seen.node)
+    if command:
+        text = f"{command.user} {done} {what} on {seen.node}"
+        return Suspect(seen.node, text, (command.step(),), advice)
+    return Suspect(seen.node, f"{what} on {seen.node} was {done}", (step,), advice)
+
+
+def _allow(node: str) -> str:
+    return f"allow corosync's ports (by default UDP 5405) in the firewall rules of {node}"
+
+
+def _strain(seen: Seen) -> str:
+    if seen.kind == "pve-task":
+        return "began a backup" if seen.get("task") == "vzdump" else ""
+    time = duration(float(seen.get("seconds") or 0))
+    return {
+        "kernel-stalled": f"a CPU was stuck for {time}",
+        "task-hung": f"{seen.get('process')} was blocked for more than {time}",
+        "oom-kill": f"ran out of memory, and the kernel killed {seen.get('process')}",
+        "retransmits": "had to send messages again",
+    }[seen.kind]
+
+
+# Trouble that the cluster rode out: a lost token, link or quorum device without a lost node.
+
+CALM = 600.0
+"""Seconds without trouble that end an incident."""
+_SIGNS = ("token", "link", "link-faulty", "qdevice-lost", "minority")
+
+
+def near_misses(index: Index, losses: Sequence[Incident]) -> Iterator[Incident]:
+    periods = sorted((one.start - TOGETHER, one.end + TOGETHER) for one in losses)
+    ends = list(accumulate((end for _, end in periods), max))
+    groups: list[list[Seen]] = []
+    for one in index.find(*_SIGNS):
+        at = bisect_right(periods, (one.time, NEVER))
+        if (at and one.time <= ends[at - 1]) or _is_routine(index, one):
+            continue
+        if not groups or one.time - groups[-1][-1].time > CALM:
+            groups.append([])
+        groups[-1].append(one)
+    return (_incident(index, one) for one in groups)
+
+
+def _is_routine(index: Index, seen: Seen) -> bool:
+    """Links go down after a node has left, and a starting node waits for the quorum device."""
+    if seen.kind == "qdevice-lost" and not seen.get("connected"):
+        return bool(index.find(*STARTS, on=seen.node, since=seen.time - UNSTEADY, until=seen.time))
+    rings = index.find("ring", on=seen.node, since=seen.time - UNSTEADY / 4, until=seen.time)
+    return seen.kind == "link" and any(seen.get("id") in s.get("left").split() for s in rings)
+
+
+def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
+    first = min(signs, key=lambda one: _SIGNS.index(one.kind))
+    start, end = first.time - seconds(first), signs[-1].time
+    ends = {frozenset((s.node, *index.names(s.get("id")))) for s in signs if s.kind == "link"}
+    common = frozenset.intersection(*ends) if ends else frozenset()
+    node = next(iter(common)) if len(common) == 1 else None
+    advice, unknown = (
+        "check the cluster network and the load of the nodes",
+        "where packets were lost",
+    )
+    trigger = Trigger.CUT_OFF
+    if first.kind == "token":
+        text = "corosync lost the token"
+        trigger = Trigger.UNKNOWN
+        unknown = "whether the network or a node held it up"
+    elif first.kind == "qdevice-lost":
+        nodes = sorted({one.node for one in signs if one.kind == first.kind})
+        text, node = f"{listed(nodes)} could not reach the quorum device", None
+        advice, unknown = "check qnetd and the route to it", "whether qnetd or the network failed"
+    elif first.kind == "minority":
+        text, trigger = f"the votes of {first.node}'s partition changed", Trigger.UNKNOWN
+        advice, unknown = "check the expected votes and the quorum device", "why they changed"
+    else:
+        pair = sorted((first.node, *index.names(first.get("id"))))
+        where = f"between {listed(pair)}" if pair[1:] and not node else f"of {node or first.node}"
+        text = f"corosync's link {first.get('link')} {where} went down"
+        advice = f"check the interfaces, cables and switch of link {first.get('link')}"
+    steps = [first.step(text, decisive=True)]
+    pauses = index.find("paused", since=start, until=first.time + 2 * TOGETHER)
+    pauses = [one for one in pauses if one.time - seconds(one) <= first.time]
+    if paused := max(pauses, key=seconds, default=None):
+        trigger, node, start = Trigger.STOOD_STILL, paused.node, paused.time - seconds(paused)
+        text = f"corosync on {node} stood still for {duration(seconds(paused))}"
+        step = paused.step("corosync froze", decisive=True)
+        steps.append(step._replace(time=start))
+        advice, unknown = f"check the hypervisor and the memory of {node}", "why it stood still"
+    elif suspect := of_cut(index, list(index.logs), start, first.time + 1):
+        trigger, node = Trigger.CUT_OFF, suspect.node
+        text, advice = f"{text}; it probably began when {suspect.text}", suspect.advice or advice
+        unknown = "whether this was the cause: only the timing links it to the loss"
+        steps += suspect.steps
+    ups = index.find("link-up", on=first.node, since=end, until=end + CALM)
+    if up := next((one for one in ups if one.get("link") == first.get("link")), None):
+        steps.append(up.step(f"link {up.get('link')} was up again"))
+    times = sum(s.node == first.node and s.event.values == first.event.values for s in signs)
+    text += f" ({times} times)" if times > 1 and first.kind != "qdevice-lost" else ""
+    outcome = "no node was lost"
+    silent = not index.find("ring", since=first.time, until=end + DETECTION)
+    # Saved facts and pasted text have only some of the lines, so their silence proves nothing.
+    if silent and (first.kind == "token" or not index.logs[first.node].covered):
+        outcome = "the logs do not show what followed"
+    if minority := next((one for one in signs if one.kind == "minority"), None):
+        outcome = f"{minority.node} lost quorum"
+        steps.append(minority.step("lost quorum"))
+    steps.sort(key=lambda one: one.time)
+    return Incident(
+        trigger,
+        f"{text}; {outcome}",
+        node if node and index.is_name(node) else None,
+        min(start, steps[0].time),
+        max(end, steps[-1].time),
+        tuple(steps),
+        unknown=(unknown,),
+        advice=(advice,),
+    )

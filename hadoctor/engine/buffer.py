@@ -1,0 +1,57 @@
+"""Checks a text that may not be saved yet, as `hadoctor check` would check its file.
+
+Editors do this for every file that somebody opens, so only built-in rules run: no setting can load code.
+"""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import NamedTuple
+
+from hadoctor.collect.inputs.files import at_path, given
+from hadoctor.collect.inputs.language import SIZE_MAX, too_many_bytes
+from hadoctor.collect.probe.local_releases import with_installed
+from hadoctor.engine import Report
+from hadoctor.engine.config import Config, discover
+from hadoctor.engine.registry import RuleSet, chosen
+from hadoctor.engine.run import run
+from hadoctor.engine.settings import Settings
+from hadoctor.facts.subject import Input
+from hadoctor.target import Targets
+
+
+class Setup(NamedTuple):
+    rules: RuleSet
+    targets: Targets
+    settings: Settings
+    local: bool
+    """Whether the text has a folder, whose other files count too."""
+    unused: str
+    """Why the defaults apply although there is a settings file."""
+
+
+def setup_for(path: str | None, *, defaults: bool = False) -> Setup:
+    """The user's settings for a file, or for a text without one. Raises ValueError if they are invalid."""
+    config = Config() if defaults else discover([path] if path else [])
+    # Site rules never run here. That is not an error, and settings may still name their codes.
+    site = [Input(folder, "rule") for folder in config.rules]
+    return Setup(
+        chosen(config.select, config.ignore, site).without_site(),
+        _with_installed(config.targets),
+        config.settings(fixes=True),
+        local=bool(path),
+        unused="" if config.path else "; ".join(why for _, why in config.passed_over),
+    )
+
+
+@cache
+def _with_installed(targets: Targets) -> Targets:
+    """Asking the package manager takes too long to repeat it for every keystroke."""
+    return with_installed(targets)
+
+
+def check(name: str, data: bytes, setup: Setup) -> Report:
+    if len(data) > SIZE_MAX:
+        return run([Input(name, "unknown", too_many_bytes(data))], setup.rules, setup.targets)
+    found = at_path(name, data, setup.targets) if setup.local else given(name, data, setup.targets)
+    return run(found, setup.rules, setup.targets, setup.settings)

@@ -1,0 +1,286 @@
+"""Settings from `hadoctor.toml`, or from `[tool.hadoctor]` in a pyproject.toml.
+
+    select = ["COR", "TOT"]             # only these rules
+    ignore = ["TOT015"]                 # not these
+    severity = { SEC001 = "error" }     # instead of the rule's own
+    target = { corosync = "3.0", pacemaker = "3.0", crmsh = "5", pcs = "0.12" }
+    per-file-ignores = { "lab/*" = ["FEN"] }
+
+hadoctor.schema.json describes all of them. A run has one settings file (see `discover`). Options on
+the command line take precedence.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from hadoctor.engine.registry import split_codes
+from hadoctor.engine.settings import Settings
+from hadoctor.finding import Severity
+from hadoctor.phrase import did_you_mean, either
+from hadoctor.source import suggest
+from hadoctor.target import DEFAULTS, PROGRAMS, Targets
+
+NAMES = ("hadoctor.toml", "pyproject.toml")
+PROFILES = ("lab", "default", "strict")
+SIZE_MAX = 1024 * 1024
+NAMED = "named by --config"
+ABOVE_CWD = "nearest to the working directory"
+ABOVE_INPUT = "nearest to the input"
+KEYS = (
+    "profile",
+    "select",
+    "ignore",
+    "severity",
+    "target",
+    "platform",
+    "per-file-ignores",
+    "per-object-ignores",
+    "fixable",
+    "unfixable",
+    "baseline",
+    "rules",
+    "count",
+)
+
+
+class ConfigError(ValueError):
+    """An error in a settings file, with its place."""
+
+
+class Config(NamedTuple):
+    path: str = ""
+    select: tuple[str, ...] = ()
+    ignore: tuple[str, ...] = ()
+    severity: dict[str, Severity] = {}  # noqa: RUF012 a NamedTuple's default is never changed
+    targets: Targets = DEFAULTS
+    per_file_ignores: dict[str, tuple[str, ...]] = {}  # noqa: RUF012
+    per_object_ignores: dict[str, tuple[str, ...]] = {}  # noqa: RUF012
+    platform: str = "auto"
+    profile: str = "default"
+    fixable: tuple[str, ...] = ()
+    unfixable: tuple[str, ...] = ()
+    baseline: str = ""
+    rules: tuple[str, ...] = ()
+    """The folders with site rules."""
+    written: Mapping[str, Any] = {}
+    """The table that these values come from."""
+    origin: str = NAMED
+    passed_over: tuple[tuple[str, str], ...] = ()
+    """Settings files above the inputs that are not used, with the reason."""
+    unknown: tuple[str, ...] = ()
+    """Settings in the file that this release ignores."""
+    counted: tuple[str, ...] = ()
+    """The further kinds of files in a folder whose findings count."""
+
+    def settings(self, *, fixes: bool = False) -> Settings:
+        """`fixes`: also limit the fixes. Repairs are planned from fixes, and have their own limits."""
+        found = Settings(
+            self.severity,
+            self.per_file_ignores,
+            per_object_ignores=self.per_object_ignores,
+            platform=self.platform,
+            profile=self.profile,
+        )
+        return found._replace(fixable=self.fixable, unfixable=self.unfixable) if fixes else found
+
+
+def discover(paths: Sequence[str]) -> Config:
+    """The nearest settings above the working directory, otherwise above the folder that holds all
+    `paths`. The working directory comes first because inputs may be a stranger's."""
+    try:
+        used, origin = find(os.getcwd()), ABOVE_CWD
+        whole = [os.path.abspath(path) for path in paths]
+    except FileNotFoundError:  # somebody has removed the folder that we are in
+        return Config()
+    folders = {path if os.path.isdir(path) else os.path.dirname(path) for path in whole}
+    others = dict.fromkeys(sorted(filter(None, map(_above_input, folders))), "")
+    if others and not used and (shared := _above_input(os.path.commonpath(list(folders)))):
+        from hadoctor.util.files import exposure
+
+        others[shared] = exposure(shared)
+        used, origin = None if others[shared] else shared, ABOVE_INPUT
+    otherwise = f"{used} takes precedence" if used else "it is not above all inputs"
+    passed_over = tuple(
+        (path, why or otherwise)
+        for path, why in others.items()
+        if not (used and os.path.samefile(path, used))
+    )
+    return (load(used) if used else Config())._replace(origin=origin, passed_over=passed_over)
+
+
+def _above_input(folder: str) -> str | None:
+    try:
+        return find(folder)
+    except ConfigError:  # an unreadable pyproject.toml, which is most likely not meant for us
+        return None
+
+
+def find(folder: str) -> str | None:
+    """The settings file for a folder: its own, or the nearest one above. Raises ConfigError if it
+    cannot be read."""
+    while True:
+        for name in NAMES:
+            path = os.path.join(folder, name)
+            if os.path.isfile(path) and (name == NAMES[0] or _has_table(path)):
+                return path
+        above = os.path.dirname(folder)
+        if above == folder:
+            return None
+        folder = above
+
+
+def load(path: str) -> Config:
+    """Raises ConfigError for an unreadable file and for invalid settings."""
+    from hadoctor.util.compat import TomlError, decoded, parsed
+    from hadoctor.util.formats import SETTINGS
+
+    raw = _read(path)
+    if len(raw) > SIZE_MAX:
+        raise ConfigError(f"{path}: larger than 1 MiB")
+    try:
+        text = decoded(raw)
+        if why := SETTINGS.refusal_of_text(text):
+            raise ConfigError(f"{path}: {why}")
+        data = parsed(text)
+    except UnicodeDecodeError as error:
+        raise ConfigError(f"{path}: not UTF-8 (byte {error.start})") from error
+    except TomlError as error:
+        raise ConfigError(f"{path}: {error}") from error
+    if os.path.basename(path) == NAMES[1]:
+        data = _table(path, "hadoctor", _table(path, "tool", data))
+    # A newer release may have more settings, but not one that looks like a misspelling.
+    unknown = tuple(key for key in data if key not in KEYS and not suggest(key, KEYS))
+    known = {key: value for key, value in data.items() if key not in unknown}
+    return config_of(path, known)._replace(unknown=unknown)
+
+
+def _has_table(path: str) -> bool:
+    return b"[tool.hadoctor" in _read(path)
+
+
+def _read(path: str) -> bytes:
+    try:
+        with open(path, "rb") as stream:
+            return stream.read(SIZE_MAX + 1)
+    except OSError as error:
+        raise ConfigError(f"{path}: {(error.strerror or str(error)).lower()}") from error
+
+
+def config_of(path: str, data: Mapping[str, Any]) -> Config:
+    """The settings in a table; `path` is its name in errors. Raises ConfigError."""
+    for key in data:
+        if key not in KEYS:
+            near = suggest(key, KEYS)
+            hint = did_you_mean(near) or f"; known settings: {', '.join(KEYS)}"
+            raise ConfigError(f"{path}: unknown setting {key!r}{hint}")
+    return Config(
+        path,
+        _codes(path, "select", data.get("select", [])),
+        _codes(path, "ignore", data.get("ignore", [])),
+        _severities(path, data.get("severity", {})),
+        _targets(path, data.get("target", {})),
+        {
+            pattern: _codes(path, f"per-file-ignores.{pattern}", codes)
+            for pattern, codes in _table(path, "per-file-ignores", data).items()
+        },
+        per_object_ignores={
+            pattern: split_codes(_codes(path, f"per-object-ignores.{pattern}", codes))
+            for pattern, codes in _table(path, "per-object-ignores", data).items()
+        },
+        platform=platform_of(f"{path}: platform", data.get("platform", "auto")),
+        profile=profile_of(f"{path}: profile", data.get("profile", "default")),
+        fixable=split_codes(_codes(path, "fixable", data.get("fixable", []))),
+        unfixable=split_codes(_codes(path, "unfixable", data.get("unfixable", []))),
+        baseline=_path(path, "baseline", data.get("baseline", "")),
+        rules=_folders(path, data.get("rules", [])),
+        written=data,
+        counted=counted_of(f"{path}: count", data.get("count", [])),
+    )
+
+
+def counted_of(place: str, value: object) -> tuple[str, ...]:
+    if value in ([], ()):
+        return ()
+    from hadoctor.collect.inputs.folders import KINDS
+
+    if not isinstance(value, list | tuple):
+        raise ConfigError(f'{place} must be a list, such as ["all"]')
+    words = [word.strip() for one in value for word in str(one).split(",")]
+    for word in words:
+        if word not in (*KINDS, "all"):
+            raise ConfigError(f"{place} takes {either((*KINDS, 'all'))}, not {word!r}")
+    return KINDS if "all" in words else tuple(words)
+
+
+def platform_of(place: str, value: object) -> str:
+    if value != "auto":
+        from hadoctor.model.distributions import PLATFORMS
+
+        known = (*PLATFORMS, "auto", "none")
+        if value not in known:
+            raise ConfigError(f"{place} must be {either(known)}, not {value!r}")
+    return str(value)
+
+
+def profile_of(place: str, value: object) -> str:
+    if value not in PROFILES:
+        raise ConfigError(f"{place} must be {either(PROFILES)}, not {value!r}")
+    return str(value)
+
+
+def _folders(path: str, value: object) -> tuple[str, ...]:
+    if not isinstance(value, list):
+        raise ConfigError(f"{path}: rules must be a list of folders")
+    return tuple(_path(path, "each entry of rules", folder) for folder in value)
+
+
+def _path(path: str, key: str, value: object) -> str:
+    """Paths are relative to the settings file."""
+    if not isinstance(value, str) or "\0" in value:
+        raise ConfigError(f"{path}: {key} must be a path")
+    return value and os.path.normpath(os.path.join(os.path.dirname(path), value))
+
+
+def _targets(path: str, value: object) -> Targets:
+    if not isinstance(value, dict) or set(value) - set(PROGRAMS):
+        raise ConfigError(
+            f'{path}: target must be {{ corosync = "…", pacemaker = "…", crmsh = "…", pcs = "…" }}'
+        )
+    targets = DEFAULTS
+    for program, release in value.items():
+        try:
+            targets = targets.with_(program, release if isinstance(release, str) else "")
+        except KeyError:
+            known = either((*PROGRAMS[program], "an exact release"))
+            raise ConfigError(
+                f"{path}: target.{program} must be {known}, not {release!r}"
+            ) from None
+    return targets
+
+
+def _table(path: str, key: str, data: Mapping[str, Any]) -> dict[str, Any]:
+    table = data.get(key, {})
+    if not isinstance(table, dict):
+        raise ConfigError(f"{path}: {key} must be a table")
+    return table
+
+
+def _codes(path: str, key: str, value: object) -> tuple[str, ...]:
+    if not isinstance(value, list) or not all(isinstance(item, str) for item in value):
+        raise ConfigError(f"{path}: {key} must be a list of codes")
+    return tuple(value)
+
+
+def _severities(path: str, value: object) -> dict[str, Severity]:
+    if not isinstance(value, dict):
+        raise ConfigError(f"{path}: severity must be a table of codes and severities")
+    found = {}
+    for code, word in value.items():
+        if not isinstance(word, str) or word.upper() not in Severity.__members__:
+            words = ", ".join(s.word for s in Severity)
+            raise ConfigError(f"{path}: severity.{code} must be {words}, not {word!r}")
+        found[code.upper()] = Severity[word.upper()]
+    return found

@@ -1,0 +1,269 @@
+"""The examples on the pages of rules: `blocks` reads them, `run` checks them, and `bases/` has the
+parts that they leave out."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from hadoctor.collect.inputs.files import from_bytes
+from hadoctor.collect.inputs.files import given as read_given
+from hadoctor.engine import Report
+from hadoctor.engine.registry import RuleSet, parse
+from hadoctor.engine.run import run
+from hadoctor.facts import Facts
+from hadoctor.facts.node.all import KINDS
+from hadoctor.facts.serialize import dump, load
+from hadoctor.facts.subject import NODE, Input, Subject
+from hadoctor.rule import Rule
+from hadoctor.target import DEFAULTS, Targets
+from hadoctor.util.formats import FACTS
+from hadoctor.util.package_data import read_text
+
+# The examples of a rule: those on its page, and its cases in `cases/<CODE>.md`.
+#
+# An example is a fenced block under *Bad* or *Good*:
+#
+# * ```` ```corosync ```` is a corosync.conf, ```` ```crm ```` crm text, ```` ```cib ```` CIB XML. After it,
+# `corosync=2.4`, `pacemaker=3.0` or `crmsh=5` name the target.
+# * ```` ```corosync two-nodes ```` has only the sections that matter; `bases/two-nodes.conf` has the others.
+# The same works for a further corosync.conf: ```` ```file NAME two-nodes ````.
+# * ```` ```diff Bad ```` is the page's *Bad* example with changes. ` line` finds a line, `-line` removes one,
+# `+line` adds one; all other lines stay. `Good` and the names in `bases/` work too.
+# * ```` ```facts ```` is what a node reports, as JSON (`{"Clock": {...}}`). ```` ```facts two-nodes ```` has
+# only what matters: its objects are merged into those of `bases/two-nodes.json`, and `null` removes a key.
+# The same works with the page's examples: ```` ```facts Bad ````.
+# * ```` ```iptables ```` (or `ip6tables`) is what `iptables-save` shows on the first node, which has the
+# interface in `bases/ip-addr.json`.
+# * ```` ```peers ```` is what several nodes report that have this corosync.conf, by name
+# (`{"n1": {"Clock": {...}, "sbd": "..."}}`). ```` ```peers n1-n2 ```` begins an example whose
+# corosync.conf is `bases/n1-n2.conf`.
+# * ```` ```file NAME ```` is a file in the same folder. If NAME ends in corosync.conf, .crm or cib.xml, it is
+# another configuration, checked in the same run. ```` ```file NAME with=two-nodes ```` begins an example
+# whose corosync.conf is that base.
+#
+# Blocks without text between them belong to one example.
+
+BASES = Path(__file__).parent / "bases"
+NAMES = {"corosync": "corosync.conf", "crm": "example.crm", "cib": "cib.xml", "pcs": "example.pcs"}
+"""The languages of examples, and the names of their files."""
+_FENCE = re.compile(r"^```(\w+)([^\n]*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+_SECTION = re.compile(r"^(\w+) \{\n.*?^\}\n", re.MULTILINE | re.DOTALL)
+
+
+class Example(NamedTuple):
+    text: str
+    name: str
+    targets: Targets
+    files: dict[str, str]
+    facts: str = ""
+    peers: str = ""
+
+
+def examples(rule: Rule, heading: str, folder: Path) -> tuple[Example, ...]:
+    """The page's examples under a heading (`Bad` or `Good`), then the further cases in `folder`."""
+    page = parse(rule.page).sections
+    path = folder / "cases" / f"{rule.code}.md"
+    more = parse(path.read_text(encoding="utf-8")).sections if path.exists() else {}
+    shown = {name: read(page[name]) for name in ("Bad", "Good")}
+    if empty := [name for name, found in shown.items() if not found]:
+        raise ValueError(f"no example under {' and '.join(empty)}")
+    known = {name: found[0] for name, found in shown.items()}
+    return (*shown[heading], *read(more.get(heading, ""), known))
+
+
+def read(text: str, known: Mapping[str, Example] | None = None) -> list[Example]:
+    """The examples in a text; `known` are those that a diff may name."""
+    found: list[Example] = []
+    has_facts, end = False, 0
+    for match in _FENCE.finditer(text):
+        language, info, body = match.groups()
+        words = [word for word in info.split() if "=" not in word]
+        apart = not found or text[end : match.start()].strip() != ""
+        end = match.end()
+        if language == "facts":
+            like = (known or {}).get(words[0]) if words else None
+            if apart or has_facts:
+                found.append(like or Example("", "", DEFAULTS, {}))
+            if words:
+                whole = like.facts if like else read_text(str(BASES / f"{words[0]}.json"))
+                body = json.dumps(merged(json.loads(whole), json.loads(body)))
+            found[-1] = found[-1]._replace(facts=body)
+            has_facts = True
+        elif language in ("iptables", "ip6tables"):
+            found[-1] = _with_firewall(found[-1], language, body)
+        elif language == "peers":
+            if words:
+                found.append(base(words[0]))
+                has_facts = False
+            found[-1] = found[-1]._replace(peers=body)
+        elif language == "file":
+            if conf := re.search(r" with=(\S+)", info):
+                found.append(base(conf[1]))
+                has_facts = False
+            whole = completed(base(words[1]).text, body) if words[1:] else body
+            found[-1] = found[-1]._replace(files={**found[-1].files, words[0]: whole})
+        else:
+            if language == "diff":
+                example = (known or {}).get(words[0]) or base(words[0])
+                example = example._replace(text=changed(example.text, body))
+            else:
+                whole = completed(base(words[0]).text, body) if words else body
+                example = Example(whole, NAMES[language], DEFAULTS, {})
+            found.append(example._replace(targets=_targets(example.targets, info)))
+            has_facts = False
+    return found
+
+
+def _with_firewall(example: Example, tool: str, shown: str) -> Example:
+    """The node has these rules; names need not be resolved."""
+    node = {"Identity": {"hostname": ""}, "Names": {"answers": []}, "Firewall": {tool: shown}}
+    interfaces = read_text(str(BASES / "ip-addr.json"))
+    return example._replace(
+        facts=json.dumps(merged(node, json.loads(example.facts or "{}"))),
+        files={"ip-addr.json": interfaces, **example.files},
+    )
+
+
+def _targets(targets: Targets, info: str) -> Targets:
+    for word in info.split():
+        program, equals, release = word.partition("=")
+        if equals:
+            targets = targets.with_(program, release)
+    return targets
+
+
+def base(name: str) -> Example:
+    """A valid corosync.conf that examples are based on."""
+    text = read_text(str(BASES / f"{name}.conf"))
+    return Example(text, NAMES["corosync"], DEFAULTS, {})
+
+
+def completed(whole: str, shown: str) -> str:
+    """A corosync.conf with the sections that an example shows, instead of its own of the same name."""
+    sections = [(match[1], match[0]) for match in _SECTION.finditer(shown)]
+    if "".join(text for _, text in sections) != shown:
+        raise ValueError("an example with a base must consist of whole sections")
+    own = {match[1]: match[0] for match in _SECTION.finditer(whole)}
+    names = dict.fromkeys([*own, *(name for name, _ in sections)])
+    return "".join(
+        "".join(text for other, text in sections if other == name) or own[name] for name in names
+    )
+
+
+def merged(whole: Any, change: Any) -> Any:
+    """JSON with a change: objects are merged, `null` removes a key, everything else is replaced."""
+    if not isinstance(whole, dict) or not isinstance(change, dict):
+        return change
+    both = {**whole, **{name: merged(whole.get(name), value) for name, value in change.items()}}
+    return {name: value for name, value in both.items() if value is not None}
+
+
+def changed(text: str, change: str) -> str:
+    """A text with a change: lines that begin with a blank, `-` or `+`."""
+    old = iter(text.splitlines(keepends=True))
+    new: list[str] = []
+    for line in change.splitlines(keepends=True):
+        mark, rest = (line[0], line[1:]) if line.strip() else (" ", line)
+        if mark not in " -+":
+            raise ValueError(f"{line!r} begins with neither a blank, - nor +")
+        if mark == "+":
+            new.append(rest)
+            continue
+        for kept in old:
+            if kept == rest:
+                break
+            new.append(kept)
+        else:
+            raise ValueError(f"{rest!r} is not in the rest of the text")
+        if mark == " ":
+            new.append(rest)
+    return "".join((*new, *old))
+
+
+# Runs rules on an example.
+
+CONFIGURATIONS = ("corosync.conf", ".crm", "cib.xml")
+
+
+def run_example(example: Example, rules: RuleSet, folder: Path | None) -> Report:
+    """The example's further files are written to `folder`."""
+    for name, text in example.files.items():
+        if folder is None or name.startswith("/") or ".." in name.split("/"):
+            raise ValueError(f"{name} is not inside the folder of the example")
+        path = folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+    if example.peers:
+        return run(saved(example.text, example.peers), rules)
+    data, targets = example.text.encode("utf-8", "surrogateescape"), example.targets
+    beside = str(folder) if folder is not None else None
+    subjects = [from_bytes(example.name, data, targets, beside)] if example.name else []
+    for name, text in example.files.items():
+        if name.endswith(CONFIGURATIONS):
+            subjects.append(from_bytes(name, text.encode(), targets))
+    if example.facts:
+        subjects = _with_facts(subjects, example.facts)
+    return run(subjects, rules, targets)
+
+
+def _with_facts(subjects: list[Subject | Input], text: str) -> list[Subject | Input]:
+    """The subjects with the node's facts, and the node itself."""
+    kinds = {kind.__name__: kind for kind in KINDS}
+    known = {kinds[name]: _fact(kinds[name], one) for name, one in json.loads(text).items()}
+    node = Facts(known)
+    found: list[Subject | Input] = []
+    for subject in subjects:
+        if isinstance(subject, Subject):
+            subject = subject._replace(facts=subject.facts.merged(Facts(known)))
+            node = node.merged(subject.facts)
+        found.append(subject)
+    return [*found, Subject(Input("node", "node"), node, language=NODE)]
+
+
+def _fact(kind: type, data: Any) -> Any:
+    """In an example, an unknown field is a mistake."""
+    fact = load(kind, data)
+    for field in _ignored(data, dump(fact)):
+        raise ValueError(f"{kind.__name__} has an unknown field: {field!r}")
+    return fact
+
+
+def _ignored(given: Any, kept: Any) -> Iterator[str]:
+    if isinstance(given, dict):
+        for name, one in given.items():
+            yield from _ignored(one, kept[name]) if name in kept else (name,)
+    elif isinstance(given, list):
+        for pair in zip(given, kept, strict=True):
+            yield from _ignored(*pair)
+
+
+def saved(corosync: str, peers: str) -> list[Subject | Input]:
+    """The subjects of nodes with saved facts, each in a file named after it."""
+    kinds = {kind.__name__: kind for kind in KINDS}
+    found: list[Subject | Input] = []
+    for name, said in json.loads(peers).items():
+        facts = {"Identity": {}, **{k: v for k, v in said.items() if k in kinds}}
+        facts["Identity"] = {"hostname": name, **facts["Identity"]}
+        for kind, one in facts.items():
+            _fact(kinds[kind], one)
+        texts = {"corosync.conf": corosync, **{k: v for k, v in said.items() if k not in kinds}}
+        node = {
+            "format": FACTS.mark,
+            "node": facts["Identity"]["hostname"],
+            "texts": {
+                k: {"origin": k, "text": v if isinstance(v, str) else json.dumps(v)}
+                if v is not None
+                else {"unknown": f"{k} does not exist"}
+                for k, v in texts.items()
+            },
+            "facts": facts,
+        }
+        found += read_given(f"{name}.json", json.dumps(node).encode(), DEFAULTS)
+    for one in found:
+        if isinstance(one, Input):
+            raise ValueError(f"{one.path}: {one.error}")
+    return found

@@ -1,0 +1,272 @@
+"""Site rules: a team's own rules, in the folders that its settings name.
+
+* `trust` decides whether their code may run.
+* `load` imports them, so that a broken one cannot stop the others.
+* `verify` tests a rule against its page.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, redirect_stdout
+from importlib import import_module, invalidate_caches
+from itertools import islice
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from types import ModuleType
+
+from hadoctor.command import sh
+from hadoctor.condition import Condition
+from hadoctor.engine.config import NAMED, Config
+from hadoctor.engine.examples import Example, examples, run_example
+from hadoctor.engine.judge import MOST, describe
+from hadoctor.engine.registry import SECTIONS, SITE, RuleSet, SiteRule, parse
+from hadoctor.facts import OF_NODES
+from hadoctor.facts.subject import COROSYNC, FLEET, NODE, PACEMAKER, PAIR, PEERS, SCOPES, Input
+from hadoctor.finding import Finding, Fix, Severity, Unchecked
+from hadoctor.rule import FAMILIES, LAYERS, Check, Findings, Rule
+from hadoctor.source import Span
+from hadoctor.util.files import exposure
+from hadoctor.util.formats import RULE, TRUSTED
+
+# Imports site rules.
+
+_LAYERS = {COROSYNC: "corosync", FLEET: "corosync", PACEMAKER: "pacemaker", PAIR: "pacemaker"}
+"""The layer of a rule that does not name one, by its scope."""
+
+
+class _InvalidError(Exception):
+    """A file is not in the form of a rule."""
+
+
+def of_config(config: Config) -> list[SiteRule | Input]:
+    """The rules that a settings file names, if they may run."""
+    if why := refusal(config):
+        return [Input(config.path, "rule", f"site rules not loaded: {why}")]
+    return in_folders(config.rules)
+
+
+def in_folders(folders: Iterable[str]) -> list[SiteRule | Input]:
+    """The rules in the folders, and an Input with the reason for each file that cannot be used."""
+    for name in [name for name in sys.modules if name.startswith(f"{SITE}.")]:
+        del sys.modules[name]
+    invalidate_caches()
+    by_code = vars(_package(SITE))
+    found: list[SiteRule | Input] = []
+    for number, folder in enumerate(dict.fromkeys(folders)):
+        why = unsafe(folder) if os.path.isdir(folder) else "no such folder"
+        paths = [] if why else _rule_files(Path(folder))
+        if not paths:
+            found.append(Input(folder, "rule", f"site rules not loaded: {why or 'no rule files'}"))
+        package = _package(f"{SITE}.folder{number}", os.path.realpath(folder)).__name__
+        for path in paths:
+            module = ".".join((package, *path.relative_to(folder).with_suffix("").parts))
+            try:
+                one = _load(path, module)
+                if by_code.setdefault(one.rule.code, one.rule) is not one.rule:
+                    raise _InvalidError(f"another rule has the code {one.rule.code}")
+                found.append(one)
+            except Exception as error:
+                plain = isinstance(error, _InvalidError | SyntaxError)
+                why = str(error) if plain else describe(error)
+                found.append(Input(str(path), "rule", f"site rule not loaded: {why}"))
+    return found
+
+
+def _rule_files(folder: Path) -> list[Path]:
+    return [
+        path
+        for path in sorted(folder.rglob("*.py"))
+        if not any(part.startswith(("_", ".")) for part in path.relative_to(folder).parts)
+    ]
+
+
+def _package(name: str, *folders: str) -> ModuleType:
+    """The folders never get into sys.path, where their files could replace other modules."""
+    package = sys.modules[name] = ModuleType(name)
+    package.__path__ = list(folders)
+    return package
+
+
+def _load(path: Path, name: str) -> SiteRule:
+    if not re.fullmatch(r"[a-z]+[0-9]{3}_[a-z0-9_]+", path.stem):
+        raise _InvalidError("name the file like acme001_token_too_low.py, or a helper like _x.py")
+    code = path.stem.partition("_")[0].upper()
+    for family in FAMILIES:
+        # Settings, root causes and repairs all select rules by prefix.
+        if code.startswith(family):
+            raise _InvalidError(f"codes that start with {family} are reserved for built-in rules")
+    if why := RULE.refusal_of_text(path.read_text("utf-8", "replace")):
+        raise _InvalidError(why)
+    with _contained():
+        module = import_module(name)
+    rules = [one for one in vars(module).values() if isinstance(one, Rule) and one.module == name]
+    if [one.code for one in rules] != [code]:
+        raise _InvalidError(f'the file must have exactly one @rule, with the code "{code}"')
+    (rule,) = rules
+    if not isinstance(rule.severity, Severity) or rule.layer not in LAYERS:
+        raise _InvalidError(f"severity must be a Severity, and layer one of {', '.join(LAYERS)}")
+    if not isinstance(rule.covers, tuple) or not isinstance(rule.explains, tuple):
+        raise _InvalidError("covers and explains must be tuples of codes")
+    if not all(isinstance(one, Condition) for one in (rule.shows, rule.causes, rule.may_cause)):
+        raise _InvalidError("shows, causes and may_cause must be a Condition; join several with |")
+    scope = getattr(module, "SCOPE", None) or _scope(rule)
+    if scope not in SCOPES:
+        raise _InvalidError(f"SCOPE must be one of {', '.join(SCOPES)}")
+    layer = _LAYERS.get(scope, rule.layer) if rule.layer == LAYERS[0] else rule.layer
+    rule = rule._replace(check=_guarded(rule.check), layer=layer, since="")
+    return SiteRule(str(path), scope, rule)
+
+
+def _scope(rule: Rule) -> str:
+    """What a rule checks, by the facts that it needs."""
+    needed = [kind for name, kind in rule.needs.items() if name not in rule.optional]
+    names = {kind.__name__.removesuffix("File") for kind in needed}
+    if names & {"Peers", "Fleet"}:
+        return PEERS if "Peers" in names else FLEET
+    if any(kind.__module__.startswith(OF_NODES) for kind in needed):
+        return NODE
+    if "Pacemaker" in names:
+        return PAIR if "Corosync" in names else PACEMAKER
+    return COROSYNC
+
+
+@contextmanager
+def _contained() -> Iterator[None]:
+    """A stray print() must not spoil a JSON report, nor exit() turn a build green. No bytecode is left
+    in the user's repository."""
+    before, sys.dont_write_bytecode = sys.dont_write_bytecode, True
+    try:
+        with redirect_stdout(sys.stderr):
+            yield
+    except SystemExit as error:
+        raise RuntimeError("a rule must not exit") from error
+    finally:
+        sys.dont_write_bytecode = before
+
+
+def _guarded(check: Check) -> Check:
+    """Rejects malformed findings here, as they would later break the whole report."""
+
+    def guarded(**facts: object) -> Findings:
+        with _contained():
+            answers = list(islice(check(**facts), MOST + 1))
+        if not all(map(_well_formed, answers)):
+            raise TypeError("expected Finding(text, at=span) or Unchecked(text, span)")
+        yield from answers
+
+    return guarded
+
+
+def _well_formed(answer: object) -> bool:
+    if isinstance(answer, Unchecked):
+        return isinstance(answer.why, str) and isinstance(answer.at, Span)
+    return (
+        isinstance(answer, Finding)
+        and all(isinstance(text, str) for text in (answer.message, answer.why))
+        and all(isinstance(at, Span) for at in (answer.at, *(note.at for note in answer.notes)))
+        and all(thing.kind.value for thing in answer.about)
+        and isinstance(answer.severity, Severity | None)
+        and isinstance(answer.fix, Fix | None)
+        and answer.layer in ("", *LAYERS)
+    )
+
+
+# Whether the site rules of a settings file may run.
+#
+# Ownership alone cannot tell: a user who unpacks a stranger's archive owns the hadoctor.toml in it. So the
+# user also has to name the file, on the command line or once in the list of trusted files.
+
+
+def trust_list() -> str:
+    folder = os.environ.get("XDG_CONFIG_HOME", "")
+    folder = folder if os.path.isabs(folder) else os.path.expanduser("~/.config")
+    return os.path.join(folder, "hadoctor", "trusted")
+
+
+def trust(settings: str) -> None:
+    """Adds a settings file to the list. Raises OSError, or ValueError with the reason."""
+    entry, path = _entry(settings), trust_list()
+    if b"\n" in entry:
+        raise ValueError("its path contains a line break")
+    if why := _too_new():
+        raise ValueError(why)
+    if entry in _trusted():
+        return
+    os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
+    if why := exposure(path if os.path.lexists(path) else os.path.dirname(path)):
+        raise ValueError(why)
+    with open(os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600), "ab") as stream:
+        stream.write(b"" if stream.tell() else TRUSTED.comment.encode())
+        stream.write(entry + b"\n")
+
+
+def refusal(config: Config) -> str:
+    """Why the rules of a settings file must not run; empty if they may."""
+    if why := unsafe(config.path):
+        return why
+    if config.origin == NAMED:
+        return ""
+    if (why := _too_new()) or _entry(config.path) in _trusted():
+        return why
+    return sh("they are code; if they are yours, run: hadoctor rule trust -- {}", config.path)
+
+
+def unsafe(path: str) -> str:
+    """Why root must not take code from a file or folder."""
+    why = exposure(path, with_content=True) if os.geteuid() == 0 else ""
+    return why and f"running as root, and {why}"
+
+
+def _entry(settings: str) -> bytes:
+    """A link to a trusted file is not trusted: the rules are looked up next to the link."""
+    folder, name = os.path.split(settings)
+    return os.fsencode(os.path.join(os.path.realpath(folder), name))
+
+
+def _too_new() -> str:
+    why = TRUSTED.refusal_of_text(b"\n".join(_trusted()).decode("latin-1"))
+    return why and f"{trust_list()} was {why}"
+
+
+def _trusted() -> list[bytes]:
+    path = trust_list()
+    if exposure(path) or not os.path.isfile(path) or not os.access(path, os.R_OK):
+        return []
+    with open(path, "rb") as stream:
+        return stream.read().split(b"\n")
+
+
+# Tests a site rule against its page, as the built-in rules are tested.
+
+
+def failures(site: SiteRule) -> Iterator[str]:
+    rule, page = site.rule, parse(site.rule.page)
+    if page.title != f"{rule.code} {rule.name}" or not page.lead:
+        yield f"the page must start with '# {rule.code} {rule.name}' and a summary"
+    if missing := [name for name in SECTIONS if not page.sections.get(name)]:
+        yield f"sections missing from the page: {', '.join(missing)}"
+        return
+    try:
+        for heading in ("Bad", "Good"):
+            for number, one in enumerate(examples(rule, heading, Path(site.path).parent), 1):
+                if why := _failure(site, one, bad=heading == "Bad"):
+                    yield f"{heading} example {number}: {why}"
+    except (ValueError, LookupError, AttributeError, OSError) as error:
+        yield f"cannot read an example: {error}"
+
+
+def _failure(site: SiteRule, example: Example, *, bad: bool) -> str:
+    with TemporaryDirectory() as folder:
+        report = run_example(example, RuleSet((), site=[site]), Path(folder))
+    if report.unreadable:
+        return report.unreadable[0].error
+    if site.rule.code not in report.checked:
+        why = report.skipped[0].why if report.skipped else f"its scope is '{site.scope}'"
+        return f"the rule did not run: {why}"
+    if bad:
+        return "" if report.findings else "no finding"
+    return f"unexpected finding: {report.findings[0]}" if report.findings else ""

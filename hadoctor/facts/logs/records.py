@@ -1,0 +1,238 @@
+"""Turns the lines of a log into records. Also runs under Python 3.6."""
+
+from __future__ import annotations
+
+import json
+import re
+import time
+from bisect import bisect
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import datetime, timezone
+from functools import lru_cache
+from itertools import accumulate
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    Sign = tuple[str, list[list[str]], str, int]
+    """Of a wording in the catalogue: its clue, its `needs`, its kind, and the kind's `context`."""
+
+LINE_MAX = 2000
+_FIELDS = ("SYSLOG_IDENTIFIER", "_PID", "_HOSTNAME")
+_ANY_STAMP = re.compile(r"\d\S+|\w+ +\d+ \S+")
+_RECORDS_SYSLOG = re.compile(r" ([\w.-]+) ([^\s\[:]+)(?:\[(\d+)\])?: ")
+_OWN = re.compile(
+    # corosync.log and Pacemaker 1.1. Some releases of corosync leave out the blank before the level.
+    r" +\[(?P<pid>\d+)\] (?P<host>[\w.-]+) +(?P<program>corosync(?=[a-z ])|[\w.-]+)"
+    # Later releases of Pacemaker, and agents, which name no host.
+    r"| +(?:(?P<host2>[\w.-]+) +)?(?P<program2>[^\s\[]+) *\[(?P<pid2>\d+)\]"
+)
+
+
+class Record(NamedTuple):
+    time: float
+    """Seconds since the epoch; 0 if the line has no time."""
+    line: str
+    """`program: message` in the journal and in syslog; the whole line in a daemon's own log."""
+    program: str = ""
+    pid: str = ""
+    number: int = 0
+    host: str = ""
+
+    @property
+    def shared(self) -> bool:
+        """Whether it comes from a log that all programs write to."""
+        return bool(self.program) and self.line.startswith(f"{self.program}: ")
+
+
+def known_host(host: str) -> str:
+    """Empty for localhost: syslog and shells keep that name if they started before the host got its
+    own."""
+    return "" if host.partition(".")[0] == "localhost" else host
+
+
+def in_text(text: str, clues: Mapping[str, int], now: float, zone: int | None) -> Iterator[Record]:
+    """Of syslog, the text of journalctl, pacemaker.log or corosync.log. See `line_time`."""
+    lines = text.split("\n")
+    for number in having(clues, lines):
+        line = lines[number][:LINE_MAX].rstrip("\r")
+        yield record(line, line_time(line, now, zone), number + 1)
+
+
+def record(line: str, when: float, number: int) -> Record:
+    timed, other = stamp(line), _ANY_STAMP.match(line)
+    start = timed.end if timed else other.end() if other else len(line)
+    head = _RECORDS_SYSLOG.match(line, start)
+    if head:
+        # journalctl -o with-unit names the unit instead of the program.
+        program = "systemd" if head[2] == "init.scope" else head[2].partition(".service")[0]
+        said = f"{program}: {line[head.end() :]}"
+        return Record(when, said, program, head[3] or "", number, head[1])
+    head = _OWN.match(line, start)
+    if head:
+        program, pid, host = (head[n] or head[f"{n}2"] or "" for n in ("program", "pid", "host"))
+        return Record(when, line, program, pid, number, host)
+    return Record(when, line, number=number)
+
+
+def in_json(text: str) -> Iterator[Record]:
+    """Of `journalctl -o json`. A message that is not text is a list of bytes."""
+    for line in text.split("\n"):
+        try:
+            entry = json.loads(line)
+            when, said = int(entry["__REALTIME_TIMESTAMP"]) / 1e6, entry["MESSAGE"]
+            said = said if isinstance(said, str) else bytes(list(said)).decode("utf-8", "replace")
+        except (ValueError, LookupError, TypeError, RecursionError, OverflowError):
+            continue
+        program, pid, host = (str(entry.get(name) or "")[:255] for name in _FIELDS)
+        line = f"{program}: {said}" if program else said
+        yield Record(when, line[:LINE_MAX], program, pid, 0, host)
+
+
+def having(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]:
+    """The numbers of the lines with one of these texts in lower case, and of as many lines before
+    them as `clues` says. Searching the whole log is much faster than searching each line."""
+    lowered = [line.lower() + "\n" for line in lines]
+    text, ends = "".join(lowered), list(accumulate(map(len, lowered)))
+    found: set[int] = set()
+    for clue, before in clues.items():
+        at = text.find(clue)
+        while 0 <= at < len(text):
+            number = bisect(ends, at)
+            found.update(range(max(0, number - before), number + 1))
+            at = text.find(clue, ends[number])
+    return sorted(found)
+
+
+def showing(signs: Sequence[Sign], line: str) -> list[Sign]:
+    """Those that a line has, which is in lower case and without digits."""
+    some = [one for one in signs if one[0] in line]
+    return [one for one in some if all(any(map(line.__contains__, texts)) for texts in one[1])]
+
+
+# Dates in logs and bundles. Also runs under Python 3.6.
+
+_MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split()
+_TRANSLATED = {"Mär": 3, "Mai": 5, "Okt": 10, "Dez": 12, "Ene": 1, "Abr": 4, "Ago": 8, "Dic": 12}
+_TRANSLATED.update({"Fév": 2, "Avr": 4, "Aoû": 8, "Déc": 12})
+_NUMBERS = {**_TRANSLATED, **{name: number for number, name in enumerate(_MONTHS, 1)}}
+_CLOCK = r"(\d\d):(\d\d):(\d\d)"
+_TIMES_SYSLOG = rf"({'|'.join(_MONTHS)}) ([ \d]?\d) {_CLOCK}"
+_NUMERIC = rf"(2\d{{3}})-(\d\d)-(\d\d)[ T]{_CLOCK}"
+_ISO = re.compile(rf"^{_NUMERIC}(\.\d{{1,9}})?([+-][01]\d):?([0-5]\d) ", re.M)
+_STAMP = re.compile(
+    r"(?:([^\W\d]{3,5}|\d\d?月)\.? {1,2}(\d\d?) |([A-Z][a-z]{2} )?(2\d{3})[-/](\d\d)[-/](\d\d)[ T_])"
+    rf"{_CLOCK}(?:[.,](\d{{1,9}}))?"
+    r"(?:(Z| ?[+-][01]\d(?::?[0-5]\d)?)(?=\s)|(?(3) ([A-Z]{3,5})(?= ))|\b)"
+)
+_UNIX = re.compile(r"([12]\d{9}\.\d{6}) ")
+_HOURS = {"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3}
+_HOURS.update(MSK=3, JST=9, KST=9, HKT=8, EST=-5, EDT=-4, MST=-7, MDT=-6, PDT=-7, AEST=10, AEDT=11)
+"""The abbreviations that belong to only one zone."""
+DAY = 86400
+QUARTER = 900
+
+
+class Stamp(NamedTuple):
+    """The time at the start of a line, as it is written."""
+
+    year: int
+    """0 if it is left out."""
+    month: int
+    day: int
+    second: float
+    """Of the day."""
+    zone: int | None
+    end: int
+    """Its position in the line."""
+
+    def wall(self, latest: float) -> float:
+        """Read as if it were UTC, in the last year in which it is not after `latest`. 0 if there
+        is no such date."""
+        last = self.year or time.gmtime(min(max(latest, 0), 2**36)).tm_year
+        # Only some years have a 29 February.
+        for year in range(last, last - (1 if self.year else 5), -1):
+            midnight = _midnight(year, self.month, self.day)
+            if midnight and (self.year or midnight + self.second <= latest):
+                return midnight + self.second
+        return 0
+
+
+@lru_cache(maxsize=4096)
+def stamp(line: str) -> Stamp | None:
+    found = _STAMP.match(line)
+    if not found:
+        found = _UNIX.match(line)
+        # As seconds of one very long day.
+        return Stamp(1970, 1, 2, float(found[1]) - DAY, 0, found.end(1)) if found else None
+    name, date, _, year, month, day, hour, minute, second, fraction, offset, zone = found.groups()
+    seconds = int(hour) * 3600 + int(minute) * 60 + int(second) + float(f"0.{fraction or 0}")
+    number = int(month) if month else _month(name)
+    if not number or seconds > DAY:
+        return None
+    east = _written_zone(offset or zone or "")
+    return Stamp(int(year or 0), number, int(day or date), seconds, east, found.end())
+
+
+def line_time(line: str, now: float, zone: int | None) -> float:
+    """The time at the start of a line; 0 if it has none. Syslog leaves out the zone and the year,
+    which is taken to be the latest possible one. `zone`: seconds east of UTC, or None for that of
+    this host."""
+    found = stamp(line)
+    wall = found.wall(now + DAY + (zone or 0)) if found and (found.year or 0 < now < 2**36) else 0
+    if not found or not wall:
+        return 0
+    zone = zone if found.zone is None else found.zone
+    return time.mktime((*time.gmtime(wall)[:8], -1)) + wall % 1 if zone is None else wall - zone
+
+
+def wall_time(text: str) -> float | None:
+    """The first date in a text, read as if it were UTC."""
+    found = re.search(rf"\b{_TIMES_SYSLOG} (?:\S{{1,6}} )?(2\d{{3}})\b", text)
+    if found:
+        return _seconds(int(found[6]), _MONTHS.index(found[1]) + 1, *map(int, found.groups()[1:5]))
+    found = re.search(rf"\b{_NUMERIC}", text)
+    return _seconds(*map(int, found.groups())) if found else None
+
+
+def stated_zone(timedatectl: str, log: str) -> int | None:
+    """In seconds east of UTC."""
+    found = re.findall(r"Time zone: \S{1,60} \(\S{1,8} ([+-][01]\d)([0-5]\d)\)", timedatectl)
+    found = found or _ISO.findall(log[-20_000:])
+    return _offset(*found[-1][-2:]) if found else None
+
+
+def zone_between(wall: float | None, *moments: float | None) -> int:
+    """The zone in which a clock showed `wall` at about one of these moments; UTC if none fits."""
+    for ahead in (wall - one for one in moments if one and wall):
+        zone = round(ahead / QUARTER) * QUARTER
+        if abs(zone) <= 14 * 3600 and abs(ahead - zone) < 300:
+            return zone
+    return 0
+
+
+def _seconds(year: int, month: int, day: int, hour: int, minute: int, second: int) -> float | None:
+    try:
+        return datetime(year, month, day, hour, minute, second, tzinfo=timezone.utc).timestamp()
+    except ValueError:
+        return None
+
+
+def _offset(hours: str, minutes: str) -> int:
+    return int(hours) * 3600 + int(hours[0] + minutes) * 60
+
+
+@lru_cache(maxsize=4096)
+def _midnight(year: int, month: int, day: int) -> float | None:
+    return _seconds(year, month, day, 0, 0, 0)
+
+
+def _month(name: str) -> int:
+    return int(name[:-1]) if name[0].isdigit() else _NUMBERS.get(name[:3].title(), 0)
+
+
+@lru_cache(maxsize=256)
+def _written_zone(text: str) -> int | None:
+    digits = text.strip().replace(":", "")
+    if digits[:1] in ("+", "-"):
+        return _offset(digits[:3], digits[3:] or "0")
+    return 0 if text == "Z" else _HOURS[text] * 3600 if text in _HOURS else None

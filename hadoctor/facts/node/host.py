@@ -1,0 +1,334 @@
+"""Facts about the host of a node: its clock, processor, kernel, storage and packages."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from hadoctor.facts.compared import AT_BOOT, MODE, STATE, VARYING, Field, Topic, compared, varying
+from hadoctor.model.host_files import BootMount
+
+# The programs that set the clock of this node, and whether the clock is right.
+
+
+@compared("time service {kind}", enabled=AT_BOOT, conflicts=VARYING)
+class TimeDaemon(NamedTuple):
+    """A program that sets the clock. `kind`: chrony, ntp (ntpd of ntp and ntpsec), timesyncd, openntpd."""
+
+    kind: str
+    unit: str = ""
+    """Its unit; empty without systemd, or if none is installed."""
+    running: bool = False
+    enabled: bool | None = None
+    """Whether it starts at boot; None if unknown."""
+    conflicts: tuple[str, ...] = ()
+    """The units that conflict with its own."""
+    failed: bool = False
+    """Whether it ended with an error, according to systemd."""
+    refuses: str = ""
+    """The error in its configuration, if it has failed and reports one."""
+
+    @property
+    def label(self) -> str:
+        return self.unit or self.kind
+
+
+@compared("clock", whole=VARYING, synchronized=STATE)
+class Synchronization(NamedTuple):
+    """The status that the daemon reports. `command`: the command that was used."""
+
+    command: str
+    line: str = ""
+    """The decisive line of its output."""
+    synchronized: bool = True
+    source: str = ""
+    """The source that it follows."""
+    stratum: int | None = None
+    offset: float | None = None
+    """The offset of the clock in seconds: ahead (+) or behind (-)."""
+    sources: int | None = None
+    """The number of its sources."""
+    reachable: int | None = None
+    """The number of sources that have answered recently."""
+    servers: tuple[str, ...] = ()
+    """The addresses of its sources; a reference clock has a name instead."""
+
+    @property
+    def follows(self) -> bool:
+        """Whether the clock follows a source; stratum 16 means that it does not."""
+        return self.synchronized and (self.stratum or 0) < 16
+
+    def with_sources(self, found: list[tuple[str, bool]]) -> Synchronization:
+        """`found`: the address of each source, and whether it answers."""
+        return self._replace(
+            sources=len(found),
+            reachable=sum(answers for _, answers in found),
+            servers=tuple(server for server, _ in found),
+        )
+
+
+@compared("{path}, line '{text}'", line=VARYING, kind=VARYING)
+class ClockStep(NamedTuple):
+    """A setting or job that can make the clock jump while the cluster runs."""
+
+    path: str
+    line: int
+    text: str
+    kind: str
+    """makestep (without a limit), job (cron starts a program that sets the clock), panic (ntpd
+    accepts any offset)."""
+
+
+@compared(helpers="program {} that sets the clock", why=VARYING, virtual="virtual machine")
+class Clock(NamedTuple):
+    daemons: tuple[TimeDaemon, ...] = ()
+    """The installed or running ones."""
+    helpers: tuple[str, ...] = ()
+    """Other running programs that may set the clock: ptp4l, phc2sys, vmtoolsd …"""
+    state: Synchronization | None = None
+    """None if no daemon could be asked."""
+    why: str = ""
+    """Why no daemon could be asked."""
+    steps: tuple[ClockStep, ...] = ()
+    age: float | None = None
+    """Seconds since the start of the daemon that was asked; None if unknown."""
+    container: bool = False
+    """Whether the node shares the clock of another host."""
+    virtual: bool = False
+
+    @property
+    def running(self) -> tuple[TimeDaemon, ...]:
+        return tuple(d for d in self.daemons if d.running)
+
+
+# How far a node's clock is from that of the computer that asked all nodes.
+
+
+@varying
+class ClockOffset(NamedTuple):
+    seconds: float
+    """Positive if the node's clock is ahead."""
+    error: float
+    """The true offset is within this many seconds: half of the fastest round trip."""
+    reference: str = ""
+    """Identifies the run. Offsets from different runs cannot be compared."""
+
+
+# Whether corosync gets enough CPU time.
+
+
+@compared("CPU quota of {group}", whole=VARYING, share=Field("processors", read=str))
+class Quota(NamedTuple):
+    """A control group (v2) with a limit on CPU time."""
+
+    group: str
+    """E.g. /system.slice/corosync.service."""
+    share: float
+    """In processors: 0.2 for `cpu.max` with 20000 100000."""
+    held: int
+    """In how many periods it was throttled since it was created."""
+    held_seconds: float
+    new: int = 0
+    """In how many periods within the last `seconds`."""
+
+
+@compared(
+    topic=Topic.DAEMONS,
+    policy=Field("scheduling policy of corosync", read=lambda policy: policy or None),
+    locked=VARYING,
+)
+class CpuTime(NamedTuple):
+    """For the host, and for the corosync process if it runs."""
+
+    seconds: float = 0.0
+    """The time between both measurements."""
+    stolen: float = 0.0
+    """The share of CPU time that the hypervisor gave to others meanwhile (steal)."""
+    idle: float = 1.0
+    waiting: float | None = None
+    """The share of the last minute in which something waited for a processor (`some avg60` in
+    /proc/pressure/cpu), 0 to 1."""
+    policy: str = ""
+    """The scheduling policy of corosync: SCHED_RR, which it sets itself, or SCHED_OTHER, the
+    default; empty if unknown."""
+    locked: bool = True
+    """Whether corosync's memory is locked, so that it cannot be swapped out."""
+    quotas: tuple[Quota, ...] = ()
+    """The limits of its control group and of those above it."""
+
+
+# Kernel settings that affect the cluster's addresses, and restrictions on its daemons.
+
+
+@compared(topic=Topic.NETWORK | Topic.RESOURCES, values=Field("sysctl {}", partial=True))
+class Sysctls(NamedTuple):
+    """By name as in sysctl(8), where a dot in an interface's name is written as a slash."""
+
+    values: dict[str, str]
+
+    def get(self, name: str) -> str | None:
+        return self.values.get(name)
+
+    def effective(self, interface: str, setting: str) -> str:
+        """The higher one of the IPv4 settings for all interfaces and for this one."""
+        name = interface.replace(".", "/")
+        return max(self.get(f"net.ipv4.conf.{one}.{setting}") or "0" for one in ("all", name))
+
+    def strict(self, interface: str) -> bool:
+        """Whether the kernel drops incoming packets whose reply would use another interface."""
+        return self.effective(interface, "rp_filter") == "1"
+
+    def promotes(self, interface: str) -> bool | None:
+        """Whether the secondary addresses of a network stay when the primary one is removed; None
+        if unknown."""
+        name = interface.replace(".", "/")
+        found = [self.get(f"net.ipv4.conf.{one}.promote_secondaries") for one in ("all", name)]
+        return None if None in found else "1" in found
+
+
+@compared(
+    topic=Topic.DAEMONS | Topic.RESOURCES,
+    selinux="SELinux",
+    apparmor="enforced AppArmor profile {}",
+)
+class Confinement(NamedTuple):
+    selinux: str = "none"
+    """none, permissive or enforcing."""
+    apparmor: tuple[str, ...] = ()
+    """The enforced profiles for programs of the cluster."""
+
+
+# Free space on the file systems that the cluster writes to.
+
+
+@compared("file system of {path}", whole=VARYING, read_only="read-only", temporary="in memory")
+class Room(NamedTuple):
+    """The file system that contains a folder. In bytes; inodes are 0 if their number is not fixed."""
+
+    path: str
+    total: int
+    free: int
+    inodes: int = 0
+    inodes_free: int = 0
+    read_only: bool = False
+    temporary: bool = False
+    """Whether it is in memory (tmpfs)."""
+    mount: str = ""
+    """Its mount point."""
+
+
+@compared(topic=Topic.DAEMONS | Topic.RESOURCES, rooms=Field(partial=True))
+class Storage(NamedTuple):
+    rooms: tuple[Room, ...]
+
+
+def _size(size: int) -> str:
+    """Rounded, as the kernel keeps a little more or less for itself at each boot."""
+    return f"{size / 2**30:.2g} GiB" if size < 100 * 2**30 else f"{size / 2**40:.2g} TiB"
+
+
+@compared("memory", whole=VARYING, total=Field("size", read=_size), swap=Field("swap", read=_size))
+class Memory(NamedTuple):
+    """From /proc/meminfo, in bytes."""
+
+    total: int
+    available: int
+    swap: int = 0
+    swap_free: int = 0
+
+
+# How many files the cluster's daemons have open, and how many they may.
+
+
+class FilesOfDaemon(NamedTuple):
+    name: str
+    pid: int
+    used: int
+    limit: int
+
+
+@varying
+class OpenFiles(NamedTuple):
+    daemons: tuple[FilesOfDaemon, ...] = ()
+
+
+# Automatic package upgrades on the host.
+
+
+@compared("automatic upgrades", whole=VARYING, program="program", excluded="exception for {}")
+class Upgrades(NamedTuple):
+    program: str = ""
+    """unattended-upgrades, dnf-automatic …; empty if there are none."""
+    timer: str = ""
+    """The timer or cron job that starts it."""
+    origin: str = ""
+    """The command or file that it comes from."""
+    line: str = ""
+    excluded: tuple[str, ...] = ()
+    """The cluster packages that it leaves alone."""
+    packages: tuple[str, ...] = ()
+    """The installed packages of the cluster."""
+
+
+# How the host is set up. No rule reads this: it is there to be compared.
+
+_PROGRAMS = Topic.DAEMONS | Topic.RESOURCES
+
+
+@compared("{path}", kind="type", mode=MODE, digest="checksum")
+class UsedFile(NamedTuple):
+    """A file or folder that the daemons or resources depend on. None: not known, or not comparable."""
+
+    path: str
+    kind: str
+    """file, folder, other or missing; links are followed."""
+    mode: int | None = None
+    owner: str | None = None
+    group: str | None = None
+    digest: str | None = None
+    """Only of programs and configurations, and without their comments and secrets."""
+
+
+@compared(
+    network=Field("sysctl {}", topic=Topic.NETWORK | Topic.RESOURCES, partial=True),
+    kernel=Field("sysctl {}", topic=_PROGRAMS, partial=True),
+    boot=Field("kernel option {}", topic=Topic.DAEMONS),
+    routing=Field("{}", topic=Topic.NETWORK | Topic.RESOURCES, moves=True),
+    mounts=Field("mount {}", topic=_PROGRAMS, moves=True),
+    limits=Field("{}", topic=_PROGRAMS, partial=True),
+    accounts=Field("{}", topic=_PROGRAMS, partial=True),
+    settings=Field("{}", topic=_PROGRAMS),
+    files=Field(topic=_PROGRAMS, partial=True),
+    packages="package {}",
+)
+class Inventory(NamedTuple):
+    """A part is None if it could not be read."""
+
+    network: Mapping[str, str] | None = None
+    """The sysctls below `net`."""
+    kernel: Mapping[str, str] | None = None
+    """Other sysctls."""
+    boot: Mapping[str, str] | None = None
+    """The kernel's command line."""
+    routing: tuple[str, ...] | None = None
+    """Routes, routing rules and permanent neighbours."""
+    mounts: Mapping[str, str] | None = None
+    """The type and the restrictions of each file system, by its mount point."""
+    limits: Mapping[str, str] | None = None
+    """Those of the running daemons."""
+    accounts: Mapping[str, str] | None = None
+    """The users and groups of the cluster and its resources."""
+    settings: tuple[str, ...] | None = None
+    """The lines of small files of the host, each after its path."""
+    files: tuple[UsedFile, ...] | None = None
+    packages: Mapping[str, str] | None = None
+
+
+# The file systems that the host mounts at boot, according to fstab and to systemd's enabled units.
+
+
+@compared(
+    mounts=Field("mount {} at boot", read=lambda mounts: tuple(one.directory for one in mounts))
+)
+class BootMounts(NamedTuple):
+    mounts: tuple[BootMount, ...] = ()

@@ -1,0 +1,103 @@
+"""Converts values to lines of JSON and back, for connections and stored records. This module also runs
+under Python 3.6."""
+
+from __future__ import annotations
+
+import json
+from binascii import a2b_base64, b2a_base64
+from enum import Enum
+from typing import Any
+
+from hadoctor.facts import Missing, Unknown
+
+# Converts `Unknown` to JSON and back: `{"unknown": "why", "kind": "no file"}`.
+
+_ENDINGS = {
+    "does not exist": Missing.NO_FILE,
+    "is not a regular file": Missing.NOT_A_FILE,
+    "is a directory": Missing.NOT_A_FILE,
+    "needs root to be read": Missing.NO_PERMISSION,
+    "is not installed": Missing.NOT_INSTALLED,
+    "did not answer": Missing.NO_ANSWER,
+}
+_BUSY = ("TRY_AGAIN", "error 6", "timed out")
+
+
+def dump_unknown(unknown: Unknown) -> dict[str, str]:
+    return {"unknown": unknown.why, "kind": unknown.kind.value}
+
+
+def load_unknown(data: Any) -> Unknown | None:
+    """None for data that `dump_unknown` did not write. A kind from a newer release is read as
+    OTHER."""
+    if not isinstance(data, dict) or not isinstance(data.get("unknown"), str):
+        return None
+    why = str(data["unknown"])
+    if "kind" not in data:
+        return Unknown(why, _old_kind(why))
+    known = {kind.value: kind for kind in Missing}
+    return Unknown(why, known.get(str(data["kind"]), Missing.OTHER))
+
+
+def _old_kind(why: str) -> Missing:
+    """The first files of format 1 have no kinds. Their texts are fixed, so the kind can be derived
+    from them."""
+    for ending, kind in _ENDINGS.items():
+        if why.endswith(ending):
+            return kind
+    busy = why.startswith("corosync-") and any(word in why for word in _BUSY)
+    if busy or " did not answer in " in why:
+        return Missing.NO_ANSWER
+    return Missing.NO_PERMISSION if why.endswith("(not asked as root)") else Missing.OTHER
+
+
+# The messages of a connection: one line of JSON each. An empty line is a heartbeat.
+#
+# A request is `[number, function, arguments]`, its answer `[number, succeeded, value]`.
+
+HEARTBEAT = 1.0
+"""Seconds between two heartbeats, in both directions."""
+LINE_MAX = 48 * 1024 * 1024
+"""Enough for both outputs of a command at their largest, in base64."""
+VALUES_MAX = 300_000
+"""A line of tiny values would take thirty times its size in memory."""
+_BYTES = "$base64"
+
+
+def encode(message: Any) -> bytes:
+    return json.dumps(_plain(message), separators=(",", ":")).encode("ascii") + b"\n"
+
+
+def fits(line: bytes) -> bool:
+    return len(line) <= LINE_MAX and sum(map(line.count, (b",", b"[", b"{"))) <= VALUES_MAX
+
+
+def decode(line: bytes) -> Any:
+    """Raises ValueError."""
+    if not fits(line):
+        raise ValueError("too large")
+    try:
+        return json.loads(line.decode("ascii"), object_hook=_object)
+    except (TypeError, RecursionError) as error:
+        raise ValueError("malformed") from error
+
+
+def _plain(value: Any) -> Any:
+    """The form that `facts.serialize.load` reads."""
+    if isinstance(value, (str, int)):
+        return value
+    if isinstance(value, Unknown):
+        return dump_unknown(value)
+    if isinstance(value, Enum):
+        return value.value
+    if isinstance(value, bytes):
+        return {_BYTES: b2a_base64(value, newline=False).decode("ascii")}
+    if hasattr(value, "_asdict"):
+        value = value._asdict()
+    if isinstance(value, dict):
+        return {key: _plain(one) for key, one in value.items()}
+    return [_plain(one) for one in value] if isinstance(value, (list, tuple)) else value
+
+
+def _object(fields: dict[str, Any]) -> Any:
+    return a2b_base64(fields[_BYTES]) if _BYTES in fields else fields

@@ -1,0 +1,289 @@
+"""Writes the files of a node: corosync.conf, the hosts file, the time service and firewall rules."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+
+from hadoctor.generate.description import Description, Node
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.distributions import PLATFORMS
+from hadoctor.model.firewall.managers import Gate, Keeper, Opening, Place, gates, opening
+from hadoctor.model.firewall.packets import Direction, Host, helpers, packets
+from hadoctor.model.links import DEFAULT_PORT
+
+# corosync.conf, which is the same on all nodes.
+
+Lines = Iterator[str]
+
+
+def corosync_conf(cluster: Description) -> str:
+    return "\n".join([*_totem(cluster), *_nodelist(cluster), *_quorum(cluster), *_LOGGING, ""])
+
+
+def _totem(cluster: Description) -> Lines:
+    yield "# The same on all nodes. After a change, increase config_version and copy it to all nodes."
+    yield "totem {"
+    yield "    version: 2"
+    yield f"    cluster_name: {cluster.name}"
+    yield f"    config_version: {cluster.config_version}"
+    yield f"    transport: {cluster.transport}"
+    if cluster.platform in PLATFORMS:
+        yield f"    token: {PLATFORMS[cluster.platform].token}"
+    elif cluster.workload and cluster.workload.token:
+        yield f"    token: {cluster.workload.token}"
+    if cluster.encrypted:
+        yield "    crypto_cipher: aes256"
+        yield "    crypto_hash: sha256"
+    elif cluster.transport == "knet" or cluster.corosync_2:
+        yield "    crypto_cipher: none"
+        yield "    crypto_hash: none"
+    if cluster.corosync_2:
+        yield from _rings(cluster)
+    yield "}"
+    yield ""
+
+
+def _rings(cluster: Description) -> Lines:
+    """Corosync 2 takes each ring's network from the nodelist, and its multicast address from the
+    name of the cluster."""
+    if cluster.nodes[0].addresses[0].family == 6:
+        yield "    ip_version: ipv6"
+    if cluster.links > 1:
+        yield "    rrp_mode: passive"
+    for ring in range(cluster.links):
+        yield "    interface {"
+        yield f"        ringnumber: {ring}"
+        # With multicast, a ring also uses the port below its own.
+        yield f"        mcastport: {DEFAULT_PORT + 2 * ring}"
+        yield "    }"
+
+
+def _nodelist(cluster: Description) -> Lines:
+    yield "nodelist {"
+    for node in cluster.nodes:
+        yield from _node(node)
+    yield "}"
+    yield ""
+
+
+def _node(node: Node) -> Lines:
+    yield "    node {"
+    yield f"        name: {node.name}"
+    yield f"        nodeid: {node.id}"
+    for link, literal in enumerate(node.addresses):
+        yield f"        ring{link}_addr: {literal}"
+    yield "    }"
+
+
+def _quorum(cluster: Description) -> Lines:
+    yield "quorum {"
+    yield "    provider: corosync_votequorum"
+    count = len(cluster.nodes)
+    if cluster.device:
+        votes = 1 if cluster.device.algorithm == "ffsplit" else count - 1
+        yield "    device {"
+        yield "        model: net"
+        yield f"        votes: {votes}"
+        yield "        net {"
+        yield f"            host: {cluster.device.host}"
+        yield f"            algorithm: {cluster.device.algorithm}"
+        yield "        }"
+        yield "    }"
+    elif count == 2:
+        # This implies wait_for_all: if both nodes were stopped, neither starts alone.
+        yield "    two_node: 1"
+    elif count % 2 == 0:
+        yield "    auto_tie_breaker: 1"
+        yield "    auto_tie_breaker_node: lowest"
+        yield "    wait_for_all: 1"
+    yield "}"
+    yield ""
+
+
+_LOGGING = (
+    "logging {",
+    "    to_syslog: yes",
+    "    to_logfile: yes",
+    "    logfile: /var/log/corosync/corosync.log",
+    "    timestamp: on",
+    "}",
+)
+
+
+# /etc/hosts and the time service, as far as the cluster needs them.
+
+
+def hosts(cluster: Description) -> str:
+    """The lines of the nodes, with their addresses on link 0."""
+    lines = [f"{node.addresses[0]}\t{node.name}" for node in cluster.nodes]
+    return "\n".join(["127.0.0.1\tlocalhost", "::1\tlocalhost ip6-localhost", *lines, ""])
+
+
+def chrony(cluster: Description) -> str:
+    """The whole chrony.conf. If no servers are given, the host keeps its own."""
+    sources = [f"server {name} iburst" for name in cluster.time_servers]
+    return "\n".join(
+        [
+            *sources,
+            "driftfile /var/lib/chrony/chrony.drift",
+            "# Steps only right after the start; later the clock is slewed: a step disturbs the cluster.",
+            "makestep 1.0 3",
+            "rtcsync",
+            "",
+        ]
+    )
+
+
+# Firewall rules that accept the cluster's packets only from its nodes and survive a reboot. They
+# look like those that a repair adds. One file for all nodes.
+
+TAG = "hadoctor:cluster"
+
+
+def firewall(cluster: Description, corosync: Corosync) -> dict[str, str]:
+    """The firewall manager's files, by file name."""
+    ways = (*incoming(corosync, pcsd=cluster.pcsd), *replication(cluster))
+    if cluster.firewall == "nftables":
+        return {"nftables.conf": _text(_nftables(cluster, ways))}
+    if cluster.firewall == "iptables":
+        return {f"rules.v{family}": _text(_iptables(cluster, ways, family)) for family in (4, 6)}
+    if cluster.firewall == "ufw":
+        return {"ufw.sh": _text(_ufw(cluster, ways))}
+    if cluster.firewall == "firewalld":
+        return {"firewalld.sh": _text(_firewalld(cluster, ways))}
+    return {}
+
+
+def incoming(corosync: Corosync, *, pcsd: bool = False) -> tuple[Gate, ...]:
+    """The packets that any node receives from the others."""
+    hosts = [Host(node) for node in corosync.nodes]
+    sent = [packet for host in hosts for packet in packets(corosync, host)]
+    sent += [packet for host in hosts for packet in helpers(corosync, host, pcsd=pcsd, dlm=False)]
+    # Packets from a node to itself arrive on lo, which every ruleset here accepts.
+    return gates(p for p in sent if p.direction is Direction.IN and p.interface != "lo")
+
+
+def replication(cluster: Description) -> Iterator[Gate]:
+    """The connections of the workload between the nodes, on every link."""
+    for low, high in cluster.workload.ports if cluster.workload else ():
+        for node in cluster.nodes:
+            yield from (Gate(Direction.IN, "tcp", peer, "", low, high) for peer in node.addresses)
+
+
+def _text(lines: Lines) -> str:
+    return "\n".join([*lines, ""])
+
+
+def _openings(gate: Gate, tool: str, table: str = "", chain: str = "") -> tuple[Opening, ...]:
+    place = Place(Keeper(tool), table, chain)
+    return opening(place, gate, zone="of the link" if tool == "firewalld" else "", tag=TAG)
+
+
+def _opened(cluster: Description) -> Iterator[tuple[str, str]]:
+    """Protocol and port of what is open for everybody."""
+    for text in cluster.open:
+        protocol, _, port = text.partition("/")
+        yield protocol, port
+
+
+def _nftables(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
+    yield "#!/usr/sbin/nft -f"
+    yield f"# {TAG}: all rules of the host. Loading this file removes every other rule."
+    yield "flush ruleset"
+    yield ""
+    yield "table inet filter {"
+    yield "    chain input {"
+    yield "        type filter hook input priority filter; policy drop;"
+    yield '        iif "lo" accept'
+    yield "        ct state established,related accept"
+    yield "        meta l4proto { icmp, ipv6-icmp } accept"
+    # A DHCPv6 server answers a multicast, so the kernel does not treat its answer as a reply.
+    yield "        ip6 saddr fe80::/10 ip6 daddr fe80::/10 udp sport 547 udp dport 546 accept"
+    for protocol, port in _opened(cluster):
+        yield f"        {protocol} dport {port} accept"
+    for gate in ways:
+        for one in _openings(gate, "nft", "inet filter", "input"):
+            yield f'        {" ".join(one.rule)} comment "{one.tag}"'
+    yield "    }"
+    yield "}"
+
+
+def _iptables(cluster: Description, ways: tuple[Gate, ...], family: int) -> Lines:
+    """In the format of iptables-save."""
+    icmp = "icmp" if family == 4 else "ipv6-icmp"
+    yield f"# {TAG}: all rules of the host."
+    yield "*filter"
+    yield ":INPUT DROP [0:0]"
+    yield ":FORWARD DROP [0:0]"
+    yield ":OUTPUT ACCEPT [0:0]"
+    yield "-A INPUT -i lo -j ACCEPT"
+    yield "-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT"
+    yield f"-A INPUT -p {icmp} -j ACCEPT"
+    if family == 6:
+        yield "-A INPUT -s fe80::/10 -d fe80::/10 -p udp -m udp --sport 547 --dport 546 -j ACCEPT"
+    for protocol, port in _opened(cluster):
+        yield f"-A INPUT -p {protocol} -m {protocol} --dport {port} -j ACCEPT"
+    for gate in ways:
+        if gate.peer.family == family:
+            tool = "iptables" if family == 4 else "ip6tables"
+            for one in _openings(gate, tool, "ip filter", "INPUT"):
+                yield f"-A INPUT {' '.join(one.rule)}"
+    yield "COMMIT"
+
+
+_CHECK = (
+    "#!/bin/sh",
+    "# Adds missing rules, now and permanently. --check: exit with 0 if none are missing.",
+    "set -eu",
+    "check=${1-}",
+)
+
+
+def _ufw(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
+    yield from _CHECK
+    yield "added=$(ufw show added)"
+    yield 'rule() { # the rule as "ufw show added" prints it; arguments of ufw'
+    yield "    shown=$1"
+    yield "    shift"
+    yield '    if printf \'%s\\n\' "$added" | grep -qxF "$shown"; then return; fi'
+    yield '    [ -z "$check" ] || exit 1'
+    yield '    ufw "$@"'
+    yield "}"
+    for protocol, port in _opened(cluster):
+        yield f"rule 'ufw allow {port}/{protocol}' allow {port}/{protocol}"
+    for gate in ways:
+        shown = (
+            f"ufw allow from {gate.peer} to any port {gate.ports(':')} proto {gate.protocol}"
+            f" comment '{TAG}'"
+        )
+        for one in _openings(gate, "ufw"):
+            yield f'rule "{shown}" {shlex.join(one.do[1:])}'
+    yield "if LC_ALL=C ufw status | grep -q '^Status: active'; then exit 0; fi"
+    yield '[ -z "$check" ] || exit 1'
+    yield "ufw --force enable"
+
+
+def _firewalld(cluster: Description, ways: tuple[Gate, ...]) -> Lines:
+    yield from _CHECK
+    yield "# Ports for everybody are opened in the default zone, ports for the nodes in the zone where their"
+    yield "# packets arrive."
+    yield "zone_to() {"
+    yield "    dev=$(ip route get \"$1\" | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | head -n 1)"
+    yield '    firewall-cmd --get-zone-of-interface="$dev" 2>/dev/null || firewall-cmd --get-default-zone'
+    yield "}"
+    yield "rule() { # the part after --add- and --query-; options"
+    yield "    words=$1"
+    yield "    shift"
+    yield '    if [ -n "$check" ]; then firewall-cmd --quiet "$@" "--query-$words" || exit 1'
+    yield '    else firewall-cmd --quiet "$@" "--add-$words"; fi'
+    yield "}"
+    for protocol, port in _opened(cluster):
+        for scope in (" --permanent", ""):
+            yield f"rule port={port}/{protocol}{scope}"
+    for gate in ways:
+        yield f"zone=$(zone_to {gate.peer})"
+        for one in _openings(gate, "firewalld"):
+            scope = " --permanent" if one.lasts else ""
+            words = shlex.quote(f"rich-rule={one.rule[0]}")
+            yield f'rule {words}{scope} --zone="$zone"'

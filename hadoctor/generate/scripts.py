@@ -1,0 +1,177 @@
+"""Writes Pacemaker's configuration for `crm configure load`, and as pcs commands."""
+
+from __future__ import annotations
+
+import shlex
+import string
+
+from hadoctor.generate.configuration import defaults, elements, operation_defaults, properties
+from hadoctor.generate.description import (
+    INFINITY,
+    Ban,
+    Clone,
+    Colocation,
+    Description,
+    Element,
+    Group,
+    Order,
+    Primitive,
+    Settings,
+    assignments,
+)
+from hadoctor.model.crm.load import load
+from hadoctor.model.pcs.write import steps
+from hadoctor.model.pcs.write.step import Call, Lost, Step, copy
+from hadoctor.source import Source
+
+# Pacemaker's configuration, for `crm configure load`.
+
+_CONTINUED = " \\\n    "
+
+
+def crm_script(cluster: Description) -> str:
+    lines = [
+        f"# Cluster {cluster.name}. Load this once, on one node, when all nodes are online:",
+        "# crm configure load update cluster.crm",
+    ]
+    lines += map(_statement, elements(cluster))
+    for head, settings in (
+        ("property cib-bootstrap-options:", properties(cluster)),
+        ("rsc_defaults rsc-options:", defaults(cluster)),
+        ("op_defaults op-options:", operation_defaults(cluster)),
+    ):
+        if settings:
+            lines.append(_CONTINUED.join([head, *assignments(settings)]))
+    return "\n".join([*lines, ""])
+
+
+def _statement(element: Element) -> str:
+    match element:
+        case Primitive():
+            return _primitive(element)
+        case Group(name, members, meta):
+            return _CONTINUED.join([f"group {name} {' '.join(members)}", *_meta(meta)])
+        case Clone(resource, meta):
+            return _CONTINUED.join([f"clone {element.id} {resource}", *_meta(meta)])
+        case Ban(name, resource, node):
+            return f"location {name} {resource} -inf: {node}"
+        case Colocation(name, score, resource, primary, role):
+            other = f"{primary}:{role}" if role else primary
+            return f"colocation {name} {score.replace(INFINITY, 'inf')}: {resource} {other}"
+        case Order(name, kind, first, then, options):
+            words = [":".join(first), ":".join(then), *assignments(options)]
+            return f"order {name} {kind}: {' '.join(words)}"
+
+
+def _primitive(one: Primitive) -> str:
+    if not all(map(_is_kept, one.parameters.values())):
+        return primitive_xml(one)
+    parts = [f"primitive {one.id} {one.agent}"]
+    if one.parameters:
+        quoted = (f"{key}={_crm_script_quoted(value)}" for key, value in one.parameters.items())
+        parts.append(f"params {' '.join(quoted)}")
+    parts += _meta(one.meta)
+    parts += [f"op {name} {' '.join(assignments(given))}" for name, given in one.operations]
+    return _CONTINUED.join(parts)
+
+
+def _meta(meta: Settings) -> list[str]:
+    return [f"meta {' '.join(assignments(meta))}"] if meta else []
+
+
+def _is_kept(value: str) -> bool:
+    """Whether the crm shell stores a parameter unchanged. It turns `ü` into the text `&#252;`, and
+    mistakes a first parameter that ends with a colon for a score."""
+    return value.isascii() and not value.endswith(":")
+
+
+def _crm_script_quoted(value: str) -> str:
+    return value if value.replace(".", "").replace("-", "").isalnum() else f'"{value}"'
+
+
+# A resource as XML inside crm text, which the crm shell passes on with every character unchanged.
+
+Pairs = list[tuple[str, str]]
+_PLAIN = frozenset(string.ascii_letters + string.digits + "_-.:/@=+,")
+
+
+def primitive_xml(primitive: Primitive) -> str:
+    """The `xml` statement, with the ids that the shell itself would generate."""
+    name, agent, parameters, actions, meta = primitive
+    kind, _, type_ = agent.partition(":")
+    provider, _, type_ = type_.rpartition(":")
+    classes = [("class", kind), ("provider", provider), ("type", type_)]
+    lines = [
+        f"xml <primitive {_attributes([('id', name), *(one for one in classes if one[1])])}>",
+        *_set(name, "instance_attributes", parameters),
+        *(_set(name, "meta_attributes", meta) if meta else ()),
+        "  <operations>",
+    ]
+    for action, attributes in actions:
+        given = [("name", action), *attributes.items()]
+        given.append(("id", f"{name}-{action}-{attributes['interval']}"))
+        lines.append(f"    <op {_attributes(given)}/>")
+    return " \\\n".join([*lines, "  </operations>", "</primitive>"])
+
+
+def _set(resource: str, tag: str, settings: Settings) -> list[str]:
+    name = f"{resource}-{tag}"
+    lines = [f"  <{tag} {_attributes([('id', name)])}>"]
+    for key, value in settings.items():
+        given = [("id", f"{name}-{key}"), ("name", key), ("value", value)]
+        lines.append(f"    <nvpair {_attributes(given)}/>")
+    return [*lines, f"  </{tag}>"]
+
+
+def _attributes(pairs: Pairs) -> str:
+    return " ".join(f"{key}={_crm_xml_quoted(value)}" for key, value in pairs)
+
+
+def _crm_xml_quoted(value: str) -> str:
+    """Character references for everything except plain characters, because the shell merges several
+    blanks into one."""
+    plain = (c if c in _PLAIN else f"&#{ord(c)};" for c in value)
+    return f'"{"".join(plain)}"'
+
+
+# The same configuration as the crm script, as pcs commands.
+
+_AT_ONCE = (
+    "# The cluster gets all changes at once, so that no resource starts before its constraints exist.",
+    "if [ $# -eq 0 ]; then",
+    "    work=$(mktemp -d)",
+    "    trap 'rm -r \"$work\"' EXIT",
+    '    pcs cluster cib "$work/old.xml"',
+    '    cp "$work/old.xml" "$work/new.xml"',
+    '    sh "$0" -f "$work/new.xml"',
+    '    pcs cluster cib-push "$work/new.xml" diff-against="$work/old.xml"',
+    "    exit",
+    "fi",
+)
+
+
+def pcs_commands(cluster: Description) -> str:
+    head = [
+        "#!/bin/sh",
+        f"# Cluster {cluster.name}, with pcs. Run this once, on one node, when all nodes are online.",
+        "# `sh cluster.pcs.sh -f FILE` changes FILE (from `pcs cluster cib FILE`), not the cluster.",
+        "set -eu",
+        *(_AT_ONCE if cluster.workload else ()),
+    ]
+    return "\n".join([*head, *map(_line, commands(cluster)), ""])
+
+
+def commands(cluster: Description) -> list[Step]:
+    loaded = load(
+        Source("cluster.crm", crm_script(cluster).encode()), cluster.targets
+    ).configuration
+    for section in loaded.all("constraints"):
+        # Only without an id is the command for a ban the same in all releases of pcs.
+        section.children = [copy(e, id=None) if e.get("node") else e for e in section.children]
+    return list(steps(loaded, cluster.targets))
+
+
+def _line(step: Step) -> str:
+    assert not isinstance(step, Lost), "only attributes of nodes get lost"
+    program = 'pcs "$@"' if isinstance(step, Call) else '${2:+env "CIB_file=$2"} cibadmin'
+    return f"{program} {shlex.join(step.words)}"

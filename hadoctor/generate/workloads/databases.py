@@ -1,0 +1,204 @@
+"""The workloads PostgreSQL on DRBD and Microsoft SQL Server."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterator
+from pathlib import PurePosixPath
+
+from hadoctor.command import sh
+from hadoctor.generate.configuration import address_resources
+from hadoctor.generate.description import (
+    DISTRIBUTIONS,
+    Description,
+    Primitive,
+    Workload,
+    monitor,
+    role_monitors,
+    timeouts,
+)
+from hadoctor.generate.read_nodes import ADDRESS_KEYS, ID
+from hadoctor.generate.values import Form
+from hadoctor.generate.workloads import Section, promotable, with_promoted
+
+# PostgreSQL on a file system that DRBD replicates between two nodes.
+
+_DRBD_POSTGRESQL_AGENT = "ocf:heartbeat:pgsql"
+_PATH = Form(
+    re.compile(r"(?:/[A-Za-z0-9_][A-Za-z0-9_.-]*)+").fullmatch, "an absolute path such as /srv/data"
+)
+
+
+def drbd_postgresql(section: Section, cluster: Description) -> Workload | None:
+    section.allow(
+        "resource",
+        "version",
+        "directory",
+        "fstype",
+        *ADDRESS_KEYS,
+        "replication_port",
+        "parameters",
+    )
+    section.require_nodes(cluster, fits=len(cluster.nodes) == 2, words="2 nodes")
+    section.require_distribution(cluster, DISTRIBUTIONS)
+    resource = section.required("resource", ID)
+    port = section.port("replication_port", 7788)
+    home, paths = _layout(section, cluster)
+    parameters = section.parameters(_DRBD_POSTGRESQL_AGENT, {}, **paths)
+    mount = _mount(section, resource, home, parameters["pgdata"])
+    address = section.address("postgresql-ip")
+    if address is None:
+        return None
+    operations = (
+        *role_monitors(cluster.targets, 29, 20),
+        *timeouts(start=240, stop=100, promote=90, demote=90, notify=90),
+    )
+    disk = Primitive("drbd", "ocf:linbit:drbd", {"drbd_resource": resource}, operations)
+    clone = promotable(disk, cluster, notify="true")
+    members = (
+        Primitive(
+            "postgresql-files",
+            "ocf:heartbeat:Filesystem",
+            mount,
+            (monitor(20, 40), *timeouts(start=60, stop=60)),
+        ),
+        *address_resources(cluster, address),
+        Primitive(
+            "postgresql",
+            _DRBD_POSTGRESQL_AGENT,
+            parameters,
+            (monitor(30, 30), *timeouts(start=120, stop=120)),
+        ),
+    )
+    return Workload(
+        elements=(disk, clone, *with_promoted(clone, members, cluster)),
+        addresses=(address,),
+        defaults={
+            "resource-stickiness": "200",
+            "migration-threshold": "3",
+            "failure-timeout": "1h",
+        },
+        operation_defaults={"timeout": "60s"},
+        properties={},
+        ports=((port, port),),
+        preparations=tuple(_preparations(resource, port, mount, parameters)),
+        healthy="drbd promoted on one node, drbd-group started on the same node",
+        takeover=sh(
+            "Before each test, wait until `drbdadm status {}` shows both disks UpToDate.", resource
+        ),
+    )
+
+
+def _layout(section: Section, cluster: Description) -> tuple[str, dict[str, str]]:
+    """The home of PostgreSQL in the distribution's packages, and the agent's parameters for it."""
+    values, path = section.values, (*section.path, "version")
+    if cluster.distribution != "debian":
+        if cluster.distribution and "version" in section.table:
+            values.bad_key(path, "version is only for debian: set other paths in 'parameters'")
+        return "/var/lib/pgsql", {"pgdata": "/var/lib/pgsql/data"}
+    if "version" not in section.table:
+        values.bad_key(section.path, "the paths on debian need PostgreSQL's 'version', such as 15")
+    version = values.number(section.table, path, 10, 99, None)
+    return "/var/lib/postgresql", {
+        "pgctl": f"/usr/lib/postgresql/{version}/bin/pg_ctl",
+        "pgdata": f"/var/lib/postgresql/{version}/main",
+        "config": f"/etc/postgresql/{version}/main/postgresql.conf",
+    }
+
+
+def _mount(section: Section, resource: str, home: str, data: str) -> dict[str, str]:
+    """The parameters of the file system."""
+    values, table, path, _ = section
+    directory = values.text(table, (*path, "directory"), _PATH, home)
+    if not PurePosixPath(posixpath.normpath(data)).is_relative_to(directory):
+        values.bad(
+            (*path, "directory") if "directory" in table else (*path, "parameters", "pgdata"),
+            f"parameters.pgdata ({data}) is outside of directory ({directory}): it would not be replicated",
+        )
+    return {
+        "device": f"/dev/drbd/by-res/{resource}/0",
+        "directory": directory,
+        "fstype": values.word(table, (*path, "fstype"), ("xfs", "ext4"), "xfs"),
+    }
+
+
+def _preparations(
+    resource: str, port: int, mount: dict[str, str], postgresql: dict[str, str]
+) -> Iterator[str]:
+    yield (
+        f"On both nodes, set up the DRBD resource {resource} with protocol C, port {port} and a section"
+        f" `volume 0`. Check: `{sh('drbdadm status {}', resource)}` shows both disks UpToDate, and"
+        f" {mount['device']} exists."
+    )
+    yield (
+        "Turn on DRBD's own fencing, so that outdated data is never promoted: `fencing resource-only`,"
+        " with the handlers crm-fence-peer.9.sh and crm-unfence-peer.9.sh (without .9 for DRBD 8)."
+    )
+    yield "Install the same release of PostgreSQL on both nodes, with the same ids for its user."
+    yield (
+        f"On one node, make DRBD primary, create an {mount['fstype']} file system on it, mount it at"
+        f" {mount['directory']}, and put the database into {postgresql['pgdata']}. Set"
+        " `listen_addresses = '*'`. Then stop PostgreSQL, unmount, and make DRBD secondary."
+    )
+    if "config" in postgresql:
+        yield (f"Keep {postgresql['config']} and the files next to it the same on both nodes.")
+    yield (
+        "Only the cluster may start them: run `systemctl disable --now postgresql drbd` on both nodes,"
+        " and keep the file system out of /etc/fstab."
+    )
+
+
+# An availability group of Microsoft SQL Server, with the address of its listener.
+
+_SQLSERVER_AGENT = "ocf:mssql:ag"
+
+
+def sqlserver(section: Section, cluster: Description) -> Workload | None:
+    section.allow("availability_group", *ADDRESS_KEYS, "replication_port", "parameters")
+    section.require_nodes(
+        cluster,
+        fits=len(cluster.nodes) >= 3,
+        words="at least 3 nodes (one may be a configuration-only replica)",
+    )
+    name = section.required("availability_group", ID)
+    port = section.port("replication_port", 5022)
+    parameters = section.parameters(_SQLSERVER_AGENT, {"ag_name": name})
+    address = section.address("ag-ip")
+    if address is None:
+        return None
+    operations = (
+        *role_monitors(cluster.targets, 11, 60),
+        *timeouts(start=60, stop=60, promote=60, demote=60, notify=60),
+    )
+    replica = Primitive("ag", _SQLSERVER_AGENT, parameters, operations, {"failure-timeout": "60s"})
+    clone = promotable(replica, cluster, notify="true")
+    credentials = parameters.get("monitoring_credentials_file", "/var/opt/mssql/secrets/passwd")
+    return Workload(
+        elements=(
+            replica,
+            clone,
+            *with_promoted(clone, address_resources(cluster, address), cluster),
+        ),
+        addresses=(address,),
+        # The agent's promotion scores are small, and a sticky address would outweigh them.
+        defaults={"resource-stickiness": "1"},
+        operation_defaults={"timeout": "60s"},
+        properties={"cluster-recheck-interval": "2min", "start-failure-is-fatal": "true"},
+        ports=((port, port),),
+        preparations=(
+            "Install mssql-server and mssql-server-ha on all nodes, run"
+            " `/opt/mssql/bin/mssql-conf set hadr.hadrenabled 1`, and restart SQL Server. Leave"
+            " mssql-server.service enabled: the cluster doesn't start it.",
+            f"Create a mirroring endpoint on port {port} on all nodes, and the availability group {name}"
+            " with `CLUSTER_TYPE = EXTERNAL`, `FAILOVER_MODE = EXTERNAL` and synchronous commit. The"
+            " replicas must have the names of the nodes.",
+            "On all nodes, create a login for Pacemaker with VIEW SERVER STATE, and with ALTER, CONTROL"
+            f" and VIEW DEFINITION on {name}. Write its name and password on two lines to {credentials},"
+            " readable only by root.",
+            f"Create the listener with the address {address.address}, and register its name in DNS.",
+        ),
+        healthy="ag promoted on the primary replica, ag-ip on the same node",
+        takeover="Before each test, wait until the secondary replicas are SYNCHRONIZED. Always fail over"
+        " with the cluster's tools, never with Transact-SQL.",
+    )

@@ -1,0 +1,127 @@
+"""The networks of a corosync.conf, and the addresses in it that corosync resolves."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from hadoctor.finding import Blocks
+from hadoctor.model.address import Literal
+from hadoctor.model.cmap import Entry
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.links import LINKS_MAX, Link, Node
+
+# Networks: an address with its prefix length, and what can be derived from them.
+#
+# Uses plain numbers, because nearly every check needs networks, and importing netaddr would take a
+# tenth of a check's time.
+
+BITS = {4: 32, 6: 128}
+
+
+class Network(NamedTuple):
+    """`value` is the first address as a number: any address in the network after applying the mask."""
+
+    family: int
+    value: int
+    length: int
+
+    def __str__(self) -> str:
+        return f"{self.first}/{self.length}"
+
+    def holds(self, literal: object) -> bool:
+        return (
+            isinstance(literal, Literal)
+            and literal.family == self.family
+            and network(literal, self.length) == self
+        )
+
+    @property
+    def first(self) -> Literal:
+        """The address of the network itself."""
+        return Literal(self.family, self.value)
+
+    @property
+    def broadcast(self) -> Literal | None:
+        """The broadcast address. IPv6 networks and those with one or two addresses have none."""
+        if self.family == 6 or self.length > 30:
+            return None
+        return Literal(4, self.value | (1 << 32 - self.length) - 1)
+
+
+def network(literal: Literal, length: int) -> Network:
+    """The network of an address with that prefix length."""
+    rest = BITS[literal.family] - length
+    return Network(literal.family, literal.value >> rest << rest, length)
+
+
+def common(literals: Sequence[Literal]) -> Network | None:
+    """The smallest network that contains all of these; None without addresses, or with two
+    families."""
+    if len({literal.family for literal in literals}) != 1:
+        return None
+    family = literals[0].family
+    values = [literal.value for literal in literals]
+    return network(literals[0], BITS[family] - (min(values) ^ max(values)).bit_length())
+
+
+def overridden(corosync: Corosync, number: int) -> bool:
+    """Whether the nodelist has the address of a link, so that its bindnetaddr has no effect."""
+    ours = corosync.candidates if corosync.nodelist_read else ()
+    return bool(ours) and all(number in node.addresses for node in ours)
+
+
+# All addresses in a file that corosync resolves, and the effect if it cannot.
+
+
+class Use(NamedTuple):
+    """An address. `blocks` is the effect if corosync cannot use it; None if it silently ignores the
+    address."""
+
+    key: str
+    entry: Entry
+    node: Node | None
+    blocks: Blocks | None
+
+
+def uses(corosync: Corosync) -> Iterator[Use]:
+    old = corosync.target.before("3.0")
+    for node in corosync.nodes:
+        for number, entry in node.addresses.items():
+            if number < (2 if old else LINKS_MAX):  # higher ones are TOT012's
+                yield Use(f"ring{number}_addr", entry, node, _of_node(corosync, node, number))
+    by_nodes = set.intersection(*(set(n.addresses) for n in corosync.candidates or _NONE))
+    broadcast = any(link.broadcast for link in corosync.links)
+    # 2.x reads the multicast address only with udp.
+    multicast = corosync.transport == "udp" and not broadcast if old else True
+    for link in corosync.links if old or corosync.candidates else ():
+        bind = link.keys.get("bindnetaddr")
+        if bind and link.number not in by_nodes:
+            yield Use("bindnetaddr", bind, None, _bind(corosync, link, broadcast))
+        if link.mcastaddr and multicast:
+            yield Use("mcastaddr", link.mcastaddr, None, Blocks.LOAD)
+
+
+_NONE = (Node(0, {}),)
+
+
+def _of_node(corosync: Corosync, node: Node, number: int) -> Blocks | None:
+    local = node is corosync.local
+    if corosync.target.since("3.0"):
+        return Blocks.LOAD if corosync.nodelist_read or local else None
+    if local:
+        # The first ring is usable, otherwise this would not be the local node; all rings must have
+        # the same family.
+        return Blocks.LOAD if number else None
+    # Without a usable address no node can identify itself; bindnetaddr can replace it.
+    if number == 0 and not corosync.candidates and not corosync.links:
+        return Blocks.LOAD
+    return None
+
+
+def _bind(corosync: Corosync, link: Link, broadcast: bool) -> Blocks | None:
+    if corosync.target.since("3.0") or link.number > 0:
+        return Blocks.LOAD
+    if corosync.transport != "udp":
+        return Blocks.START
+    return None if broadcast else Blocks.LOAD

@@ -1,0 +1,343 @@
+"""The options of the sections `nodelist` and `quorum`, with the quorum device."""
+
+from __future__ import annotations
+
+from hadoctor.model.option import Kind, Option
+
+# `nodelist.node`: the nodes of the cluster.
+
+NODELIST_MANUAL = "corosync.conf(5)"
+
+
+# `quorum`: how the cluster decides which partition may run. Settings that must not change while
+# the cluster runs are marked as not reloadable.
+
+QUORUM_MANUAL = "votequorum(5)"
+
+
+def _switch(key: str, meaning: str, default: str = "0", reloadable: bool = False) -> Option:
+    """A number: 0 means off, any other on."""
+    return Option(
+        f"quorum.{key}",
+        Kind.U8,
+        meaning,
+        default=default,
+        low=0,
+        high=1,
+        reloadable=reloadable,
+        source=QUORUM_MANUAL,
+    )
+
+
+# `quorum.device`: the quorum device. corosync itself reads only the model and three numbers. It
+# treats the rest as text, but corosync-qdevice does not start with an invalid value.
+
+DEVICE_MANUAL = "corosync-qdevice(8)"
+# Case does not matter, and 1 and 0 also work.
+_ON, _OFF = ("on", "yes", "1"), ("off", "no", "0")
+
+
+def _time(key: str, meaning: str, default: str, high: int, reloadable: bool = True) -> Option:
+    """A time that only corosync-qdevice reads as a number."""
+    return Option(
+        f"quorum.device.{key}",
+        Kind.TEXT,
+        meaning,
+        default=default,
+        low=1000,
+        high=high,
+        unit="ms",
+        reloadable=reloadable,
+        source=DEVICE_MANUAL,
+    )
+
+
+OPTIONS: tuple[Option, ...] = (
+    Option(
+        "nodelist.node.ringX_addr",
+        Kind.ADDRESS,
+        "address or host name of the node on ring X, 0 or 1",
+        until="3.0",
+        reloadable=True,
+        source=NODELIST_MANUAL,
+    ),
+    Option(
+        "nodelist.node.ringX_addr",
+        Kind.ADDRESS,
+        "address or host name of the node on link X; knet supports links 0 to 7, others only 0",
+        since="3.0",
+        reloadable=True,
+        source=NODELIST_MANUAL,
+    ),
+    Option(
+        "nodelist.node.nodeid",
+        Kind.U32,
+        "id of the node; with IPv4 the daemon can generate it",
+        default="generated from ring0_addr",
+        until="3.0",
+        reloadable=True,
+        source=NODELIST_MANUAL,
+    ),
+    Option(
+        "nodelist.node.nodeid",
+        Kind.U32,
+        "unique id of the node; knet requires it",
+        default="udp and udpu: generated from ring0_addr",
+        since="3.0",
+        until="3.1.11",
+        reloadable=True,
+        source=NODELIST_MANUAL,
+    ),
+    Option(
+        "nodelist.node.nodeid",
+        Kind.U32,
+        "unique id of the node; required",
+        low=1,
+        high=65535,
+        since="3.1.11",
+        reloadable=True,
+        source="daemon",
+    ),
+    Option(
+        "nodelist.node.name",
+        Kind.TEXT,
+        "name of the node, for programs such as Pacemaker",
+        until="3.0",
+        reloadable=True,
+        source=NODELIST_MANUAL,
+    ),
+    Option(
+        "nodelist.node.name",
+        Kind.TEXT,
+        "name of the node, by which it identifies itself; required with more than one link",
+        since="3.0",
+        reloadable=True,
+        source=NODELIST_MANUAL,
+    ),
+    Option(
+        "nodelist.node.quorum_votes",
+        Kind.U32,
+        "how many votes the node has",
+        default="1",
+        reloadable=True,
+        source="votequorum(5)",
+    ),
+    Option(
+        "quorum.provider",
+        Kind.WORD,
+        "the quorum service; without it there is no quorum",
+        words=("corosync_votequorum", "corosync_ykd"),
+        refused_at="start",
+        source="daemon",
+    ),
+    Option(
+        "quorum.expected_votes",
+        Kind.U32,
+        "votes of the whole cluster; overrides what the nodelist adds up to",
+        default="sum of quorum_votes",
+        reloadable=True,
+        source=QUORUM_MANUAL,
+    ),
+    Option(
+        "quorum.votes",
+        Kind.U32,
+        "votes of this node; used only without a nodelist",
+        default="1",
+        reloadable=True,
+        source=QUORUM_MANUAL,
+    ),
+    _switch(
+        "two_node",
+        "one of two nodes is enough for quorum; enables wait_for_all",
+        reloadable=True,
+    ),
+    _switch(
+        "wait_for_all",
+        "quorate for the first time only after all nodes have been seen together",
+        default="as two_node",
+    ),
+    _switch(
+        "last_man_standing",
+        "recalculate votes after node failures, so that few nodes can continue; use with wait_for_all",
+    ),
+    Option(
+        "quorum.last_man_standing_window",
+        Kind.U32,
+        "how long last_man_standing waits before it recalculates quorum",
+        default="10000",
+        unit="ms",
+        source=QUORUM_MANUAL,
+    ),
+    _switch(
+        "auto_tie_breaker",
+        "after an even split, the half with the tie breaker node continues; not with a quorum device",
+    ),
+    Option(
+        "quorum.auto_tie_breaker_node",
+        Kind.TEXT,
+        "the tie breaker: lowest, highest, or node ids separated by blanks, in order of preference",
+        default="lowest",
+        words=("lowest", "highest"),
+        source=QUORUM_MANUAL,
+    ),
+    _switch(
+        "allow_downscale",
+        "lower the expected votes when a node shuts down cleanly; not supported upstream",
+    ),
+    _switch(
+        "expected_votes_tracking",
+        "remember the highest expected votes ever seen across restarts",
+    ),
+    Option(
+        "quorum.leaving_timeout",
+        Kind.U32,
+        "time to wait when a node leaves, in earlier releases",
+        unit="ms",
+        dead="corosync checks the value but never uses it",
+        source="daemon",
+    ),
+    Option(
+        "quorum.cancel_wait_for_all",
+        Kind.TEXT,
+        "ends the wait of wait_for_all in a running cluster",
+        dead="works only with corosync-cmapctl on a running corosync, not in the file",
+        source="daemon",
+    ),
+    Option(
+        "quorum.device.model",
+        Kind.WORD,
+        "type of quorum device; without it the whole section is ignored",
+        words=("net",),
+        reloadable=True,
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.votes",
+        Kind.U32,
+        "votes of the device; must be 1 with ffsplit; best left out with lms",
+        default="votes of the nodes - 1",
+        reloadable=True,
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.timeout",
+        Kind.U32,
+        "time without contact to corosync-qdevice after which the device's vote is lost",
+        default="10000",
+        unit="ms",
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.sync_timeout",
+        Kind.U32,
+        "the same timeout while a membership forms",
+        default="30000",
+        unit="ms",
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.master_wins",
+        Kind.U8,
+        "let the node that gets the vote of the device continue alone",
+        dead="corosync checks the value but never uses it; corosync-qdevice has its own",
+        source="daemon",
+    ),
+    Option(
+        "quorum.device.net.host",
+        Kind.ADDRESS,
+        "address or name of the qnetd server; required",
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.net.port",
+        Kind.TEXT,
+        "TCP port of the qnetd server",
+        default="5403",
+        low=1,
+        high=65535,
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.net.algorithm",
+        Kind.WORD,
+        "how the server gives its vote: to one half, or to the last node standing",
+        default="ffsplit",
+        words=("ffsplit", "lms", "2nodelms", "test"),
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.net.tls",
+        Kind.WORD,
+        "encrypt the connection to the server: when it can, never, or always",
+        default="on",
+        words=(*_ON, *_OFF, "required"),
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.net.tie_breaker",
+        Kind.TEXT,
+        "which of two equal partitions gets the vote: lowest, highest, or the id of a node",
+        default="lowest",
+        words=("lowest", "highest"),
+        source=DEVICE_MANUAL,
+    ),
+    _time(
+        "net.connect_timeout",
+        "how long to wait for a connection to the server",
+        "0.8 * quorum.device.timeout",
+        120000,
+        reloadable=False,
+    ),
+    Option(
+        "quorum.device.net.force_ip_version",
+        Kind.WORD,
+        "address family for the connection to the server; 0 prefers IPv6",
+        default="0",
+        words=("0", "4", "6"),
+        source=DEVICE_MANUAL,
+    ),
+    # corosync-qdevice 3.0.1; the version that comes with 2.x does not have it.
+    Option(
+        "quorum.device.net.keep_active_partition_tie_breaker",
+        Kind.WORD,
+        "in a tie, prefer the partition that was quorate before; only for ffsplit",
+        default="on",
+        words=(*_ON, *_OFF),
+        since="3.0",
+        source=DEVICE_MANUAL,
+    ),
+    Option(
+        "quorum.device.heuristics.mode",
+        Kind.WORD,
+        "run the node's own checks: always, only when the membership changes, or never",
+        default="off",
+        words=(*_ON, "sync", *_OFF),
+        reloadable=True,
+        source=DEVICE_MANUAL,
+    ),
+    _time(
+        "heuristics.timeout",
+        "how long the regular checks may take",
+        "quorum.device.timeout / 2",
+        120000,
+    ),
+    _time(
+        "heuristics.sync_timeout",
+        "how long the checks may take while the membership changes",
+        "quorum.device.sync_timeout / 2",
+        120000,
+    ),
+    _time(
+        "heuristics.interval",
+        "time between two regular checks",
+        "3 * quorum.device.timeout",
+        3600000,
+    ),
+    Option(
+        "quorum.device.heuristics.exec_NAME",
+        Kind.TEXT,
+        "command with its absolute path that must succeed; quoting as in the shell",
+        reloadable=True,
+        source=DEVICE_MANUAL,
+    ),
+)

@@ -1,0 +1,348 @@
+"""What has changed between releases: parameters of agents, retired agents, and what distributions have
+dropped."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import cache, lru_cache
+from types import MappingProxyType
+from typing import NamedTuple
+
+from hadoctor.model.pacemaker import agents
+from hadoctor.model.pacemaker.agents import Agent
+from hadoctor.target import DISTRIBUTIONS
+
+# Agents and parameters of the releases that `agents.py` has no data for.
+#
+# From the sources of resource-agents 3.9.1 to 4.18.0 and of Pacemaker 1.1.5 to 3.0.2: all parameters that a
+# release declares, or that the agent reads without declaring them.
+
+_PARAMETERS = """
+    heartbeat:Filesystem kill_signals ocfs2_cluster ocfs2_configfs signal_delay term_signals
+    heartbeat:IPaddr netmask
+    heartbeat:IPaddr2 arp_mac check_link_status clusterip_chain clusterip_firewall
+        clusterip_hash_seed clusterip_mac_mangle clusterip_table netmask proto
+    heartbeat:IPsrcaddr broadcast ip nic pref
+    heartbeat:LVM-activate degraded_activation majority_pvs volgrpname
+    heartbeat:NodeUtilization pidfile
+    heartbeat:SAPInstance IS_MINIMAL_PROBE
+    heartbeat:Squid squid_confirm_trialcount squid_suspend_trialcount
+    heartbeat:WAS6 profileName
+    heartbeat:aliyun-vpc-move-ip ADDRESS INTERFACE ROUTING_TABLE
+    heartbeat:aws-vpc-move-ip auth_type awscli_timeout curl_retries curl_sleep
+    heartbeat:aws-vpc-route53 auth_type curl_retries curl_sleep region
+    heartbeat:awseip auth_type curl_retries curl_sleep region
+    heartbeat:awsvip auth_type curl_retries curl_sleep interface region
+    heartbeat:azure-events-az request_timeout retry_count retry_wait
+    heartbeat:azure-lb listen
+    heartbeat:conntrackd conntrackd
+    heartbeat:crypt use_clevis
+    heartbeat:db2 monitor_retries monitor_retries_sleep monitor_retry_all_errors
+        skip_basic_sql_health_check
+    heartbeat:dnsupdate opts
+    heartbeat:docker container daemon_pidfile
+    heartbeat:docker-compose svcname
+    heartbeat:ethmonitor check_level multiplicator
+    heartbeat:galera evict_outdated_slaves max_slave_lag reader_attribute
+        replication_master_ssl_ca replication_master_ssl_cert replication_master_ssl_key
+        replication_passwd replication_port replication_require_ssl replication_user test_passwd
+        test_table test_user
+    heartbeat:iSCSILogicalUnit block_size scst_bstype write_cache
+    heartbeat:iSCSITarget portal
+    heartbeat:iface-bridge multicast_querier
+    heartbeat:lvmlockd with_cmirrord
+    heartbeat:mariadb evict_outdated_slaves max_slave_lag reader_attribute
+        replication_master_ssl_ca replication_master_ssl_cert replication_master_ssl_key
+        replication_require_ssl
+    heartbeat:minio conffile volumnpaths
+    heartbeat:mpathpersist mpathpersist_binary
+    heartbeat:mysql-proxy group user
+    heartbeat:named rootdir
+    heartbeat:nfsserver lockd_tcp_port lockd_udp_port mountd_port nfs_notify_cmd nfsd_args
+        rquotad_port statd_outgoing_port statd_port
+    heartbeat:nginx client nginx testconffile testurl
+    heartbeat:openstack-cinder-volume node_id_cache_file
+    heartbeat:openstack-floating-ip delay
+    heartbeat:openstack-virtual-ip delay
+    heartbeat:oraasm monitor_resources
+    heartbeat:oracle tns_admin
+    heartbeat:oralsnr tns_svc_name
+    heartbeat:ovsmonitor check_level multiplicator
+    heartbeat:pgagent executable
+    heartbeat:pgsql check_count external_standby_node_list replication_slot stop_escalation
+    heartbeat:pingd update
+    heartbeat:portblock firewall method status_check
+    heartbeat:pound client_ctl
+    heartbeat:sg_persist sg_persist_binary
+    heartbeat:storage-mon check_interval daemonize
+    heartbeat:sybaseASE deep_probe_timeout is_rgmanager_wrapper shutdown_timeout start_timeout
+    heartbeat:varnish binary thread_pools worker_threads
+    pacemaker:Dummy dummy
+    pacemaker:HealthCPU dampening
+    pacemaker:HealthIOWait dampening
+    pacemaker:SysInfo mind_disk_free
+    pacemaker:controld allow_fencing_disabled configdir sctp
+    pacemaker:ping interval section set state
+"""
+"""A line per agent: provider and type, then the parameters. Deeper indented lines continue it."""
+
+NAMES = frozenset("ganesha-nfs ibmmq mediationzone fence_pcmk fence_vxfence fence_xcat".split())
+"""Types of agents in other releases and packages."""
+
+_LOOSENED = {("awseip", "allocation_id")}
+"""Parameters that only some releases require."""
+
+FORMER_NAMES = {("aws-vpc-move-ip", "ip"): "address"}
+"""Required parameters that an agent also accepts under an older name."""
+
+
+def takes(agent: Agent, parameter: str) -> bool:
+    """Whether any release of the agent declares or reads this parameter."""
+    return agent.takes(parameter) or parameter in _table().get(agent.original or agent.name, ())
+
+
+@lru_cache(maxsize=1000)
+def required(cls: str, provider: str, type: str) -> tuple[str, ...]:
+    """The parameters that every release of an agent requires."""
+    agent = agents.agent(cls, provider, type)
+    return (
+        ()
+        if agent is None
+        else tuple(
+            p.name
+            for p in agent.parameters.values()
+            if p.required and not p.default and (type, p.name) not in _LOOSENED
+        )
+    )
+
+
+def complete(agent: Agent) -> bool:
+    """Whether the parameters of all releases are known."""
+    return not agent.original and agent.package.startswith(("resource-agents ", "pacemaker"))
+
+
+@cache
+def _table() -> dict[str, frozenset[str]]:
+    found: dict[str, frozenset[str]] = {}
+    for row in _PARAMETERS.replace("\n        ", " ").split("\n"):
+        name, *parameters = row.split() or [""]
+        found[f"ocf:{name}"] = frozenset(parameters)
+    return found
+
+
+def misspelt(cls: str, provider: str, type: str) -> str | None:
+    """The full name of the agent that is certainly meant by an unknown one. A name that only adds a number
+    or a word to a known one is probably your own agent."""
+    found = agents.agent(cls, provider, type)
+    if found is not None:
+        wrong = found.presumed and _alike(provider.lower(), found.original.split(":")[1])
+        return found.original if wrong else None
+    if type in NAMES or (cls == "ocf" and provider not in ("heartbeat", "pacemaker", "suse")):
+        return None
+    if cls == "ocf" and agents.agent("stonith", "", type) is not None:
+        return f"stonith:{type}"
+    if cls == "stonith" and not type.lower().startswith("fence"):
+        return None
+    meant = agents.near(cls, provider, type)
+    if meant is None:
+        return None
+    if (
+        cls == "ocf"
+        and not meant.startswith(f"ocf:{provider}:")
+        and not agents.packaged(*meant.split(":"))
+    ):
+        return None  # People install the agents of third parties in any folder.
+    other = meant.rpartition(":")[2]
+    if other.lower() == type.lower():
+        return meant
+    longer, shorter = sorted((other, type), key=len, reverse=True)
+    added = longer.removeprefix(shorter)
+    digits = {char for char in other if char.isdigit()}
+    if digits != {char for char in type if char.isdigit()}:
+        return None
+    if len(type) < 5 or (longer != added and not added.isalpha()):
+        return None
+    return meant if _alike(type, other) else None
+
+
+def _alike(one: str, other: str) -> bool:
+    """Whether two names differ by one typo: one letter added, missing or replaced, or two neighbours
+    swapped."""
+    from hadoctor.source import suggest
+
+    return one == other or suggest(one, [other], distance=1) is not None
+
+
+def near_parameter(agent: Agent, name: str) -> str | None:
+    """The parameter that is probably meant by one that the agent does not have."""
+    from hadoctor.source import suggest
+
+    names = list(agent.parameters)
+    if agent.name.startswith("stonith:") and name.startswith("pcmk"):
+        from hadoctor.model.pacemaker.option import Place
+        from hadoctor.model.pacemaker.options import names as options
+
+        names = list(options(Place.FENCE))
+    plain = _plain(name)
+    same = next((n for n in names if _plain(n) == plain), None)
+    far = 3 if len(name) >= 9 else 2
+    if not complete(agent):
+        far = 2 if len(name) >= 14 and agent.name.startswith("ocf:") else 1
+    return same or suggest(name, names, distance=far)
+
+
+def rewritten(agent: Agent, parameters: Iterable[str]) -> bool:
+    """Whether a presumed copy is configured with parameters of its own. Then those of the original say
+    nothing about it."""
+    return agent.presumed and any(
+        not takes(agent, name) and near_parameter(agent, name) is None for name in parameters
+    )
+
+
+def _plain(name: str) -> str:
+    return name.lower().replace("-", "").replace("_", "")
+
+
+# Deprecated and removed agents, and their successors.
+#
+# From the deprecation notes and descriptions in the agents themselves (resource-agents 4.12 to 4.18) and the
+# change logs of Pacemaker.
+
+
+class Retired(NamedTuple):
+    why: str
+    instead: str = ""
+    """The full name of the successor."""
+    gone: str = ""
+    """The Pacemaker release that removed it; `0` if no current release has it."""
+    shared: frozenset[str] = frozenset()
+    """The parameters with the same meaning in the successor, if that only differs in its type."""
+
+
+_IPADDR2 = "ocf:heartbeat:IPaddr2"
+_EVMS = "EVMS is no longer maintained, and the agent may be removed"
+
+RETIRED: Mapping[str, Retired] = MappingProxyType(
+    {
+        "ocf:heartbeat:IPaddr": Retired(
+            "it relies on ifconfig and interface aliases",
+            _IPADDR2,
+            shared=frozenset({"ip", "nic", "cidr_netmask", "broadcast", "iflabel"}),
+        ),
+        "ocf:heartbeat:IPv6addr": Retired("IPaddr2 also supports IPv6", _IPADDR2),
+        "ocf:heartbeat:LVM": Retired(
+            "it cannot protect a volume group", "ocf:heartbeat:LVM-activate"
+        ),
+        "ocf:heartbeat:Raid1": Retired(
+            "it was written for the old raidtools", "ocf:heartbeat:mdraid"
+        ),
+        "ocf:heartbeat:clvm": Retired("LVM 2.03 removed clvmd", "ocf:heartbeat:lvmlockd"),
+        "ocf:lvm2:clvmd": Retired("LVM 2.03 removed clvmd", "ocf:heartbeat:lvmlockd", "0"),
+        "ocf:heartbeat:EvmsSCC": Retired(_EVMS),
+        "ocf:heartbeat:Evmsd": Retired(_EVMS),
+        "ocf:heartbeat:LinuxSCSI": Retired(
+            "SCSI reservations replaced it, and the agent may be removed"
+        ),
+        "ocf:heartbeat:pingd": Retired("it is deprecated and may be removed", "ocf:pacemaker:ping"),
+        "ocf:pacemaker:pingd": Retired(
+            "Pacemaker no longer includes it", "ocf:pacemaker:ping", "0"
+        ),
+        "ocf:heartbeat:drbd": Retired("it supported only DRBD 0.7 and 8.0", "ocf:linbit:drbd", "0"),
+        "ocf:pacemaker:o2cb": Retired("Pacemaker 3.0 removed it", "", "3.0"),
+        "ocf:heartbeat:rkt": Retired("rkt is no longer maintained", "ocf:heartbeat:podman"),
+    }
+)
+
+
+# What a release of a distribution no longer has. The comment above a row is its source.
+
+
+class Dropped(NamedTuple):
+    """Each table maps a name to its replacement, which may be empty."""
+
+    agents: Mapping[str, str] = {}
+    """By full name; a name that ends with `/` matches all that begin with it."""
+    classes: Mapping[str, str] = {}
+    file_systems: Mapping[str, str] = {}
+    doubts: Mapping[str, str] = {}
+    """Agents whose name does not tell whether they will work, with the reason."""
+    unlisted: str = ""
+    """The kind of agents for which there is no complete list, if any."""
+
+    def instead_of(self, agent: str) -> str | None:
+        """None if the agent is not known to be dropped."""
+        folder, slash, _ = agent.partition("/")
+        return self.agents.get(agent, self.agents.get(folder + slash))
+
+
+def _all(prefix: str, names: str) -> dict[str, str]:
+    return {prefix + name: "" for name in names.split()}
+
+
+_ANY = "resource and fence agents"
+_DROPPED = {
+    # crmsh 5.1: migration.py and migration-unsupported-resource-agents.txt
+    "sles16": Dropped(
+        agents={
+            **_all(
+                "ocf:heartbeat:",
+                """AoEtarget AudibleAlarm EvmsSCC Evmsd ICP IPaddr IPv6addr LinuxSCSI ManageRAID
+                ManageVE Pure-FTPd ServeRAID SphinxSearchDaemon SysInfo VIPArip WinPopup Xen
+                asterisk clvm conntrackd dnsupdate dovecot eDir88 fio gcp-vpc-move-route ids ipsec
+                iscsi jboss jira kamailio lxc lxd-info machine-info minio nagios ocivip
+                openstack-cinder-volume openstack-floating-ip openstack-info openstack-virtual-ip
+                pingd pound proftpd rkt rsyslog scsi2reservation smb-share sybaseASE syslog-ng
+                varnish vdo-vol vmware vsftpd zabbixserver""",
+            ),
+            **_all(
+                "stonith:fence_",
+                "amt compute docker evacuate ldom legacy openstack powerman rhevm xenapi zvm",
+            ),
+            "ocf:pacemaker:o2cb": "",
+            "ocf:suse:SAPHana": "ocf:suse:SAPHanaController of SAPHanaSR-angi",
+            "stonith:external/sbd": "stonith:fence_sbd",
+            # Pacemaker runs all plugins of cluster-glue through fence_legacy.
+            "stonith:external/": "a fence_* agent for the same device",
+        },
+        classes=dict.fromkeys(("lsb", "service"), "a systemd unit or an OCF agent"),
+        file_systems={"ocfs2": "GFS2"},
+        doubts={
+            "ocf:suse:SAPHanaController": "it must come from SAPHanaSR-angi, not from the"
+            " classic SAPHanaSR-ScaleOut"
+        },
+    ),
+    # fence-agents.spec of OpenELA: el9 has every agent of el8.
+    "rhel9": Dropped(unlisted="resource agents"),
+    # "Considerations in adopting RHEL 10": the Resilient Storage Add-On is removed.
+    "rhel10": Dropped(
+        agents={"ocf:pacemaker:controld": "", "ocf:heartbeat:lvmlockd": ""},
+        file_systems={"gfs2": ""},
+        unlisted=_ANY,
+    ),
+    # The files in the packages resource-agents, pacemaker-resource-agents, cluster-glue and
+    # fence-agents*, compared with the release before.
+    "debian12": Dropped(_all("ocf:pacemaker:", "SystemHealth pingd")),
+    "debian13": Dropped(
+        _all("ocf:pacemaker:", "o2cb"),
+        doubts={
+            "stonith:fence_zvmip": "it needs the package fence-agents-zvm, which fence-agents does"
+            " not install"
+        },
+    ),
+    "ubuntu24.04": Dropped(unlisted=_ANY),
+    "ubuntu26.04": Dropped(unlisted=_ANY),
+}
+_BASED_ON = {"pve8": "debian12", "pve9": "debian13"}
+
+
+def dropped(name: str) -> Dropped:
+    """Includes what earlier releases have dropped, as an upgrade may skip one."""
+    if not name:
+        return Dropped()
+    own = _DROPPED.get(_BASED_ON.get(name, name), Dropped())
+    earlier = dropped(DISTRIBUTIONS[name].follows)
+    return own._replace(
+        agents={**earlier.agents, **own.agents},
+        classes={**earlier.classes, **own.classes},
+        file_systems={**earlier.file_systems, **own.file_systems},
+    )

@@ -1,0 +1,566 @@
+"""Fencing: the devices, the nodes that they can fence, the watchdog, and the settings of SBD."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from functools import cached_property
+from typing import NamedTuple
+
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.pacemaker import values
+from hadoctor.model.pacemaker.agent_info import known, plain
+from hadoctor.model.pacemaker.node_names import NodeNames
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.placement import banned_from, bans
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.model.pacemaker.settings import Setting
+from hadoctor.source import Source, Span
+from hadoctor.target import Target
+
+# Fence devices: the nodes that they can fence, and their delays.
+#
+# From daemons/fenced/fenced_commands.c and lib/fencing/st_actions.c of Pacemaker 2.1.5 and 3.0.2.
+
+SBD = ("external/sbd", "fence_sbd")
+"""Agents that fence with messages on a shared disk."""
+RESERVATION = ("fence_scsi", "fence_mpath")
+"""Agents that revoke a node's access to its disks: of two simultaneous attempts one succeeds."""
+KDUMP = "fence_kdump"
+"""This agent only checks whether the node is writing a crash dump."""
+WATCHDOG = "fence_watchdog"
+DELAYS = ("pcmk_delay_max", "pcmk_delay_base", "delay")
+"""The parameters that delay fencing: two of the fencer, and that of the agent."""
+BOARDS = re.compile(
+    r"fence_(?:ipmilan(?:plus)?|idrac|drac5?|ilo[2-5]?(?:_ssh)?|ilo_mp|imm|redfish|rsa|rsb|amt|amt_ws|alom)"
+)
+"""Agents for the management board of a single machine. They fence that machine, whichever node is
+requested."""
+
+
+class FenceDevice:
+    """A primitive of class stonith."""
+
+    def __init__(self, resource: Resource, target: Target) -> None:
+        self.resource = resource
+        self.target = target
+
+    @property
+    def id(self) -> str:
+        return self.resource.id
+
+    @property
+    def type(self) -> str:
+        """The type of the agent: fence_ipmilan, external/sbd."""
+        return self.resource.agent.type if self.resource.agent is not None else ""
+
+    @property
+    def is_sbd(self) -> bool:
+        return self.type in SBD
+
+    @property
+    def is_board(self) -> bool:
+        """Whether it is the management board of one machine."""
+        named = any(
+            self.param(n) is not None for n in ("port_as_ip", "module_name", "plug", "port")
+        )
+        return BOARDS.fullmatch(self.type) is not None and not named
+
+    def param(self, name: str) -> Setting | None:
+        """A parameter that does not depend on rules."""
+        return None if self.depends(name) else self.resource.param(name)
+
+    def depends(self, name: str) -> bool:
+        return any(one.own_params.depends(name) for one in self.resource.lineage)
+
+    def text(self, name: str) -> str | None:
+        setting = self.param(name)
+        return None if setting is None else setting.value
+
+    @cached_property
+    def map(self) -> HostMap:
+        return host_map(self.text("pcmk_host_map") or "")
+
+    @cached_property
+    def list(self) -> tuple[str, ...]:
+        return host_list(self.text("pcmk_host_list") or "")
+
+    @property
+    def check(self) -> str | None:
+        """How the fencer finds the nodes of the device: static-list, dynamic-list, status or none; None if
+        unknown."""
+        if any(self.depends(n) for n in ("pcmk_host_check", "pcmk_host_list", "pcmk_host_map")):
+            return None
+        written = self.text("pcmk_host_check")
+        if written is not None:
+            return written.lower()
+        if self.param("pcmk_host_list") is not None or self.param("pcmk_host_map") is not None:
+            return "static-list"
+        agent = known(self.resource)
+        if agent is None:
+            return None
+        actions = {action.name for action in agent.actions}
+        if "list" in actions:
+            return "dynamic-list"
+        return "status" if "status" in actions else "none"
+
+    @property
+    def targets(self) -> frozenset[str] | None:
+        """The nodes of the device in lower case; None if the configuration does not name them."""
+        if self.check != "static-list":
+            return None
+        return frozenset(name.lower() for name in (*self.list, *self.map.ports))
+
+    @property
+    def delay(self) -> Setting | None:
+        """The delay before the device fences: the first such setting that is not 0."""
+        for name in DELAYS:
+            setting = self.resource.param(name)
+            if setting is not None and self._waits(name, setting.value or ""):
+                return setting
+        return None
+
+    @property
+    def may_delay(self) -> bool:
+        """Whether it has a delay, or a rule may set one."""
+        return self.delay is not None or any(map(self.depends, DELAYS))
+
+    def _waits(self, name: str, text: str) -> bool:
+        if name == "delay":
+            return (values.integer(text, self.target) or 0) > 0
+        times = [text] if name == "pcmk_delay_max" else [time for _, time in delays(text).times]
+        return any((values.interval(time, self.target) or 0) >= 1000 for time in times)
+
+    @property
+    def disabled(self) -> bool:
+        """Whether it is disabled: the fencer then does not use it."""
+        if self.resource.meta_depends("target-role"):
+            return False
+        role = self.resource.meta("target-role")
+        return role is not None and (role.value or "").lower() == "stopped"
+
+
+def fence_devices(pacemaker: Pacemaker) -> tuple[FenceDevice, ...]:
+    """All devices except the pseudo device for watchdogs."""
+    found = (FenceDevice(one, pacemaker.target) for one in pacemaker.fence_devices)
+    return tuple(device for device in found if device.type != WATCHDOG)
+
+
+class DeviceTimeout(NamedTuple):
+    """A device has this long to fence a node."""
+
+    name: str
+    milliseconds: int | None
+    """It is None if a rule decides, or if the value is not a positive time."""
+    setting: Setting | None
+    own: bool
+    """Whether it is a parameter of the device, which replaces the cluster's property."""
+
+
+def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeout:
+    """Returns the device's timeout for the configured fencing action, or else the cluster's."""
+    off = plain(pacemaker.property("fencing-action")) in ("off", "poweroff")
+    name = "pcmk_off_timeout" if off else "pcmk_reboot_timeout"
+    if device.depends(name):
+        return DeviceTimeout(name, None, None, own=True)
+    if (own := device.param(name)) is not None:
+        text = plain(own)
+        if device.target.before(values.STRICT_TIMES):
+            # These fencers ignore the unit: 2m means 2 seconds.
+            text = re.split(r"(?<=\d)\D", text)[0]
+        return DeviceTimeout(name, values.milliseconds(text, device.target) or None, own, own=True)
+    size, setting = fencing_timeout(pacemaker) or (None, None)
+    name = setting.name if setting else pacemaker.spellings("fencing-timeout")[0]
+    return DeviceTimeout(name, size, setting, own=False)
+
+
+def two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:
+    """Whether two nodes run corosync, according to corosync.conf or otherwise the CIB."""
+    if corosync is not None and corosync.nodelist_read:
+        return len(corosync.nodes) == 2
+    return len(pacemaker.members) == 2
+
+
+def racing(pacemaker: Pacemaker) -> list[FenceDevice]:
+    """The devices with which two nodes can fence each other at the same time."""
+    return [
+        device
+        for device in fence_devices(pacemaker)
+        if device.type not in (*RESERVATION, KDUMP) and not device.disabled
+    ]
+
+
+def priority_delay(pacemaker: Pacemaker) -> Setting | None:
+    """priority-fencing-delay, if it is above 0."""
+    setting = pacemaker.property("priority-fencing-delay")
+    size = None if setting is None else values.interval(setting.value or "", pacemaker.target)
+    return setting if size else None
+
+
+# Parameters of fence devices that list nodes, read as the fencer does.
+#
+# pcmk_host_map has pairs of node and port. `:` or `=` separates node and port; `;`, a blank or a tab ends a
+# pair, **but not a comma**, which belongs to the port. From daemons/fenced/fenced_commands.c and
+# lib/fencing/st_client.c of Pacemaker 2.1.5 and 3.0.2.
+
+_PART = re.compile(r"\\.|[^\\]", re.DOTALL)
+_NAME = re.compile(r"[a-zA-Z0-9_.-]+")
+LINE_BREAK = re.compile(r"[\r\n]+|(?<!\\)(?:\\[rn]){1,9}(?=$|[;\s]|[^;\s:=]{1,255}[:=])")
+"""A line break in a map. Before 2.1.8, Pacemaker stores it as a backslash and a letter."""
+
+
+class Entry(NamedTuple):
+    """A pair of node and port, as the fencer reads it."""
+
+    node: str
+    port: str
+
+
+class HostMap(NamedTuple):
+    entries: tuple[Entry, ...]
+    """In the order of the text; the last one for a node applies."""
+    lost: tuple[str, ...]
+    """Words that the fencer ignores, as they are not pairs."""
+
+    @property
+    def ports(self) -> dict[str, str]:
+        """The ports by the name of their node in lower case."""
+        return {entry.node.lower(): entry.port for entry in self.entries}
+
+
+def host_map(text: str) -> HostMap:
+    entries: list[Entry] = []
+    lost: list[str] = []
+    name: str | None = None
+    word = ""
+    for part in (*_PART.findall(text), ""):
+        if part in (":", "="):
+            if word:
+                name = word
+            word = ""
+        elif part in ("", ";", " ", "\t"):
+            if name is not None:
+                entries.append(Entry(name, word.replace("\\", "")))
+            elif word:
+                lost.append(word)
+            name, word = None, ""
+        else:
+            word += part
+    return HostMap(tuple(entries), tuple(lost))
+
+
+def host_list(text: str) -> tuple[str, ...]:
+    """The nodes of a pcmk_host_list, separated by comma, semicolon or blank. `on` and `off` are not names,
+    and a name ends at the first invalid character."""
+    names: list[str] = []
+    for line in re.split(r"\n|\\n", text):
+        if "invalid" in line or "variable" in line:
+            continue
+        for entry in re.split(r"[\s,;]+", line):
+            found = _NAME.match(entry)
+            if found and found[0].lower() not in ("on", "off"):
+                names.append(found[0])
+    return tuple(names)
+
+
+class Delays(NamedTuple):
+    """A pcmk_delay_base: one time for all nodes, or one per node."""
+
+    times: tuple[tuple[str, str], ...]
+    """The node and its time as text; the node is empty if the time is for all."""
+    broken: tuple[str, ...]
+    """Pairs in the notation of a host map: the fencer cannot read a time from them."""
+
+
+def delays(text: str) -> Delays:
+    times: list[tuple[str, str]] = []
+    broken: list[str] = []
+    words = re.split(r"[; \t]+", text.strip("; \t"))
+    for word in filter(None, words):
+        node, colon, time = word.partition(":")
+        if colon and node and time and "," not in time:
+            times.append((node, time))
+        elif not colon and "=" not in word and len(words) == 1:
+            times.append(("", word))
+        else:
+            broken.append(word)
+    return Delays(tuple(times), tuple(broken))
+
+
+def misjoined(text: str) -> Iterator[tuple[int, int]]:
+    """The commas between pairs of a map, which should be semicolons. Start and end of each, including the
+    blanks around it."""
+    joined = re.compile(r"(?<=[^,;\s:=\\])\s*,\s*(?=[^,;:=\s]+[:=][^,;:=\s])")
+    for found in joined.finditer(text):
+        yield found.start(), found.end()
+
+
+# The cluster's side of fencing by watchdog: SBD without a disk.
+#
+# With stonith-watchdog-timeout (fencing-... from 3.0.2 on) a lost node counts as fenced after that time, in
+# which its own watchdog has reset it. A negative time is twice SBD_WATCHDOG_TIMEOUT
+# (lib/common/watchdog.c of 2.1.5).
+
+
+def watchdog_timeout(pacemaker: Pacemaker) -> Setting | None:
+    """The property where it is set and not 0, or where a rule may set it."""
+    depends = pacemaker.depends("fencing-watchdog-timeout")
+    if depends is not None:
+        return depends
+    setting = pacemaker.property("fencing-watchdog-timeout")
+    if setting is None:
+        return None
+    text = (setting.value or "").strip()
+    if text.startswith("-"):
+        return setting
+    return setting if values.milliseconds(text, pacemaker.target) else None
+
+
+def fencing_timeout(pacemaker: Pacemaker) -> tuple[int, Setting | None] | None:
+    """Milliseconds that a fencing action may take, 60 s unless set; None where a rule decides."""
+    if pacemaker.depends("fencing-timeout") is not None:
+        return None
+    setting = pacemaker.property("fencing-timeout")
+    size = None if setting is None else values.interval(setting.value or "", pacemaker.target)
+    return (size, setting) if size else (60_000, setting)
+
+
+def self_fencing(pacemaker: Pacemaker) -> bool:
+    """Whether the cluster may rely on the watchdog of a lost node instead of a fence device."""
+    return watchdog_timeout(pacemaker) is not None and runs(pacemaker) is not False
+
+
+def runs(pacemaker: Pacemaker) -> bool | None:
+    """Whether Pacemaker found SBD running, as it says itself; None where it does not say."""
+    setting = pacemaker.property("have-watchdog")
+    return None if setting is None else values.boolean(setting.value or "")
+
+
+# Fence devices that the fencer cannot use, although a node depends on them.
+
+
+class Unusable(NamedTuple):
+    """A device that is disabled, or else banned."""
+
+    device: FenceDevice
+    bans: tuple[Span, ...] = ()
+    only_on: str = ""
+    """Its target, if that is the only node from which it is not banned."""
+
+
+def unusable_devices(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[Unusable]:
+    devices = fence_devices(pacemaker)
+    if not devices or pacemaker.fencing is not True:
+        return
+    nodes = NodeNames(pacemaker, corosync)
+    known = bans(pacemaker, nodes.members) if nodes.complete else {}
+    members = set(nodes.members) if nodes.complete else set()
+    found: list[Unusable] = []
+    covered: set[str] = set()
+    for device in devices:
+        banned = banned_from(device.resource, known)
+        left = frozenset(members - banned.keys())
+        places = tuple(dict.fromkeys(one.span for one in banned.values()))
+        if device.disabled:
+            found.append(Unusable(device))
+        elif members and not left:
+            found.append(Unusable(device, places))
+        elif len(members) > 1 and len(left) == 1 and left == device.targets:
+            found.append(Unusable(device, places, nodes.members[next(iter(left))]))
+        else:
+            covered |= members if device.targets is None else device.targets
+    for one in found:
+        targets = one.device.targets
+        if covered and (targets is None or targets <= covered):
+            continue  # Another one does its work.
+        if nodes.complete and targets and not any(map(nodes.has, targets)):
+            continue  # FEN010 says that its nodes are gone.
+        yield one
+
+
+# The settings of SBD in /etc/sysconfig/sbd or /etc/default/sbd, as its service reads them.
+#
+# systemd reads the file as the environment of sbd and of Pacemaker: lines NAME=value, with or without
+# quotes, of which the last one applies. Defaults are those of sbd(8).
+
+WATCHDOG_TIMEOUT = 5_000
+"""The default of SBD_WATCHDOG_TIMEOUT in milliseconds."""
+# Every check of a corosync.conf loads this module, so patterns and imports wait until they are needed.
+_LINE = rb"(?m)^[ \t]*(SBD_[A-Z_]+)[ \t]*=([^\r\n]*)"
+_QUOTED = r"""(?s)(["'])(.*)\1"""
+_OPTIONS = "czC:DPRTWZhvw:d:n:p:1:2:3:4:5:t:I:F:S:s:r:"
+"""The options of sbd 1.5.2, for getopt(3)."""
+NO_WATCHDOG = "/dev/null"
+"""The value of SBD_WATCHDOG_DEV that disables the watchdog."""
+
+
+class Variable(NamedTuple):
+    name: str
+    value: str
+    at: Span
+    """The value without its quotes; the line if it is empty."""
+
+
+class Sbd(NamedTuple):
+    source: Source
+    variables: dict[str, Variable]
+
+    def get(self, name: str) -> Variable | None:
+        """A variable with a value that is not empty."""
+        found = self.variables.get(name)
+        return found if found is not None and found.value else None
+
+    @property
+    def devices(self) -> tuple[str, ...]:
+        """The disks in SBD_DEVICE or, with priority, in SBD_OPTS. Without disks SBD uses only the
+        watchdog."""
+        found = self.get("SBD_DEVICE")
+        names = found.value.split(";") if found is not None else ()
+        given = (value for name, value in self._options if name == "-d")
+        return tuple(given) or tuple(name.strip() for name in names if name.strip())
+
+    @property
+    def _options(self) -> list[tuple[str, str]]:
+        """The options for sbd in SBD_OPTS; none if one of them is invalid."""
+        from getopt import GetoptError, getopt
+
+        found = self.get("SBD_OPTS")
+        try:
+            return getopt(found.value.split() if found is not None else [], _OPTIONS)[0]
+        except GetoptError:
+            return []
+
+    def delay(self, msgwait: int | None) -> int | None:
+        """SBD_DELAY_START in seconds: how long sbd waits before it starts. `msgwait` is that of the first
+        disk, which applies if there are disks. None means unknown, for both."""
+
+        found = self.get("SBD_DELAY_START")
+        if found is None:
+            return 0
+        if values.boolean(found.value) is not True:
+            return (values.milliseconds(found.value) or 0) // 1000
+        return msgwait if self.devices else 2 * self.watchdog_timeout // 1000
+
+    def slot(self, hostname: str) -> str:
+        """The name under which this host reads messages on the disks."""
+        given = [value for name, value in self._options if name == "-n"]
+        return given[-1] if given else hostname.lower()
+
+    @property
+    def clean_start(self) -> bool:
+        """Whether sbd does not start if there is an unread message for its node."""
+        given = [value for name, value in self._options if name == "-S"]
+        if given:
+            return given[-1].isdecimal() and int(given[-1]) > 0
+        found = self.get("SBD_STARTMODE")
+        return found is not None and found.value == "clean"
+
+    @property
+    def watchdog_timeout(self) -> int:
+        """Milliseconds after which the watchdog resets a node. With disks, the time in their headers
+        applies instead."""
+
+        found = self.get("SBD_WATCHDOG_TIMEOUT")
+        size = values.milliseconds(found.value) if found is not None else None
+        return size or WATCHDOG_TIMEOUT
+
+
+def read(source: Source) -> Sbd:
+    found: dict[str, Variable] = {}
+    for match in re.finditer(_LINE, source.data):
+        name, text = match[1].decode(), match[2].decode("latin-1")
+        start = match.end(2) - len(text.lstrip(" \t"))
+        text = text.strip(" \t")
+        end = start + len(text)
+        quoted = re.fullmatch(_QUOTED, text)
+        if quoted:
+            start, end, text = start + 1, end - 1, quoted[2]
+        at = source.span(start, end) if text else source.span(match.start(1), match.end(2))
+        found[name] = Variable(name, text, at)
+    return Sbd(source, found)
+
+
+# Whether a lost node can be fenced. The scheduler only requests fencing; whether a device can do
+# it is up to the fencer, and a simulation assumes that it succeeds.
+#
+# A device can fence a node if it is meant for that node, is not stopped on purpose, and may be used
+# on one of the remaining nodes. A topology level works if all its devices do.
+
+
+class Fencing:
+    """The fencing of a cluster."""
+
+    def __init__(self, pacemaker: Pacemaker, nodes: Iterable[str]) -> None:
+        """`nodes`: the nodes that run corosync."""
+        self.on = pacemaker.fencing is not False
+        self.watchdog = self_fencing(pacemaker)
+        self._pacemaker = pacemaker
+        self._nodes = {name.lower() for name in nodes}
+        self._bans = bans(pacemaker, self._nodes)
+        self.devices = fence_devices(pacemaker)
+
+    @property
+    def possible(self) -> bool:
+        """Whether there is any fence device. Without one, Pacemaker starts nothing."""
+        return bool(self.devices) or self.watchdog
+
+    def why_not(self, lost: str) -> str:
+        """Why a node cannot be fenced; empty if it can, according to the configuration."""
+        if self.watchdog:
+            return ""
+        lost = lost.lower()
+        faults = {d.id: self._fault(d, lost) for d in self.devices}
+        levels = self._levels(lost)
+        if levels is None:
+            return ""
+        if not levels:
+            if not all(faults.values()):
+                return ""
+            return "; ".join(dict.fromkeys(f for f in faults.values() if f))
+        for level in levels:
+            if not any(faults.get(id_, f"there is no device '{id_}'") for id_ in level):
+                return ""
+        return "no level of the fencing topology works: " + "; ".join(
+            dict.fromkeys(
+                fault
+                for level in levels
+                for id_ in level
+                if (fault := faults.get(id_, f"there is no device '{id_}'"))
+            )
+        )
+
+    def _fault(self, device: FenceDevice, lost: str) -> str:
+        """Why a device cannot fence a node."""
+        if device.type == KDUMP:
+            return f"'{device.id}' only waits for a crash dump"
+        if device.disabled:
+            return f"'{device.id}' is stopped"
+        if device.targets is not None and lost not in device.targets:
+            return f"'{device.id}' does not fence this node"
+        left = self._nodes - {lost}
+        if left and left <= set(banned_from(device.resource, self._bans)):
+            return f"'{device.id}' is not allowed on any other node"
+        return ""
+
+    def _levels(self, lost: str) -> list[tuple[str, ...]] | None:
+        """The devices of each level for a node; None if an attribute selects them."""
+        found: list[tuple[str, ...]] = []
+        for level in self._pacemaker.fencing_levels:
+            target, pattern = level.get("target"), level.get("target-pattern")
+            if level.get("target-attribute") is not None:
+                return None
+            if pattern is not None and not _plain(pattern):
+                return None
+            matches = target is not None and target.lower() == lost
+            matches |= (
+                pattern is not None and re.fullmatch(pattern, lost, re.IGNORECASE) is not None
+            )
+            if matches:
+                devices = (level.get("devices") or "").split(",")
+                found.append(tuple(id_.strip() for id_ in devices if id_.strip()))
+        return found
+
+
+def _plain(pattern: str) -> bool:
+    """Whether a pattern is simple enough to evaluate."""
+    return len(pattern) < 100 and re.fullmatch(r"[\w-]*(?:\.\*)?[\w-]*", pattern) is not None

@@ -1,0 +1,295 @@
+"""The formats for compilers and CI systems: brief, GitHub, GitLab, JUnit and SARIF."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections import Counter
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any, NamedTuple, TextIO
+from urllib.parse import quote
+from xml.sax.saxutils import escape, quoteattr
+
+from hadoctor.engine import Report
+from hadoctor.engine.baseline import digest, fingerprint
+from hadoctor.engine.registry import parse
+from hadoctor.finding import Severity
+from hadoctor.report.gaps import NOT_CHECKED, as_infos, by_node, gaps, marked, sentences
+from hadoctor.report.text import page_url, printable
+from hadoctor.source import Span
+
+if TYPE_CHECKING:
+    from hadoctor.finding import Reported
+
+# One line a finding, as compilers write it: `file:line:column: severity CODE message`.
+
+
+def render_brief(report: Report, stream: TextIO) -> None:
+    for gap in gaps(report):
+        stream.write(f"{printable(gap.path)}:1:1: error {printable(gap.text)}\n")
+    for reported in (*report.findings, *as_infos(report)):
+        at = reported.finding.at
+        line, column = at.first
+        stream.write(
+            f"{printable(at.source.name)}:{line}:{column}: {reported.severity.word}"
+            f" {reported.code} {printable(reported.finding.message)}\n"
+        )
+
+
+# Annotations for GitHub Actions: workflow commands, one a finding.
+
+GITHUB_LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "notice"}
+
+
+def render_github(report: Report, stream: TextIO) -> None:
+    for gap in gaps(report):
+        stream.write(f"::error file={_property(gap.path)},title=not checked::{_text(gap.text)}\n")
+    for reported in (*report.findings, *as_infos(report)):
+        at = reported.finding.at
+        first, last = at.first, at.last
+        place = (
+            f"file={_property(at.source.name)},line={first.line},col={first.column}"
+            f",endLine={last.line},endColumn={last.column}"
+        )
+        message = reported.finding.message
+        if reported.finding.why:
+            message += f": {reported.finding.why}"
+        title = _property(f"{reported.code} {reported.name}")
+        stream.write(
+            f"::{GITHUB_LEVELS[reported.severity]} {place},title={title}::{_text(message)}\n"
+        )
+
+
+def _text(text: str) -> str:
+    return printable(text).replace("%", "%25")
+
+
+def _property(text: str) -> str:
+    return _text(text).replace(":", "%3A").replace(",", "%2C")
+
+
+# A code quality report for GitLab, which shows new findings in merge requests.
+
+GITLAB_LEVELS = {Severity.ERROR: "critical", Severity.WARNING: "major", Severity.INFO: "info"}
+
+
+class _Issue(NamedTuple):
+    check: str
+    description: str
+    level: str
+    path: str
+    line: int = 1
+    mark: str = ""
+
+
+def render_gitlab(report: Report, stream: TextIO) -> None:
+    root = os.environ.get("CI_PROJECT_DIR") or os.curdir
+    seen: Counter[tuple[str, ...]] = Counter()
+    issues = []
+    for issue in _issues(report):
+        path = os.path.relpath(issue.path or os.curdir, root)
+        # GitLab shows only one issue per fingerprint.
+        key = (path, issue.check, issue.mark)
+        seen[key] += 1
+        issues.append(
+            {
+                "check_name": issue.check,
+                "description": issue.description,
+                "severity": issue.level,
+                "fingerprint": digest(*key, str(seen[key])),
+                "location": {"path": path, "lines": {"begin": issue.line}},
+            }
+        )
+    json.dump(issues, stream, indent=2)
+    stream.write("\n")
+
+
+def _issues(report: Report) -> Iterator[_Issue]:
+    for gap in gaps(report):
+        yield _Issue(gap.check, gap.text, "critical", gap.path)
+    for one in (*report.findings, *as_infos(report)):
+        at = one.finding.at
+        level = "blocker" if one.finding.blocks else GITLAB_LEVELS[one.severity]
+        yield _Issue(one.code, str(one), level, at.source.name, at.line, fingerprint(one))
+
+
+# JUnit XML for CI systems: each file is a test suite, each finding a failed test.
+
+
+class _Case(NamedTuple):
+    path: str
+    name: str
+    result: str = ""
+    """The name of the element: failure, error or skipped. Empty if the test has passed."""
+    message: str = ""
+    finding: Reported | None = None
+
+
+def render_junit(report: Report, stream: TextIO) -> None:
+    # Findings are also in the files next to an input, and in the output of commands.
+    suites: dict[str, list[_Case]] = {item.path: [] for item in report.inputs}
+    for case in _cases(report):
+        suites.setdefault(case.path, []).append(case)
+    stream.write('<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="hadoctor">\n')
+    for path, found in suites.items():
+        cases = found or [_Case(path, "no findings")]
+        results = [case.result for case in cases]
+        stream.write(
+            f'  <testsuite name={_attribute(path)} tests="{len(cases)}"'
+            f' failures="{results.count("failure")}" errors="{results.count("error")}"'
+            f' skipped="{results.count("skipped")}">\n'
+        )
+        stream.writelines(f"    {_element(case)}\n" for case in cases)
+        stream.write("  </testsuite>\n")
+    stream.write("</testsuites>\n")
+
+
+def _cases(report: Report) -> Iterator[_Case]:
+    for gap in gaps(report):
+        name = "readable" if gap.check == NOT_CHECKED else gap.check
+        yield _Case(gap.path, name, "error", gap.text)
+    # GitLab shows only one of the tests with the same name.
+    seen: Counter[tuple[str, str]] = Counter()
+    for number, one in enumerate((*report.findings, *report.uncounted_findings)):
+        path, (line, column) = one.finding.at.source.name, one.finding.at.first
+        name = f"{one.code} {one.name}, line {line}, column {column}"
+        seen[path, name] += 1
+        name += f" ({seen[path, name]})" if seen[path, name] > 1 else ""
+        if number < len(report.findings):
+            yield _Case(path, name, "failure", one.finding.message, one)
+        else:
+            yield _Case(path, name, "skipped", marked(one))
+    for part in report.unseen:
+        yield _Case(part.node, part.part.value, "skipped", "; ".join(sentences([part])))
+
+
+def _element(case: _Case) -> str:
+    """GitLab shows `classname` and the text of the result, others its `message`."""
+    head = f"<testcase name={_attribute(case.name)} classname={_attribute(case.path)}"
+    if not case.result:
+        return f"{head}/>"
+    details, text = f"message={_attribute(case.message)}", case.message
+    if case.finding:
+        found = case.finding.finding
+        head += f' line="{found.at.line}"'
+        details = f'type="{case.finding.severity.word}" {details}'
+        text += f": {found.why}" if found.why else ""
+    return f"{head}><{case.result} {details}>{escape(printable(text))}</{case.result}></testcase>"
+
+
+def _attribute(value: object) -> str:
+    return quoteattr(printable(str(value)))
+
+
+# SARIF 2.1.0: what code scanning services and editors read.
+
+SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/os/schemas/sarif-schema-2.1.0.json"
+SARIF_LEVELS = {Severity.ERROR: "error", Severity.WARNING: "warning", Severity.INFO: "note"}
+
+
+def render_sarif(report: Report, stream: TextIO) -> None:
+    json.dump(document(report), stream, indent=2)
+    stream.write("\n")
+
+
+def document(report: Report) -> dict[str, Any]:
+    codes = sorted({r.code for r in (*report.findings, *report.uncounted_findings)})
+    failures = [_notice("error", f"{gap.path}: {gap.text}") for gap in gaps(report)]
+    unseen = [_notice("warning", text) for text in by_node(report.unseen)]
+    return {
+        "$schema": SCHEMA,
+        "version": "2.1.0",
+        "runs": [
+            {
+                "tool": {
+                    "driver": {
+                        "name": "hadoctor",
+                        "version": report.version,
+                        "rules": [_rule(code) for code in codes],
+                    }
+                },
+                "columnKind": "unicodeCodePoints",
+                "invocations": [
+                    {
+                        "executionSuccessful": not failures,
+                        "toolExecutionNotifications": failures + unseen,
+                    }
+                ],
+                "results": [
+                    *(_result(r, codes) for r in report.findings),
+                    *(_uncounted(r, codes) for r in report.uncounted_findings),
+                ],
+            }
+        ],
+    }
+
+
+def _rule(code: str) -> dict[str, Any]:
+    from hadoctor.engine.registry import rule_of
+
+    rule = rule_of(code)
+    if rule is None:
+        return {"id": code}
+    page = parse(rule.page)
+    return {
+        "id": code,
+        "name": rule.name,
+        "shortDescription": {"text": " ".join(page.lead.split())},
+        "help": {"text": rule.page.strip(), "markdown": rule.page.strip()},
+        **({"helpUri": url} if (url := page_url(code)) else {}),
+        "defaultConfiguration": {"level": SARIF_LEVELS[rule.severity]},
+    }
+
+
+def _result(reported: Reported, codes: list[str]) -> dict[str, Any]:
+    found = reported.finding
+    result: dict[str, Any] = {
+        "ruleId": reported.code,
+        "ruleIndex": codes.index(reported.code),
+        "level": SARIF_LEVELS[reported.severity],
+        "message": _message(found.message + (f": {found.why}" if found.why else "")),
+        "locations": [_location(found.at)],
+        "partialFingerprints": {"hadoctor/v1": fingerprint(reported)},
+        "properties": {"blocks": found.blocks.value if found.blocks else None},
+    }
+    if found.notes:
+        result["relatedLocations"] = [
+            {**_location(note.at), "id": number, "message": _message(note.text)}
+            for number, note in enumerate(found.notes)
+        ]
+    return result
+
+
+def _uncounted(reported: Reported, codes: list[str]) -> dict[str, Any]:
+    result = _result(reported, codes)
+    result["properties"]["counts"] = False
+    return result | {"level": "note", "message": _message(marked(reported))}
+
+
+def _notice(level: str, text: str) -> dict[str, Any]:
+    return {"level": level, "message": _message(text)}
+
+
+def _message(text: str) -> dict[str, str]:
+    """A single brace would begin a placeholder (section 3.11.5 of the standard)."""
+    return {"text": text.replace("{", "{{").replace("}", "}}")}
+
+
+def _uri(path: str) -> str:
+    """A relative reference must not begin with a slash (section 3.4.3)."""
+    return ("file://" if path.startswith("/") else "") + quote(path, errors="surrogateescape")
+
+
+def _location(span: Span) -> dict[str, Any]:
+    first, last = span.first, span.last
+    return {
+        "physicalLocation": {
+            "artifactLocation": {"uri": _uri(span.source.name)},
+            "region": {
+                "startLine": first.line,
+                "startColumn": first.column,
+                "endLine": last.line,
+                "endColumn": last.column,
+            },
+        }
+    }

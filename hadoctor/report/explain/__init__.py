@@ -1,0 +1,277 @@
+"""What a word of a configuration means: an option of Corosync or Pacemaker, or an agent."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from hadoctor.model.option import Kind, Option
+from hadoctor.model.options import OPTIONS
+from hadoctor.model.pacemaker.option import Option as PacemakerOptionOption
+from hadoctor.model.pacemaker.option import Place, Type
+from hadoctor.model.pacemaker.options import OPTIONS as PACEMAKER_OPTIONS_OPTIONS
+from hadoctor.model.pacemaker.options.resource import INSTEAD
+from hadoctor.model.reload import in_general
+from hadoctor.report.explain import agents
+from hadoctor.source import suggest
+from hadoctor.target import PACEMAKERS, TARGETS, release_range
+
+_ENOUGH = 5
+"""So many letters of a beginning say which word was meant."""
+
+
+def explain_text(word: str) -> str:
+    """The pages of everything that the word may mean; empty when it means nothing."""
+    word = word.strip()
+    pages = [*sections(word), *pacemaker_pages(word), *agents.pages(word)]
+    rows = find_corosync(word)
+    if rows:
+        pages.insert(0, corosync_text(rows))
+    return "\n".join(pages)
+
+
+def known() -> list[str]:
+    """Everything that has a page."""
+    return [*corosync_words(), *pacemaker_words(), *agents.words()]
+
+
+def near(word: str) -> str | None:
+    """The word that was probably meant, of everything that has a page."""
+    every = known()
+    longer = [w for w in every if len(word) >= _ENOUGH and w.lower().startswith(word.lower())]
+    if longer:
+        return min(longer, key=len)
+    return suggest(word, every) or suggest(word.rpartition(".")[2], every)
+
+
+# The page of an option of corosync.conf, made from its rows in the option table.
+
+KEY = 27
+"""Columns for the keys of a section; a few are longer."""
+_NUMBER = re.compile(r"\.\d+(?=\.|$)")
+_SECTIONS = tuple(
+    dict.fromkeys(
+        ".".join(parts[:depth])
+        for parts in (o.path.split(".") for o in OPTIONS)
+        for depth in range(1, len(parts))
+    )
+)
+
+
+def find_corosync(text: str) -> list[Option]:
+    """The rows of a path, or of a key in whatever sections know it. Numbers of links and nodes in a
+    path are passed over: nodelist.node.0.ring1_addr is nodelist.node.ringX_addr."""
+    path = _NUMBER.sub("", text.strip().strip("."))
+    path = re.sub(r"\bring\d+_addr$", "ringX_addr", path)
+    path = re.sub(r"\bexec_(?!NAME)\w+$", "exec_NAME", path)
+    rows = [o for o in OPTIONS if o.path == path]
+    return rows or [o for o in OPTIONS if o.key == path]
+
+
+def sections(word: str) -> Iterator[str]:
+    """The pages of the sections with this path or name, each with its options and the sections in it."""
+    path = _NUMBER.sub("", word.strip().strip("."))
+    for name in _SECTIONS:
+        if path in (name, name.rpartition(".")[2]):
+            yield "".join(line + "\n" for line in _section(name))
+
+
+def _section(path: str) -> Iterator[str]:
+    # Of an option with several rows, the last one is for the newest releases.
+    rows = {o.key: o for o in OPTIONS if o.path.rpartition(".")[0] == path}
+    inside = [name for name in _SECTIONS if name.startswith(f"{path}.")]
+    yield f"section {path}"
+    if inside:
+        yield f"  sections in it: {', '.join(inside)}"
+    for key, row in rows.items():
+        if not row.dead:
+            yield f"  {key:{KEY}}  {row.meaning}"
+    dead = [key for key, row in rows.items() if row.dead]
+    if dead:
+        yield f"  without effect in the newest release: {', '.join(dead)}"
+
+
+def corosync_words() -> Iterator[str]:
+    """Everything that can be asked for: sections, paths, then keys."""
+    yield from _SECTIONS
+    yield from dict.fromkeys(o.path for o in OPTIONS)
+    yield from sorted({o.key for o in OPTIONS})
+
+
+def corosync_text(rows: list[Option]) -> str:
+    paths = list(dict.fromkeys(o.path for o in rows))
+    return "\n".join("".join(line + "\n" for line in _corosync_page(rows, path)) for path in paths)
+
+
+def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
+    mine = [o for o in rows if o.path == path]
+    yield path
+    meaning = ""
+    for row in mine:
+        if len(mine) > 1:
+            yield f"  corosync {release_range(row.since, row.until)}:"
+        margin = "    " if len(mine) > 1 else "  "
+        if row.meaning != meaning:
+            yield margin + row.meaning
+            meaning = row.meaning
+        if row.dead:
+            yield f"{margin}no effect: {row.dead}"
+        yield f"{margin}takes: {_takes(row)}"
+        if row.default:
+            default = f"{row.default} {row.unit}" if row.default.isdigit() else row.default
+            yield f"{margin}default: {default.strip()}"
+        if row.transports:
+            yield f"{margin}counts for transport: {row.transports.replace(' ', ', ')}"
+        if not row.dead:
+            yield f"{margin}a change needs: {in_general(row)}"
+    if len(mine) == 1 and (mine[0].since or mine[0].until):
+        yield f"  known to: corosync {release_range(mine[0].since, mine[0].until)}"
+    judged = [name for name, target in TARGETS.items() if any(o.known_to(target) for o in mine)]
+    if len(judged) < len(TARGETS):
+        yield f"  for --target corosync={'|'.join(judged)}; an unknown, ignored key for the others"
+    yield f"  source: {mine[-1].source}"
+
+
+def _takes(row: Option) -> str:
+    if row.words:
+        words = ", ".join(row.words)
+        bad = {
+            "load": "anything else is refused",
+            "start": "with anything else the daemon does not start",
+        }
+        return f"{words} ({bad.get(row.refused_at, 'anything else silently means the default')})"
+    bounds = row.kind.bounds
+    if bounds is None:
+        names = {Kind.ADDRESS: "an address or a host name", Kind.PATH: "a path"}
+        return names.get(row.kind, "0..63 or a symbolic name" if row.kind is Kind.DSCP else "text")
+    low = bounds[0] if row.low is None else row.low
+    high = bounds[1] if row.high is None else row.high
+    return f"a whole number {low}..{high}" + (f" in {row.unit}" if row.unit else "")
+
+
+# The page of an option of Pacemaker: `stonith-enabled`, `meta.target-role`, `op.timeout`.
+
+_PLACES = {place.value: place for place in Place} | {
+    "rsc_defaults": Place.RESOURCE,
+    "op_defaults": Place.OPERATION,
+    "params": Place.FENCE,
+}
+_WHERE = {
+    Place.PROPERTY: "a cluster property",
+    Place.RESOURCE: "a meta-attribute of resources; in rsc_defaults for all",
+    Place.GROUP: "a meta-attribute of groups",
+    Place.CLONE: "a meta-attribute of clones",
+    Place.BUNDLE: "a meta-attribute of bundles",
+    Place.CONTAINER: "an attribute of the container of a bundle",
+    Place.NETWORK: "an attribute of the network of a bundle",
+    Place.PORT_MAPPING: "an attribute of a port-mapping of a bundle",
+    Place.STORAGE_MAPPING: "an attribute of a storage-mapping of a bundle",
+    Place.OPERATION: "an attribute of operations; in op_defaults for all",
+    Place.FENCE: "a parameter of every fence device",
+    Place.NODE: "a node attribute",
+}
+_UNITS = "a number with s, ms, us, m or h; seconds without"
+_FORMS = {
+    Type.BOOLEAN: "true, on, yes, y, 1, false, off, no, n or 0, in any case",
+    Type.SCORE: "a whole number or INFINITY, with + or -; INFINITY is 1000000",
+    Type.INTERVAL: f"{_UNITS}; or an ISO 8601 duration such as PT5M",
+    Type.TIMEOUT: _UNITS,
+    Type.SIGNED_TIMEOUT: f"{_UNITS}; a negative number means automatic",
+    Type.PERCENTAGE: "a whole number and %",
+    Type.PORT: "a port, 0..65535",
+    Type.DATE: "a date, ISO 8601",
+}
+
+
+def pacemaker_pages(word: str) -> Iterator[str]:
+    place = _PLACES.get(word)
+    if place is not None and any(o.place is place for o in PACEMAKER_OPTIONS_OPTIONS):
+        yield _lines(_all_of(word, place))
+    rows = find_pacemaker(word)
+    for path in dict.fromkeys(o.path for o in rows):
+        yield _lines(_pacemaker_page(path, [o for o in rows if o.path == path]))
+    if not rows:
+        for (place, name), instead in INSTEAD.items():
+            if _asks_for(word, place, name):
+                path = name if place is Place.PROPERTY else f"{place.value}.{name}"
+                yield _lines((path, f"  no effect since pacemaker 2; write instead: {instead}"))
+
+
+def _all_of(word: str, place: Place) -> Iterator[str]:
+    """Every option of a place; of one with several rows, the last is for the newest releases."""
+    yield f"{word}: {_WHERE[place]}"
+    rows = {o.name: o for o in PACEMAKER_OPTIONS_OPTIONS if o.place is place}
+    wide = max(map(len, rows))
+    for name, row in rows.items():
+        yield f"  {name:{wide}}  {row.meaning}"
+
+
+def find_pacemaker(word: str) -> list[PacemakerOptionOption]:
+    """The rows of a path, or of a name at whatever places know it; older names count too."""
+    return [
+        o
+        for o in PACEMAKER_OPTIONS_OPTIONS
+        if any(_asks_for(word, o.place, n) for n in (o.name, *o.legacy))
+    ]
+
+
+def pacemaker_words() -> Iterator[str]:
+    """Everything that can be asked for: names, then paths."""
+    yield from dict.fromkeys(n for o in PACEMAKER_OPTIONS_OPTIONS for n in (o.name, *o.legacy))
+    yield from dict.fromkeys(o.path for o in PACEMAKER_OPTIONS_OPTIONS)
+    yield from (
+        word
+        for word, place in _PLACES.items()
+        if any(o.place is place for o in PACEMAKER_OPTIONS_OPTIONS)
+    )
+    yield from (name for _, name in INSTEAD)
+
+
+def _asks_for(word: str, place: Place, name: str) -> bool:
+    start, dot, rest = word.partition(".")
+    return word == name or bool(dot and _PLACES.get(start) is place and rest == name)
+
+
+def _pacemaker_page(path: str, rows: list[PacemakerOptionOption]) -> Iterator[str]:
+    yield path
+    yield f"  {_WHERE[rows[0].place]}"
+    said = ("", "")
+    for row in rows:
+        if len(rows) > 1:
+            yield f"  pacemaker {release_range(row.since, row.until)}:"
+        margin = "    " if len(rows) > 1 else "  "
+        if (row.meaning, row.note) != said:
+            yield margin + row.meaning
+            if row.note:
+                yield margin + row.note
+            said = (row.meaning, row.note)
+        yield from (margin + line for line in _facts(row))
+    if len(rows) == 1 and (rows[0].since or rows[0].until):
+        yield f"  known to: pacemaker {release_range(rows[0].since, rows[0].until)}"
+    judged = [name for name, target in PACEMAKERS.items() if any(o.known_to(target) for o in rows)]
+    if len(judged) < len(PACEMAKERS):
+        yield f"  for --target pacemaker={'|'.join(judged)}; an unknown, ignored name for the others"
+
+
+def _facts(row: PacemakerOptionOption) -> Iterator[str]:
+    if row.words:
+        yield f"takes: {', '.join(row.words)}"
+    else:
+        yield f"takes: {_FORMS.get(row.type, row.type.value)}"
+    if row.default:
+        yield f"default: {row.default}"
+    if row.unreadable:
+        yield f"a value that cannot be read counts as: {row.unreadable}"
+    if row.legacy:
+        warned = ", with a warning" if row.legacy_warns else ""
+        yield f"older name, still read{warned}: {', '.join(row.legacy)}"
+    if row.deprecated:
+        yield f"deprecated from {row.deprecated} on"
+    if row.generated:
+        yield "written by the cluster itself"
+    if row.advanced:
+        yield "its authors advise to leave it alone unless you know why"
+
+
+def _lines(lines: Iterator[str] | tuple[str, ...]) -> str:
+    return "".join(line + "\n" for line in lines)

@@ -1,0 +1,85 @@
+"""The formats for monitoring: a Nagios plugin, and metrics for Prometheus."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Mapping
+from enum import IntEnum
+from typing import TextIO
+
+from hadoctor.engine import Report
+from hadoctor.finding import Severity
+from hadoctor.report.gaps import by_node, gaps, total
+from hadoctor.report.text import plural, printable
+
+# The line and the exit code of a monitoring plugin, for Nagios, Icinga and the like.
+
+LONGEST = 300
+"""Old agents cut the line off at 1024 bytes, and the performance data is at its end."""
+
+
+class State(IntEnum):
+    OK = 0
+    WARNING = 1
+    CRITICAL = 2
+    UNKNOWN = 3
+
+
+def state(report: Report) -> State:
+    """A warning must not hide that the cluster could not be checked."""
+    if report.count(Severity.ERROR):
+        return State.CRITICAL
+    if _gaps(report):
+        return State.UNKNOWN
+    return State.WARNING if report.count(Severity.WARNING) else State.OK
+
+
+def render_nagios(report: Report, stream: TextIO) -> None:
+    found = state(report)
+    data = " ".join(f"{one.word}s={report.count(one)};;;0" for one in reversed(Severity))
+    stream.write(f"{line(found, _text(report, found))} | {data}\n")
+
+
+def line(found: State, text: str) -> str:
+    return f"HADOCTOR {found.name} - {printable(text).replace('|', '/')[:LONGEST]}"
+
+
+def _text(report: Report, found: State) -> str:
+    if found is State.OK:
+        return "; ".join(filter(None, ("no errors or warnings", total(report))))
+    if found is State.UNKNOWN:
+        return _gaps(report)[0]
+    levels = (Severity.ERROR, Severity.WARNING)
+    counts = ", ".join(plural(report.count(one), one.word) for one in levels if report.count(one))
+    worst = max(report.findings, key=lambda one: (one.severity, one.finding.blocks is not None))
+    return f"{counts}: {worst}"
+
+
+def _gaps(report: Report) -> list[str]:
+    return [*(f"{gap.path}: {gap.text}" for gap in gaps(report)), *by_node(report.unseen)]
+
+
+# Metrics in Prometheus's text format, for the textfile collector of node_exporter.
+
+
+def render_prometheus(report: Report, stream: TextIO) -> None:
+    def gauge(name: str, meaning: str, samples: Mapping[str, int]) -> None:
+        stream.write(f"# HELP hadoctor_{name} {meaning}\n# TYPE hadoctor_{name} gauge\n")
+        stream.writelines(f"hadoctor_{name}{labels} {n}\n" for labels, n in sorted(samples.items()))
+
+    # No label comes from the input, so there is nothing to escape and the number of series is limited.
+    by_severity = {f'{{severity="{one.word}"}}': report.count(one) for one in Severity}
+    by_rule = Counter(
+        f'{{code="{one.code}",rule="{one.name}",severity="{one.severity.word}"}}'
+        for one in report.findings
+    )
+    complete = not (any(gaps(report)) or report.unseen)
+    gauge("findings", "Findings by severity.", by_severity)
+    gauge("rule_findings", "Findings by rule.", by_rule)
+    if report.uncounted:
+        number = len(report.uncounted.findings)
+        gauge("uncounted_findings", "Findings in files that do not count.", {"": number})
+    gauge("skipped_checks", "Checks that were skipped.", {"": len(report.skipped)})
+    gauge("complete", "0 if an input, a rule or an essential probe failed.", {"": int(complete)})
+    gauge("last_run_timestamp_seconds", "When this report was written.", {"": int(time.time())})

@@ -1,0 +1,316 @@
+"""Shows what a repair, a procedure or a rollout would do."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from hadoctor.command import sh
+from hadoctor.phrase import PREDICTS, either, listed
+from hadoctor.repair.procedure import Procedure, Turn
+from hadoctor.repair.rollout.actions import (
+    Action,
+    Copied,
+    Edited,
+    Execute,
+    Expect,
+    InMaintenance,
+    Install,
+    Need,
+    OnStandby,
+    Reload,
+    Require,
+    Rollout,
+    SetProperty,
+    Start,
+    WhileStopped,
+)
+from hadoctor.repair.step import (
+    NOTHING,
+    Argv,
+    Disruption,
+    MakeFolder,
+    NftRule,
+    Repair,
+    Run,
+    SetAccess,
+    Step,
+    Symptom,
+    WriteFile,
+    of_repair,
+)
+from hadoctor.report.text import HANG, Piece, difference, plural, printable
+from hadoctor.util.secrets import masked
+
+if TYPE_CHECKING:
+    from hadoctor.repair.plan import Plan
+
+# What a repair would do: its steps with their differences and commands, how much it disrupts, how
+# it is verified and how it is undone.
+
+Lines = Iterator[list[Piece]]
+
+
+def plan_document(plan: Plan) -> Lines:
+    """The whole plan, for people."""
+    for protocol in plan.procedures:
+        if protocol.turn is Turn.FIRST:
+            yield from _protocol(protocol)
+            yield []
+    if plan.repairs:
+        yield [("plain", f"plan: {plural(len(plan.repairs), 'repair')}")]
+        yield []
+    for number, repair in enumerate(plan.repairs, 1):
+        yield [("code", f"{number}. {printable(repair.title)}")]
+        yield from details(repair)
+        yield []
+    for protocol in plan.procedures:
+        if protocol.turn is Turn.AFTER:
+            yield from _protocol(protocol)
+            yield []
+    later = [one for one in plan.procedures if one.turn is Turn.LATER]
+    for protocol in later:
+        codes = dict.fromkeys(symptom.code for symptom in protocol.cures)
+        pages = "; ".join(f"hadoctor rule {code}" for code in codes)
+        yield [HANG, ("dim", f"can wait: {printable(protocol.title)} ({pages})")]
+    if later:
+        yield [("dim", "for the steps: hadoctor diagnose --fix --select CODE")]
+        yield []
+    for broken in plan.broken:
+        yield [
+            (
+                "error",
+                f"bug in hadoctor, please report it: {printable(broken)}",
+            )
+        ]
+
+
+def details(repair: Repair) -> Lines:
+    """What follows the title of a repair."""
+    yield _plan_text("dim", f"for {_cures(repair.cures)}; disruption: {repair.disruption.word}")
+    for step in repair.steps:
+        if not (isinstance(step, Run) and step.do == NOTHING):
+            yield from _step(step)
+    if repair.preview:
+        yield [("note", f"   {PREDICTS}")]
+        for line in repair.preview:
+            yield [("plain", f"     {printable(line)}")]
+    if repair.risk:
+        yield _plan_text("warning", f"note: {printable(repair.risk)}")
+    yield [("dim", f"   verification: diagnose again within {repair.settle:g} s")]
+    way = f"undo: {undoing(repair)}" if of_repair(repair).open else "cannot be undone"
+    yield [("dim", f"   {way}")]
+    if repair.cuts_off:
+        yield [("dim", "   rolled back automatically if you lose the connection")]
+
+
+def undoing(repair: Repair) -> str:
+    """How to undo a repair, in words."""
+    way = of_repair(repair)
+    if not way.open:
+        return "cannot be undone"
+    return "hadoctor undo" + (" (partly)" if way.lasting else "")
+
+
+def _protocol(protocol: Procedure) -> Lines:
+    yield [("code", f"by hand: {printable(protocol.title)}")]
+    yield _plan_text("dim", f"for {_cures(protocol.cures)}")
+    yield _plan_text("dim", f"why not automatic: {printable(protocol.why)}")
+    if protocol.rollouts or protocol.repair:
+        yield _plan_text("note", "hadoctor diagnose --fix-cluster can do this for you")
+    for line in protocol.lines:
+        text = printable(_safe(line))
+        # Commands stay whole, so that they can be copied.
+        command = text.startswith(("$", " "))
+        yield [("plain", "     "), *([] if command else [HANG]), ("plain", text)]
+
+
+def _plan_text(style: str, text: str) -> list[Piece]:
+    return [("plain", "   "), HANG, (style, text)]
+
+
+def _cures(cures: tuple[Symptom, ...]) -> str:
+    return ", ".join(dict.fromkeys(symptom.code for symptom in cures))
+
+
+def _step(step: Step) -> Lines:
+    from hadoctor.repair.cib_patch import difference as in_cib
+
+    changes = in_cib(step) if isinstance(step, Run) else []
+    return colored_lines(["change the CIB:", *map(_safe, changes)] if changes else step_lines(step))
+
+
+def colored_lines(texts: Iterable[str]) -> Lines:
+    """The lines of a difference, indented."""
+    for text in texts:
+        style = {"+": "good", "-": "error", "@": "note"}.get(text[:1], "plain")
+        yield [("plain", "     "), (style, text)]
+
+
+def step_lines(step: Step) -> list[str]:
+    """A step in words: the command, or the difference."""
+    if isinstance(step, WriteFile):
+        name = printable(step.path)
+        old = "/dev/null" if step.before is None else name
+        new = "/dev/null" if step.after is None else name
+        return difference(step.before or b"", step.after or b"", old, new)
+    if isinstance(step, SetAccess):
+        return [f"{printable(step.path)}: {step.before} becomes {step.after}"]
+    if isinstance(step, MakeFolder):
+        return [f"create the folder {printable(step.path)} ({step.access})"]
+    if isinstance(step, NftRule):
+        return ["$ " + command_line(step.command)]
+    return ["$ " + command_line(step.do)]
+
+
+def command_line(words: Argv) -> str:
+    return printable(_safe(sh("{}", words)))
+
+
+def _safe(text: str) -> str:
+    """Without secrets. Quotes and the start of a comment stay: a name can be made to look like a
+    secret, and without them the shell would run the rest of it."""
+    data = text.encode("utf-8", "surrogateescape")
+    shown = bytearray(masked(data))
+    for kept in re.finditer(rb"""['"]|    # """, data):
+        shown[kept.start() : kept.end()] = kept[0]
+    return shown.decode("utf-8", "replace")
+
+
+def machine(plan: Plan) -> dict[str, Any]:
+    """The same for machines."""
+    return {
+        "repairs": [repair_object(one) for one in plan.repairs],
+        "protocols": [
+            {
+                "title": one.title,
+                "cures": _symptoms(one.cures),
+                "why": one.why,
+                "lines": [_safe(line) for line in one.lines],
+                "fix_cluster": bool(one.rollouts),
+            }
+            for one in plan.procedures
+        ],
+    }
+
+
+def repair_object(repair: Repair) -> dict[str, Any]:
+    return {
+        "title": repair.title,
+        "cures": _symptoms(repair.cures),
+        "disruption": repair.disruption.word,
+        "automatic": repair.disruption is Disruption.NONE,
+        "risk": repair.risk or None,
+        "preview": list(repair.preview),
+        "timer": repair.cuts_off,
+        "steps": [_step_object(step) for step in repair.steps],
+        "undo": undoing(repair),
+        "proof": f"within {repair.settle:g} s the findings are gone and there is no new error",
+    }
+
+
+def _symptoms(cures: Iterable[Symptom]) -> list[dict[str, str]]:
+    return [{"code": symptom.code, "message": symptom.message} for symptom in cures]
+
+
+def _step_object(step: Step) -> dict[str, Any]:
+    undo = [command_line(step.undo)] if isinstance(step, Run) and step.undo else []
+    path = getattr(step, "path", None)
+    return {"kind": type(step).__name__, "path": path, "shows": step_lines(step), "undo": undo}
+
+
+# A rollout for people: numbered steps in plain words, with the differences of its files.
+
+_CHECKS = {
+    Need.MEMBERS: "check that the cluster runs on {}",
+    Need.DOWN: "check that corosync is stopped on {}",
+    Need.OUTSIDE: "check that no other node is in one cluster with {}",
+}
+
+
+class Told(NamedTuple):
+    text: str
+    difference: Sequence[str] = ()
+
+
+def rollout_document(rollout: Rollout) -> Lines:
+    """Indented, to follow a title."""
+    for number, step in enumerate(steps(rollout), 1):
+        yield [("plain", f"   {number}. "), HANG, ("plain", step.text)]
+        yield from colored_lines(step.difference)
+
+
+def steps(rollout: Rollout) -> list[Told]:
+    """Printable, and without secrets."""
+    told = _steps(rollout.actions, rollout.nodes)
+    return [one._replace(text=printable(one.text)) for one in told]
+
+
+def _steps(actions: Iterable[Action], every: tuple[str, ...]) -> Iterator[Told]:
+    for action in actions:
+        if isinstance(action, InMaintenance):
+            yield Told("turn on maintenance mode: resources keep running, but are not monitored")
+            yield from _steps(action.actions, every)
+            yield Told("set maintenance mode back to what it was")
+        elif isinstance(action, OnStandby):
+            yield Told(f"put {action.node} on standby, and wait until its resources have left")
+            yield from _steps(action.actions, every)
+            yield Told(f"set the standby of {action.node} back to what it was")
+        elif isinstance(action, WhileStopped) and action.actions:
+            yield Told(f"stop {_listed(action.units[::-1])} on {_place(action.nodes, every)}")
+            yield from _steps([*action.actions, Start(action.nodes, action.units)], every)
+        elif isinstance(action, Install):
+            yield _file(action, _place(action.nodes, every))
+        elif isinstance(action, Expect):
+            result = f"shows {action.text}" if action.text else "succeeds"
+            place = _place(action.nodes, every)
+            yield Told(f"check on {place} that this {result}: {command_line(action.command)}")
+        else:
+            yield Told(_rollout_text(action, every))
+
+
+def _rollout_text(
+    action: Require | Reload | Start | SetProperty | Execute | WhileStopped, every: tuple[str, ...]
+) -> str:
+    if isinstance(action, Reload):
+        return "make corosync reload its files on all nodes"
+    if isinstance(action, SetProperty):
+        name, value = action
+        return (
+            f"set the cluster property {name} to {value}"
+            if value
+            else f"delete the cluster property {name}"
+        )
+    place = _place(action.nodes, every)
+    if isinstance(action, Require):
+        return _CHECKS[action.need].format(place)
+    if isinstance(action, Execute):
+        return f"run on {place}: {command_line(action.do)}"
+    if isinstance(action, Start):
+        return f"start {_listed(action.units)} on {place}"
+    return f"restart {_listed(action.units)} on {place}" + " at once" * (len(action.nodes) > 1)
+
+
+def _file(file: Install, place: str) -> Told:
+    content, path = file.content, printable(file.path)
+    if isinstance(content, Copied):
+        return Told(
+            f"copy {path} to {place} from {either(content.sources)}, if corosync runs there"
+        )
+    if not isinstance(content, Edited):
+        return Told(f"replace {path} on {place} with a new random key")
+    if content.before == content.after:
+        return Told(f"check that {path} is the same on {place}")
+    verb = "create" if content.before is None else "change"
+    return Told(
+        f"{verb} {path} on {place}", difference(content.before or b"", content.after, path, path)
+    )
+
+
+def _place(nodes: tuple[str, ...], every: tuple[str, ...]) -> str:
+    return "all nodes" if nodes == every and nodes[1:] else _listed(nodes)
+
+
+def _listed(names: Sequence[str]) -> str:
+    return listed(names, len(names))

@@ -1,0 +1,232 @@
+"""Reads a transition graph, to tell where resources run afterwards without simulating each action."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from graphlib import CycleError, TopologicalSorter
+from hashlib import md5
+from typing import NamedTuple
+from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
+
+from hadoctor.collect.probe.pacemaker import read_cluster
+from hadoctor.collect.probe.query import reply
+from hadoctor.facts.node.cluster import ClusterState, plain
+from hadoctor.model.pacemaker.relations import is_promoted
+from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
+from hadoctor.syntax.element import Element as SyntaxElementElement
+
+# Where resources run after the next transition, without simulating its actions.
+#
+# The graph of a transition has only the actions that can run. Applying it to the current state is much
+# faster than `crm_simulate --simulate`, which records each action in the CIB.
+
+Places = Mapping[str, Mapping[str, bool]]
+"""By primitive and node: whether it is promoted there. Failed instances are left out. A bundle has
+the nodes of its containers, and so has the primitive in it."""
+_Instances = dict[tuple[str, str], bool]
+_PHASES = ("demote", "stop", "start", "migrate_from", "promote")
+_CONTAINER = re.compile(r"(.+)-(?:docker|podman|rkt)-(\d+)")
+
+
+class Planned(NamedTuple):
+    """An action in the scheduler's summary."""
+
+    task: str
+    """start, stop, move, restart, recover, fence …"""
+    resource: str
+    """Empty for an action on a whole node."""
+    node: str
+    destination: str
+    cause: str
+    """In the scheduler's words; often empty."""
+    blocked: bool
+
+
+class Outcome(NamedTuple):
+    state: ClusterState
+    """Before the transition. Only its nodes and resources are known."""
+    now: Places
+    after: Places
+    stopping: frozenset[str]
+    """The primitives that stop somewhere, if only to start again."""
+    fenced: frozenset[str]
+    planned: tuple[Planned, ...]
+    size: int
+    """The number of actions, including monitors, but not those that only keep others in order."""
+
+
+def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
+    out, graph = scheduler.next(cib)
+    root = reply(NAME, out.decode("utf-8", "replace"))
+    state = read_cluster(root.first("cluster_status") or root) if root else None
+    try:
+        actions = fromstring(graph).findall("synapse/action_set/*")
+    except ParseError:
+        state = None
+    if root is None or state is None:
+        raise SchedulerError(f"{NAME} did not print the state of the cluster")
+    fenced = frozenset(
+        action.get("on_node", "")
+        for action in actions
+        if action.get("operation") == "stonith"
+        and action.find("attributes[@CRM_meta_stonith_action='on']") is None
+    )
+    steps = [
+        (_PHASES.index(task), primitive.get("id", ""), action.get("on_node", ""))
+        for action in actions
+        if (task := action.get("operation", "")) in _PHASES
+        and (primitive := action.find("primitive")) is not None
+    ]
+    instances = _instances(state)
+    now = _by_resource(instances, state)
+    instances = {key: promoted for key, promoted in instances.items() if key[1] not in fenced}
+    known = {one.id for one in state.resources}
+    for phase, name, node in sorted(steps):
+        # In an old status, the instances of an anonymous clone have numbers.
+        id_ = name if name in known else plain(name)
+        if _PHASES[phase] == "stop":
+            instances.pop((id_, node), None)
+        elif _PHASES[phase] != "demote" or (id_, node) in instances:
+            instances[id_, node] = _PHASES[phase] == "promote"
+    stopping = frozenset(plain(id_) for phase, id_, _ in steps if _PHASES[phase] == "stop")
+    after = _by_resource(instances, state)
+    size = sum(one.tag != "pseudo_event" for one in actions)
+    return Outcome(state, now, after, stopping, fenced, tuple(_planned(root)), size)
+
+
+def at_rest(state: ClusterState) -> Outcome:
+    """For a state in which nothing is left to do."""
+    places = _by_resource(_instances(state), state)
+    return Outcome(state, places, places, frozenset(), frozenset(), (), 0)
+
+
+def _instances(state: ClusterState) -> _Instances:
+    """A node that is fenced because of a failure runs its other resources until then."""
+    online = {node.name for node in state.nodes if node.online}
+    return {
+        (one.id, node): is_promoted(one.role)
+        for one in state.resources
+        if one.role != "Starting" and (one.ignored or not one.failed)
+        for node in one.nodes
+        if node in online
+    }
+
+
+def _by_resource(instances: _Instances, state: ClusterState) -> Places:
+    bundled = {one.id for one in state.resources if one.around == "bundle"}
+    found: dict[str, dict[str, bool]] = {}
+    hosts = {}
+    for id_, node in instances:
+        if id_ in bundled and (container := _CONTAINER.fullmatch(id_)):
+            found.setdefault(container[1], {})[node] = False
+            hosts[f"{container[1]}-{container[2]}"] = node
+    for (id_, node), promoted in instances.items():
+        nodes, host = found.setdefault(plain(id_), {}), hosts.get(node, node)
+        nodes[host] = promoted or nodes.get(host, False)
+    return found
+
+
+def _planned(root: SyntaxElementElement) -> Iterator[Planned]:
+    for one in (one for part in root.all("actions") for one in part.children):
+        task = (one.get("action") or one.get("task") or "").lower()
+        task = "unfence" if task == "fence (on)" else task.partition(" ")[0]
+        node = (one.get("source") or one.get("node") or "").partition(" ")[0]
+        resource, cause = plain(one.get("resource") or ""), one.get("reason") or ""
+        if task != "leave":
+            blocked = one.get("blocked") == "true"
+            yield Planned(task, resource, node, one.get("dest") or "", cause, blocked)
+
+
+# Records a planned transition in the status of a CIB, as if all its actions had succeeded.
+#
+# crm_simulate does the same, but searches the whole CIB for each action, which takes nearly all of its
+# time in a large cluster. Nothing is decided here: the scheduler plans the actions, and reads the
+# result. Transitions with anything unusual are left to crm_simulate.
+
+RECORDED = ("start", "stop", "promote", "demote")
+NOT_DIGESTED = ("crm_feature_set", "id", "on_node", "on_node_uuid", "op-digest", "pcmk_external_ip")
+ESCAPES = str.maketrans({"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;"})
+KEY = "1:-1:0:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
+"""A transition key like those of crm_simulate; the third field is the expected exit code."""
+
+
+class Recorded(NamedTuple):
+    cib: bytes
+    fenced: frozenset[str]
+
+
+def record(cib: bytes, graph: bytes) -> Recorded | None:
+    """None if crm_simulate has to do it."""
+    try:
+        root, actions = fromstring(cib), _in_order(fromstring(graph))
+    except (ParseError, CycleError, KeyError):
+        return None
+    nodes = {one.get("uname", ""): one for one in root.iterfind("status/node_state")}
+    if any(one.get("remote_node") for one in nodes.values()):
+        return None
+    fenced = set()
+    for action in actions:
+        operation, name = action.get("operation"), action.get("on_node", "")
+        if action.tag == "pseudo_event" or operation == "notify":
+            continue
+        primitive, attributes = action.find("primitive"), action.find("attributes")
+        if name not in nodes or attributes is None:
+            return None
+        if operation in RECORDED and primitive is not None:
+            _succeed(nodes[name], primitive, operation, attributes.attrib)
+        elif attributes.get("CRM_meta_stonith_action") in ("reboot", "off"):
+            nodes[name].attrib.update(in_ccm="false", crmd="offline", join="down", expected="down")
+            del nodes[name][:]
+            fenced.add(name)
+        else:
+            return None
+    return Recorded(tostring(root), frozenset(fenced))
+
+
+def _in_order(graph: Element) -> list[Element]:
+    """Raises CycleError or KeyError if an action would wait forever."""
+    actions, inputs = {}, {}
+    for synapse in graph:
+        for action in synapse.iterfind("action_set/*"):
+            actions[action.get("id")] = action
+            inputs[action.get("id")] = [one.get("id") for one in synapse.iterfind("inputs/*/*")]
+    return [actions[id_] for id_ in TopologicalSorter(inputs).static_order()]
+
+
+def _succeed(node: Element, primitive: Element, operation: str, attributes: dict[str, str]) -> None:
+    id_ = primitive.get("id", "")
+    resources = _child(_child(node, "lrm", node.get("id")), "lrm_resources", None)
+    resource = _child(resources, "lrm_resource", id_)
+    resource.attrib.update((k, v) for k, v in primitive.items() if k != "long-id")
+    call = max((int(one.get("call-id", 0)) for one in resource), default=0) + 1
+    _child(resource, "lrm_rsc_op", f"{id_}_last_0").attrib.update(
+        {
+            "operation": operation,
+            "operation_key": f"{id_}_{operation}_0",
+            "crm_feature_set": attributes.get("crm_feature_set", ""),
+            "transition-key": KEY,
+            "transition-magic": f"0:0;{KEY}",
+            "call-id": str(call),
+            "rc-code": "0",
+            "op-status": "0",
+            "interval": "0",
+            "op-digest": digest(attributes),
+        }
+    )
+
+
+def _child(parent: Element, tag: str, id_: str | None) -> Element:
+    found = next((one for one in parent if one.get("id") == id_ and one.tag == tag), None)
+    return SubElement(parent, tag, {"id": id_} if id_ else {}) if found is None else found
+
+
+def digest(attributes: dict[str, str]) -> str:
+    """Tells the scheduler that the parameters have not changed. If a release escapes a value
+    differently, it restarts the resource in the next transition, which crm_simulate records."""
+    pairs = "".join(
+        f' {name}="{value.translate(ESCAPES)}"'
+        for name, value in sorted(attributes.items())
+        if name not in NOT_DIGESTED and not name.startswith("CRM_meta_")
+    )
+    return md5(f" <parameters{pairs}/>\n".encode(), usedforsecurity=False).hexdigest()

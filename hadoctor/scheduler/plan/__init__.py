@@ -1,0 +1,63 @@
+"""`hadoctor plan`: predicts what a change would do to a cluster. Repairs are planned in `repair/`.
+
+`pacemaker` and `corosync` each make one part of the `forecast`.
+"""
+
+from __future__ import annotations
+
+from enum import IntEnum
+from typing import TYPE_CHECKING, NamedTuple, Protocol
+
+if TYPE_CHECKING:
+    from hadoctor.collect.snapshots import Snapshots
+    from hadoctor.facts.subject import Subject
+    from hadoctor.finding import Reported
+
+
+# What a prediction starts from, and its result.
+
+
+class Outcome(IntEnum):
+    """The highest of all parts is that of the forecast."""
+
+    HARMLESS = 0
+    DISRUPTIVE = 1
+    INCOMPLETE = 2
+    """Some effects cannot be predicted."""
+    REJECTED = 3
+    """The real program would not accept the change."""
+
+    @property
+    def word(self) -> str:
+        return self.name.lower()
+
+
+class Current(NamedTuple):
+    """What a change is compared with."""
+
+    name: str
+    subjects: tuple[Subject, ...]
+    """The configurations in a file; or those of each node, followed by the node itself."""
+    snapshots: Snapshots | None = None
+    """None for a plain configuration file."""
+
+
+class Part(Protocol):
+    """The effects on one program."""
+
+    @property
+    def outcome(self) -> Outcome: ...
+
+
+class Forecast(NamedTuple):
+    change: str
+    against: str
+    parts: dict[str, Part]
+    """By program: `pacemaker` or `corosync`."""
+    added: tuple[Reported, ...] = ()
+    """The findings that only the new configuration has."""
+    removed: tuple[Reported, ...] = ()
+
+    @property
+    def outcome(self) -> Outcome:
+        return max(part.outcome for part in self.parts.values())

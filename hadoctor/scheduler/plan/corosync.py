@@ -1,0 +1,405 @@
+"""Predicts what a new corosync.conf needs, and whether quorum holds meanwhile.
+
+`model/reload.py` judges each edit. `current` finds what runs now, `commands` applies pcs commands to
+it, `steps` orders the work and counts the votes, `notes` has the warnings, and `rollout`
+the result.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from enum import Enum
+from typing import NamedTuple
+
+from hadoctor.collect.inputs.language import PCS
+from hadoctor.facts import Facts
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.node.files import Proxmox
+from hadoctor.facts.node.network import Sockets
+from hadoctor.facts.node.running import QuorumState, RunningMap, in_use
+from hadoctor.facts.node.services import Stack
+from hadoctor.facts.subject import COROSYNC, PACEMAKER, Subject
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.links import Node
+from hadoctor.model.pcs.arguments import Conf, NotUnderstoodError
+from hadoctor.model.pcs.catalogue import MisspeltError, handler
+from hadoctor.model.pcs.commands import corosync
+from hadoctor.model.pcs.load import load
+from hadoctor.model.reload import CIPHER, KEY, NODE, Edit, Needs, edits, paired
+from hadoctor.model.votes import tie_breaker_ids
+from hadoctor.scheduler.plan import Current, Outcome
+from hadoctor.source import Source, Span
+from hadoctor.syntax.corosync import parse
+from hadoctor.syntax.derived import Derived, added, copy, origin
+from hadoctor.syntax.pcs import commands
+from hadoctor.target import Target
+
+
+def predict(new: Subject, current: Current, rejection: Callable[[bytes, Target], str]) -> Rollout:
+    """`rejection` says why a release of corosync would not accept a file."""
+    state = state_of(current)
+    if state is None:
+        return Rollout(unknown=(f"{current.name} has no readable corosync.conf to compare with",))
+    target = state.before.file.target
+    plan = Rollout(target.words, state.running)
+    source = new.source
+    if script := script_of(new):
+        source, unknown = applied(script, state.file)
+        plan = plan._replace(unknown=unknown)
+    if source is None or not (script or new.whole):
+        return plan._replace(unknown=("the change is only a part of a corosync.conf",))
+    plan = plan._replace(text=source)
+    if why := rejection(source.data, target):
+        return plan._replace(rejected=why)
+    file = Corosync(parse(source, target), target)
+    found: dict[tuple[str, str], Edit] = {}
+    for old in state.configurations:
+        for edit in edits(old, file):
+            known = found.setdefault((edit.key, edit.node), edit)
+            if (edit.needs, edit.fails_reload) > (known.needs, known.fails_reload):
+                found[edit.key, edit.node] = edit
+    key = found.get(("totem.key", ""))
+    if key and key.old and key.new and not key.old.text.strip("*"):
+        del found[key.key, ""]
+        hidden = "whether totem.key changes, as the old one is hidden"
+        plan = plan._replace(unknown=(*plan.unknown, hidden))
+    if not found:
+        return plan
+    ordered = sorted(found.values(), key=lambda one: (one.new is None, origin(one.at).start))
+    plan = plan._replace(
+        edits=tuple(ordered),
+        needs=needs_of(ordered),
+        steps=tuple(steps(state.before, file, ordered)),
+    )
+    return plan._replace(notes=tuple(notes(state.before, file, plan, proxmox=state.proxmox)))
+
+
+# The result of a prediction for corosync.conf.
+
+
+class Action(Enum):
+    COPY_KEY = "copy-key"
+    COPY = "copy"
+    STOP = "stop"
+    RELOAD = "reload"
+    RESTART = "restart"
+    START = "start"
+    STOP_DEVICE = "stop-device"
+    START_DEVICE = "start-device"
+
+
+class Quorum(NamedTuple):
+    """The votes at the worst moment of a step."""
+
+    votes: int
+    needed: int
+    holds: bool
+    """A tie breaker can keep quorum with one vote less than needed."""
+
+
+class Step(NamedTuple):
+    action: Action
+    nodes: tuple[str, ...]
+    """Empty if the file lists no nodes."""
+    quorum: Quorum | None = None
+
+
+class Note(NamedTuple):
+    kind: str
+    text: str
+    """`{}` is replaced by the nodes."""
+    nodes: tuple[str, ...] = ()
+    disrupts: bool = False
+
+
+class Rollout(NamedTuple):
+    release: str = ""
+    """Of corosync."""
+    running: bool = False
+    """Whether the settings of a running daemon were compared, and not only a file."""
+    edits: tuple[Edit, ...] = ()
+    needs: Needs = Needs.NOTHING
+    """For the whole change."""
+    steps: tuple[Step, ...] = ()
+    notes: tuple[Note, ...] = ()
+    rejected: str = ""
+    """Why corosync does not start with the new file."""
+    unknown: tuple[str, ...] = ()
+    """What could not be predicted."""
+    text: Source | None = None
+    """The new file, which pcs commands may have made."""
+
+    @property
+    def loses_quorum(self) -> bool:
+        return any(step.quorum and not step.quorum.holds for step in self.steps)
+
+    @property
+    def outcome(self) -> Outcome:
+        if self.rejected:
+            return Outcome.REJECTED
+        if self.unknown:
+            return Outcome.INCOMPLETE
+        stops = any(step.action in (Action.STOP, Action.RESTART) for step in self.steps)
+        if stops or self.loses_quorum or any(note.disrupts for note in self.notes):
+            return Outcome.DISRUPTIVE
+        return Outcome.HARMLESS
+
+
+# The corosync.conf that pcs commands would leave behind. Nothing is run.
+
+
+def script_of(subject: Subject) -> PacemakerFile | None:
+    file = subject.facts.get(PacemakerFile) if subject.language == PACEMAKER else None
+    return file if isinstance(file, PacemakerFile) and file.notation == PCS else None
+
+
+def programs(subject: Subject) -> set[str]:
+    """Those whose configuration pcs commands change; empty for any other input."""
+    script = script_of(subject)
+    found = set()
+    for command in commands(script.source) if script else ():
+        try:
+            known = handler(command) if command.program.text == "pcs" else None
+        except (MisspeltError, NotUnderstoodError):
+            found.add(PACEMAKER)
+            continue
+        if known:
+            of_conf = known[0].__module__ == corosync.__name__
+            found.add(COROSYNC if of_conf else PACEMAKER)
+            if known[0] in (corosync.enable_sbd, corosync.disable_sbd):
+                found.add(PACEMAKER)
+    return found
+
+
+def applied(script: PacemakerFile, file: Corosync) -> tuple[Source, tuple[str, ...]]:
+    """The new text, and why commands were left out. What they do not touch has no place in them."""
+    start = Conf.of(file, Span(script.source, 0, 0))
+    loaded = load(script.source, script.targets, start)
+    text = loaded.confs[-1].text()
+    data = file.source.data
+    rest = (
+        added(f"\n{data[section.start : section.close_end].decode('latin-1')}\n", 0)
+        for path in sorted(file.schema.sections - {"totem", "nodelist", "quorum"})
+        if "." not in path
+        for section in file.sections(path)
+    )
+    whole = Derived(text, (copy(text, 0, len(text.data)), *rest))
+    return whole, tuple(f"line {origin(one.at).line}: {one.why}" for one in loaded.not_understood)
+
+
+# The settings that corosync uses now, as far as the input shows them.
+
+
+class State(NamedTuple):
+    file: Corosync
+    """As it is on the first node's disk."""
+    configurations: tuple[Corosync, ...]
+    """Of each node that runs corosync; if none does, the files."""
+    before: Before
+    """As the node with the most members sees it."""
+    running: bool = False
+    proxmox: bool = False
+
+
+def state_of(current: Current) -> State | None:
+    if current.snapshots is None:
+        nodes: list[Facts] = []
+        given = [one.facts for one in current.subjects if one.language == COROSYNC and one.whole]
+    else:
+        nodes = given = [one.facts for one in current.snapshots.members]
+    files = [(file, one) for one in given if isinstance(file := one.get(Corosync), Corosync)]
+    if not files:
+        return None
+    proxmox = any(one.get(Proxmox) == Proxmox(present=True) for one in nodes)
+    daemons = [
+        (
+            in_use(file, running, one.get(Sockets), one.get(QuorumState)),
+            running,
+            one.get(QuorumState),
+        )
+        for file, one in files
+        if nodes and isinstance(running := one.get(RunningMap), RunningMap)
+    ]
+    if not daemons:
+        first = files[0][0]
+        down = sum(isinstance(s := one.get(Stack), Stack) and s.corosync is None for one in nodes)
+        # A node that was not asked may well be running.
+        stopped = down >= max(1, len(first.nodes))
+        before = Before(first, () if stopped else first.nodes, stopped)
+        return State(first, tuple(file for file, _ in files), before, proxmox=proxmox)
+    file, running, quorum = max(daemons, key=lambda one: len(one[1].joined))
+    joined = running.joined
+    members = tuple(n for n in file.nodes if not joined or n.nodeid is None or n.nodeid in joined)
+    votes = True
+    if isinstance(quorum, QuorumState) and quorum.voters:
+        votes = quorum.total > sum(one.votes for one in quorum.voters if one.nodeid)
+    before = Before(file, members, device_votes=votes)
+    return State(
+        files[0][0], tuple(one[0] for one in daemons), before, running=True, proxmox=proxmox
+    )
+
+
+# The order in which to make a change, and the votes during each step (exec/votequorum.c).
+
+
+class Before(NamedTuple):
+    """The cluster before the change."""
+
+    file: Corosync
+    members: tuple[Node, ...]
+    """The nodes on which corosync runs."""
+    stopped: bool = False
+    """Whether it is known to run on no node."""
+    device_votes: bool = True
+    """Whether the quorum device gives its votes, if there is one."""
+
+
+def needs_of(found: Sequence[Edit]) -> Needs:
+    """Without a reload, nodes get other keys, nodes and links only as they restart, and so at
+    different times."""
+    if any(one.fails_reload for one in found) and any(
+        one.needs is Needs.RELOAD and (one.key in (*CIPHER, *KEY) or one.key.startswith(NODE))
+        for one in found
+    ):
+        return Needs.FULL_STOP
+    return max((one.needs for one in found), default=Needs.NOTHING)
+
+
+def steps(before: Before, new: Corosync, found: Sequence[Edit]) -> Iterator[Step]:
+    old, needs = before.file, needs_of(found)
+    pairs = paired(old, new)
+    staying = [pairs[node] for node in before.members if node in pairs]
+    added = [node for node in new.nodes if node not in pairs.values()]
+    effective = [one for one in found if one.needs]
+    if new.crypto.on and (not old.crypto.on or any(one.key in KEY for one in effective)):
+        yield Step(Action.COPY_KEY, _names(new.nodes))
+    elif new.crypto.on and added:
+        yield Step(Action.COPY_KEY, _names(added))
+    copy = Step(Action.COPY, _names(new.nodes))
+    if before.stopped or not needs:
+        yield copy
+        return
+    if needs is Needs.FULL_STOP:
+        yield Step(Action.STOP, _names(before.members))
+        yield copy
+        yield Step(Action.START, _names(new.nodes))
+        return
+    device = before.device_votes and bool(old.votes.device)
+    left = [node for node in before.members if node in pairs]
+    if leaving := [node for node in before.members if node not in pairs]:
+        yield Step(Action.STOP, _names(leaving), _quorum(old, old, left, device))
+    new_device = any(one.needs is Needs.DEVICE_RESTART for one in found)
+    if new_device and old.votes.device:
+        # The server accepts only nodes that agree on the algorithm and the tie breaker.
+        device = False
+        yield Step(Action.STOP_DEVICE, _names(left), _quorum(old, old, left, device))
+    yield copy
+    reloads = not any(one.fails_reload for one in found)
+    if reloads and any(one.needs <= Needs.DEVICE_RESTART for one in effective):
+        yield Step(Action.RELOAD, _names(staying), _quorum(new, old, staying, device))
+    if new_device and new.votes.device:
+        device = True
+        yield Step(Action.START_DEVICE, _names(staying))
+    every = [*staying, *added]
+    if added:
+        yield Step(Action.START, _names(added), _quorum(new, old, every, device))
+    if needs is Needs.ROLLING_RESTART:
+        # The other nodes may have been restarted already, or not yet.
+        without = (
+            _quorum(file, started, [node for node in nodes if node is not down], device)
+            for file, started, nodes in (
+                (new, new, every),
+                (new, old, every) if reloads else (old, old, left),
+            )
+            for down in nodes
+        )
+        worst = min(filter(None, without), key=lambda one: (one.holds, one.votes), default=None)
+        yield Step(Action.RESTART, _names(staying), worst)
+
+
+def _names(nodes: Iterable[Node]) -> tuple[str, ...]:
+    return tuple(node.label for node in sorted(nodes, key=lambda node: node.position))
+
+
+def _quorum(
+    file: Corosync, started: Corosync, members: Sequence[Node], device: bool
+) -> Quorum | None:
+    """For daemons that were started with one file, and have reloaded another. None if there are no
+    votes to count."""
+    votes = file.votes
+    if not votes.counted or not file.nodes:
+        return None
+    of_device = 0
+    if votes.device:
+        of_device = votes.node_votes - 1 if votes.device_votes is None else votes.device_votes
+    expected = votes.expected_votes or votes.node_votes + of_device
+    if started.votes.tracking:
+        expected = max(expected, started.votes.expected)
+    present = sum(node.votes for node in members) + of_device * (device and bool(members))
+    needed = max(expected, present) // 2 + 1
+    if votes.two_node and not started.votes.auto_tie_breaker and len(members) <= 2:
+        needed = 1
+    tie = started.votes.tie_breaking and present == expected // 2
+    wins = tie and _tie_breaker(file, started) in {node.nodeid for node in members}
+    return Quorum(present, needed, present >= needed or wins)
+
+
+def _tie_breaker(file: Corosync, started: Corosync) -> int:
+    chosen = started.text("quorum.auto_tie_breaker_node") or "lowest"
+    ids = [node.nodeid or 0 for node in file.nodes]
+    return next(iter(tie_breaker_ids(chosen)), max(ids) if chosen == "highest" else min(ids))
+
+
+# What else to know before a change of corosync.conf.
+
+VERSION = "totem.config_version"
+
+
+def notes(before: Before, new: Corosync, plan: Rollout, *, proxmox: bool) -> Iterator[Note]:
+    yield from _of_version(before.file, new, plan, proxmox)
+    if before.stopped:
+        yield Note("stopped", "Corosync is not running. It uses the new file when it starts.")
+        return
+    pairs = paired(before.file, new)
+    if absent := [after.label for node, after in pairs.items() if node not in before.members]:
+        text = "Not in the cluster now: {}. Copy the file before corosync starts there."
+        yield Note("absent", text, tuple(absent))
+    for node, after in pairs.items():
+        if node.name and node.label != after.label:
+            text = (
+                "Pacemaker still knows {} by its old name. It must be restarted there,"
+                " and constraints and fencing must use the new name."
+            )
+            yield Note("renamed", text, (after.label,), disrupts=node in before.members)
+    if any(one.fails_reload for one in plan.edits):
+        text = (
+            "To change a link without a restart, remove it and add it again, with a reload after"
+            " each step. Another link must work meanwhile."
+        )
+        yield from [Note("link", text)] * (new.transport == "knet")
+    if any(one.key == "totem.cluster_name" for one in plan.edits):
+        text = "DLM and GFS2 use the name of the cluster. With them, stop all nodes instead."
+        yield from [Note("cluster-name", text)] * (plan.needs is not Needs.FULL_STOP)
+    if plan.loses_quorum and sum(one.key == NODE for one in plan.edits) > 1:
+        yield Note("one-at-a-time", "Add or remove one node at a time, with a reload for each.")
+    if new.votes.wait_for_all and plan.needs >= Needs.ROLLING_RESTART:
+        text = "With wait_for_all, a node that starts has no quorum until it has seen all others."
+        yield Note("wait-for-all", text)
+
+
+def _of_version(old: Corosync, new: Corosync, plan: Rollout, proxmox: bool) -> Iterator[Note]:
+    before, after = old.number(VERSION) or 0, new.number(VERSION) or 0
+    if after > before or not before:
+        return
+    if proxmox:
+        text = f"Proxmox VE applies the file only if config_version is above {before}."
+        yield Note("config-version", text)
+    elif 0 < after < before:
+        text = (
+            f"config_version goes down from {before} to {after}: a node that starts with the new"
+            " file exits while another one runs with the old number."
+        )
+        yield Note("config-version", text)
+    elif plan.needs:
+        text = f"Raise config_version above {before}, so that a node with the old file cannot join."
+        yield Note("config-version", text)

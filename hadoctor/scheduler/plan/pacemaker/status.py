@@ -1,0 +1,178 @@
+"""The status of a simulated cluster, with what crm_simulate leaves out of it.
+
+No agent runs in a simulation, and no controller reads its metadata. So nothing sets the attribute of
+a ping or a promotion score, and the history does not say which parameters can be reloaded.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator
+from copy import deepcopy
+from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, tostring
+
+from hadoctor.facts.node.cluster import plain
+from hadoctor.model.cib.text import render
+from hadoctor.model.pacemaker.pacemaker import Pacemaker
+from hadoctor.model.pacemaker.resources import Resource
+from hadoctor.scheduler.graph import digest
+from hadoctor.scheduler.simulate import SchedulerError
+from hadoctor.scheduler.start import lean
+
+_FAILURES = re.compile(r"(?:fail-count|last-failure)-([^#]+)")
+
+
+def parsed(text: bytes) -> Element:
+    try:
+        return fromstring(text)
+    except ParseError as error:
+        raise SchedulerError(f"the CIB is not valid XML: {error}") from None
+
+
+class Status:
+    """`assumed`: it was made up. Nothing has failed then, so probes and monitors can be left out."""
+
+    def __init__(self, cib: Element, *, assumed: bool) -> None:
+        self.assumed = assumed
+        self.attributes = cib.attrib
+        """Those of `<cib>`."""
+        self.is_current = False
+        """Whether the scheduler can use its schema without an upgrade."""
+        found = cib.find("status")
+        self._status = Element("status") if found is None else found
+
+    def copy(self) -> Status:
+        return deepcopy(self)
+
+    def after(self, cib: bytes) -> Status:
+        """The status in the result of a simulation."""
+        status = Status(parsed(cib), assumed=self.assumed)
+        if self.is_current:
+            status.attributes["validate-with"] = self.attributes["validate-with"]
+        status.is_current = self.is_current
+        return status
+
+    def cib(self, pacemaker: Pacemaker, *, validate: bool = False) -> bytes:
+        """Validation takes half of the time of a run, so it is done once for each configuration."""
+        skipped = {"validate-with": "none"} if self.is_current and not validate else {}
+        configuration = pacemaker.once(_lean_text if self.assumed else _text)
+        head = tostring(Element("cib", self.attributes | skipped), short_empty_elements=False)
+        body = configuration.encode("utf-8", "replace") + tostring(self._status)
+        return head.removesuffix(b"</cib>") + body + b"</cib>"
+
+    # Nodes
+
+    def join(self, id_: str, name: str) -> None:
+        if not self._nodes(name):
+            member = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
+            SubElement(self._status, "node_state", member, id=id_, uname=name)
+
+    def attribute(self, node: str, name: str) -> str | None:
+        pairs = (pair for around in self._sets(node) for pair in around)
+        return next((pair.get("value") for pair in pairs if pair.get("name") == name), None)
+
+    def set_attribute(self, node: str, name: str, value: str | None) -> None:
+        for around in self._sets(node):
+            around[:] = [pair for pair in around if pair.get("name") != name]
+        for state in self._nodes(node) if value is not None else ():
+            id_ = re.sub(r"[^\w.-]", "_", f"hadoctor-plan-{node}-{name}", flags=re.ASCII)
+            transient = _child(state, "transient_attributes", state.get("id", ""))
+            around = _child(transient, "instance_attributes", f"{id_}-set")
+            SubElement(around, "nvpair", id=id_, name=name, value=value or "")
+
+    def _nodes(self, name: str) -> list[Element]:
+        """All of them for an empty name."""
+        return [one for one in self._status.iter("node_state") if name in ("", one.get("uname"))]
+
+    def _sets(self, node: str) -> list[Element]:
+        path = "transient_attributes/instance_attributes"
+        return [around for state in self._nodes(node) for around in state.iterfind(path)]
+
+    # Resources
+
+    def _histories(self, names: Collection[str], node: str = "") -> Iterator[Element]:
+        every = (one for state in self._nodes(node) for one in state.iter("lrm_resource"))
+        return (one for one in every if plain(one.get("id", "")) in names)
+
+    def started(self) -> set[str]:
+        """The resources with more than a probe in their history."""
+        every = self._status.iter("lrm_resource")
+        active = (one for one in every if any(op.get("operation") != "monitor" for op in one))
+        return {plain(one.get("id", "")) for one in active}
+
+    def compare_secrets(self, names: Collection[str]) -> None:
+        """With this digest, crm_simulate takes a new password for a masked one, and ignores it."""
+        for op in (op for history in self._histories(names) for op in history):
+            op.attrib.pop("op-secure-digest", None)
+
+    def started_with(self, resources: Iterable[Resource], node: str = "") -> None:
+        """Records the parameters that need a restart, so that a change of any other is a reload."""
+        by_name = {one.id: one for one in resources}
+        for history in self._histories(by_name, node):
+            resource = by_name[plain(history.get("id", ""))]
+            recorded = (op.get("op-force-restart") for op in history)
+            names = next(filter(None, recorded), None) or _needing_restart(resource)
+            for op in history if names else ():
+                if op.get("id", "").endswith("_last_0"):
+                    settings = filter(None, map(resource.param, names.split()))
+                    values = {one.name: one.value or "" for one in settings}
+                    op.attrib |= {"op-force-restart": names, "op-restart-digest": digest(values)}
+
+    def record_agents(self, resources: Iterable[Resource]) -> None:
+        """crm_simulate leaves a former agent in the history, and would restart the resource forever."""
+        agents = {one.id: one.agent for one in resources if one.agent}
+        for history in self._histories(agents):
+            agent = agents[plain(history.get("id", ""))]
+            named = {"class": agent.class_, "provider": agent.provider, "type": agent.type}
+            history.attrib.pop("provider", None)
+            history.attrib |= {key: value for key, value in named.items() if value}
+
+    def clean_up(self, names: Collection[str], node: str = "") -> bool:
+        """Forgets failures. False if one was the last operation, so that only a probe can tell the
+        state of the resource."""
+        for around in self._sets(node):
+            counted = ((pair, _FAILURES.match(pair.get("name", ""))) for pair in around)
+            around[:] = [pair for pair, of in counted if not of or plain(of[1]) not in names]
+        known = True
+        for history in self._histories(names, node):
+            for op in [op for op in history if _failed(op)]:
+                history.remove(op)
+                known &= op.get("operation") in ("monitor", "start") or "_last_0" not in op.get(
+                    "id", ""
+                )
+        return known
+
+
+def _text(pacemaker: Pacemaker) -> str:
+    return render(pacemaker.configuration, 0)
+
+
+def _lean_text(pacemaker: Pacemaker) -> str:
+    return render(lean(pacemaker.configuration, pacemaker.target), 0)
+
+
+def _failed(op: Element) -> bool:
+    """The third field of the key is the expected exit code."""
+    expected = op.get("transition-key", "").split(":")[2:3]
+    probe = op.get("operation") == "monitor" and op.get("interval") == "0"
+    if probe and op.get("rc-code") in ("0", "7", "8"):
+        return False
+    return op.get("op-status") != "-1" and expected not in ([], [op.get("rc-code")])
+
+
+def _needing_restart(resource: Resource) -> str:
+    """As the controller writes them; empty if the agent cannot reload."""
+    agent = resource.facts
+    if agent is None or agent.presumed or resource.is_fencing:
+        return ""
+    actions, parameters = {one.name for one in agent.actions}, agent.parameters.items()
+    if "reload-agent" in actions:
+        return f" {' '.join(name for name, one in parameters if not one.reloadable)} "
+    if "reload" in actions and not any(one.reloadable or one.unique_group for _, one in parameters):
+        return f" {' '.join(name for name, one in parameters if one.unique)} "
+    return ""
+
+
+def _child(parent: Element, tag: str, id_: str) -> Element:
+    found = parent.find(tag)
+    return SubElement(parent, tag, id=id_) if found is None else found

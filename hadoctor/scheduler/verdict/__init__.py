@@ -1,0 +1,68 @@
+"""The verdict: would this cluster survive the loss of a node? `hadoctor.scheduler` answers.
+
+* `clusters` simulates every configuration of a run; `survive` one of them.
+* `quorum` and `fencing` add what the scheduler cannot know: whether the remaining nodes have quorum, and
+  whether a lost node can be fenced at all.
+* `types` is the verdict itself.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from hadoctor.scheduler.moves import Down, Move
+
+# A verdict, as the reports show it.
+
+
+class Placement(NamedTuple):
+    """Where a primitive or bundle runs. For a resource inside a bundle, these are the hosts."""
+
+    resource: str
+    nodes: tuple[str, ...] = ()
+    promoted: tuple[str, ...] = ()
+
+
+class Loss(NamedTuple):
+    """The effect of losing one node, after the cluster has settled."""
+
+    node: str
+    moves: tuple[Move, ...] = ()
+    down: tuple[Down, ...] = ()
+    """Resources that ran before and are now down. Fence devices are not counted."""
+    running: int = 0
+    """How many resources still run."""
+    fenced: bool = False
+    """Whether the lost node is fenced first."""
+    quorum: bool = True
+    """Whether the other nodes have quorum."""
+    notes: tuple[str, ...] = ()
+    unchecked: str = ""
+    """Why this loss was not simulated."""
+    placement: tuple[Placement, ...] = ()
+    """Where every resource runs afterwards."""
+
+    @property
+    def survived(self) -> bool:
+        """Whether everything that ran before runs again."""
+        return not self.down and not self.unchecked
+
+
+class Verdict(NamedTuple):
+    """The verdict on one configuration."""
+
+    path: str
+    program: str = ""
+    """The scheduler and its version: `crm_simulate 2.1.5`."""
+    unchecked: str = ""
+    """Why there is no verdict."""
+    nodes: tuple[str, ...] = ()
+    """The nodes that are online at the start."""
+    never: tuple[Down, ...] = ()
+    """Resources that are down even with all nodes online."""
+    losses: tuple[Loss, ...] = ()
+    """One per node; empty if nothing runs that could be lost."""
+    assumed: tuple[str, ...] = ()
+    """Assumptions, because the configuration alone does not tell."""
+    placement: tuple[Placement, ...] = ()
+    """Where every resource runs with all nodes online."""

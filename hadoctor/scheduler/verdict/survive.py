@@ -1,0 +1,430 @@
+"""Would a cluster survive the loss of a node? Simulates one configuration, node by node.
+
+First the scheduler decides where everything runs with all nodes online. Starting there, each node
+is lost in turn, as in a power failure: if fencing is on, it is fenced first. If the other nodes
+have quorum, they then start its resources. A simulation covers one transition; it is repeated until
+the cluster has settled.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from graphlib import CycleError, TopologicalSorter
+from itertools import combinations, islice
+from typing import TYPE_CHECKING, NamedTuple
+
+from hadoctor.collect.inputs.language import NOTATIONS
+from hadoctor.facts import Unknown
+from hadoctor.facts.groups import pairs
+from hadoctor.facts.kinds import PacemakerFile
+from hadoctor.facts.node.cluster import ClusterState
+from hadoctor.facts.reasons import Question, Reasons
+from hadoctor.facts.subject import PACEMAKER, Subject
+from hadoctor.model.cib.load import NAMES, SHIPPED, first_with_schema, newest
+from hadoctor.model.cib.text import render
+from hadoctor.model.corosync import Corosync
+from hadoctor.model.links import Node
+from hadoctor.model.pacemaker import fencing, values
+from hadoctor.model.pacemaker.constraints import Colocation
+from hadoctor.model.pacemaker.fencing import Fencing
+from hadoctor.model.pacemaker.node_names import corosync_names
+from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
+from hadoctor.model.pacemaker.placement import readers, writers
+from hadoctor.model.votes import tie_breaker_ids
+from hadoctor.scheduler.moves import Down, Stopped, down, moves, placed, replica, stopped, without
+from hadoctor.scheduler.preview import Situation, settle
+from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError, TooSlowError
+from hadoctor.scheduler.start import Start, lean, start
+from hadoctor.scheduler.transition import Transition
+from hadoctor.scheduler.verdict import Loss, Placement, Verdict
+from hadoctor.syntax.element import Element
+from hadoctor.target import leading_release
+
+if TYPE_CHECKING:
+    from hadoctor.collect.remote.route import Route
+
+LIMIT = 60.0
+"""Seconds for one configuration."""
+TRIAL = 3.0
+"""Seconds for one that no known release can schedule in time."""
+APART = (
+    "colocations such as '{}' keep many resources apart, and each of them doubles the scheduler's time,"
+    " also in the real cluster; utilization can keep them apart instead"
+)
+LARGE = 20
+"""From this many primitives on, an extra run for planning and parallel runs save time."""
+
+
+class Configuration(NamedTuple):
+    """The configuration to simulate."""
+
+    path: str
+    pacemaker: Pacemaker
+    corosync: Corosync | None
+    """The corosync.conf of the same cluster."""
+    cib: Element | None
+    """The `<cib>` element, if the XML has one."""
+    schemas: tuple[str, ...]
+    """The names of the schemas to try, the right one first."""
+    running: tuple[tuple[str, str], ...] = ()
+    """Resources and the nodes where they run now, if the configuration comes from a node."""
+
+
+def judge(configuration: Configuration, limit: float = LIMIT, on: Route | None = None) -> Verdict:
+    """`on`: the node whose scheduler is asked."""
+    path = configuration.path
+    pacemaker = configuration.pacemaker
+    quick = lean(pacemaker.configuration, pacemaker.target)
+    first = start(pacemaker, configuration.corosync, configuration.cib, quick)
+    if not first.nodes:
+        return Verdict(path, unchecked="it has no nodes")
+    tangle = too_many_apart(pacemaker)
+    try:
+        with Scheduler(min(limit, TRIAL) if tangle else limit, on) as scheduler:
+            return _Judge(configuration, scheduler, first).verdict()
+    except SchedulerError as error:
+        if tangle and isinstance(error, TooSlowError):
+            return Verdict(path, unchecked=f"{error}: {APART.format(tangle)}")
+        return Verdict(path, unchecked=str(error))
+
+
+class _Judge:
+    def __init__(self, configuration: Configuration, scheduler: Scheduler, first: Start) -> None:
+        self.given = configuration
+        self.pacemaker = configuration.pacemaker
+        self.corosync = configuration.corosync
+        self.scheduler = scheduler
+        self.first = first
+        self.large = len(self.pacemaker.primitives) >= LARGE
+        self.running = [(id_, node) for id_, node in configuration.running if node in first.nodes]
+        self.fencing = Fencing(self.pacemaker, first.nodes)
+        self.options = ("--watchdog=true",) if self.fencing.watchdog else ()
+
+    def verdict(self) -> Verdict:
+        version = self.scheduler.version()
+        before = self._start(version)
+        never = self._never(before)
+        # If nothing runs, nothing can be lost.
+        nodes = self.first.nodes if self._running(before.state) else ()
+        if self.large:
+            losses = self.scheduler.in_parallel(lambda n: self._loss(n, before), nodes)
+        else:
+            losses = [self._loss(node, before) for node in nodes]
+        return Verdict(
+            self.given.path,
+            f"{NAME} {version}".strip(),
+            nodes=self.first.nodes,
+            never=never,
+            losses=tuple(losses),
+            assumed=tuple(self._assumed(before)),
+            placement=self._placement(before.state),
+        )
+
+    # The start
+
+    def _start(self, version: str) -> Transition:
+        """If the text names no schema, the newest one may be too new for the scheduler."""
+        first_error: SchedulerError | None = None
+        series = leading_release(version)[:2]
+        started = [f"--op-inject={id_}_start_0@{node}=0" for id_, node in self.running]
+        for schema in self.given.schemas:
+            if series and schema in NAMES and first_with_schema(schema)[:2] > series:
+                continue
+            try:
+                return self._rest(self.first.cib(schema), *started)
+            except TooSlowError:
+                raise
+            except SchedulerError as error:
+                first_error = first_error or error
+        raise first_error or SchedulerError(
+            f"{NAME} {version} is too old for schema '{self.given.schemas[0]}'"
+        )
+
+    def _rest(self, cib: bytes, *event: str, options: tuple[str, ...] = ()) -> Transition:
+        """The cluster after an event."""
+        return settle(
+            self.scheduler, cib, *event, options=(*self.options, *options), quickly=self.large
+        )
+
+    def _never(self, start: Transition) -> tuple[Down, ...]:
+        found, resources = placed(start.state, self.pacemaker), self.pacemaker.resources
+        gone = {id_: False for id_, where in found.items() if not where.nodes}
+        for id_, where in found.items():
+            promotable = resources[id_].kind == "primitive" and resources[id_].promotable is True
+            if promotable and where.nodes and not where.promoted:
+                gone[id_] = True
+        return self._down(gone, start)
+
+    def _down(
+        self, gone: Stopped, after: Transition, lost: str = "", cause: str = ""
+    ) -> tuple[Down, ...]:
+        def search(questions: Sequence[Question]) -> Reasons:
+            from hadoctor.scheduler.reasons import reasons
+
+            # The other losses matter more than the reasons for this one.
+            scheduler = self.scheduler.within(self.scheduler.left / 4)
+            return reasons(scheduler, Situation(self.pacemaker, after.cib), questions, lost)
+
+        return down(gone, after.state, self.pacemaker, search, cause)
+
+    def _placement(self, state: ClusterState) -> tuple[Placement, ...]:
+        hosts = {replica(one): host for one in state.resources for host in one.nodes}
+
+        def on(nodes: Iterable[str]) -> tuple[str, ...]:
+            return tuple(sorted({hosts.get(node, node) for node in nodes}))
+
+        found = placed(state, self.pacemaker)
+        return tuple(Placement(id_, on(one.nodes), on(one.promoted)) for id_, one in found.items())
+
+    # The loss of a node
+
+    def _loss(self, node: str, before: Transition) -> Loss:
+        left = rest(node, len(self.first.nodes), self.corosync)
+        notes: list[str] = []
+        unfenced = self.fencing.why_not(node) if self.fencing.on and self.fencing.possible else ""
+        try:
+            if unfenced or len(self.first.nodes) == 1:
+                state = without(before.state, node, self.pacemaker)
+                after = Transition(state, before.cib, (), frozenset(), finished=True)
+            else:
+                options = () if left.quorate else ("--quorum=false",)
+                after = self._rest(before.cib, f"--node-fail={node}", options=options)
+        except SchedulerError as error:
+            return Loss(node, unchecked=str(error))
+        whole = "no node is left" if len(self.first.nodes) == 1 else ""
+        if unfenced:
+            whole = f"{node} cannot be fenced ({unfenced}), so it may still be running"
+            notes.append(whole)
+        elif not left.quorate and len(self.first.nodes) > 1:
+            policy = self._policy()
+            said = f"the remaining nodes have no quorum ({left.votes}; no-quorum-policy={policy})"
+            notes.append(said)
+            whole = "" if policy == "ignore" else said
+        if not after.finished:
+            notes.append("the cluster never settles: there are always new actions")
+        gone = stopped(before.state, after.state, self.pacemaker)
+        return Loss(
+            node,
+            moves(before.state, after.state, self.pacemaker),
+            self._down(gone, after, node, whole),
+            running=self._running(after.state),
+            fenced=node in after.fenced,
+            quorum=left.quorate,
+            notes=tuple(notes),
+            placement=self._placement(after.state),
+        )
+
+    def _running(self, state: ClusterState) -> int:
+        """The number of running resources, without fence devices."""
+        return sum(
+            bool(where.nodes) and not self.pacemaker.resources[id_].is_fencing
+            for id_, where in placed(state, self.pacemaker).items()
+        )
+
+    def _policy(self) -> str:
+        setting = self.pacemaker.property("no-quorum-policy")
+        return (setting.value or "stop") if setting is not None else "stop"
+
+    def _assumed(self, before: Transition) -> Iterator[str]:
+        said = assumed(len(self.first.nodes), self.corosync)
+        if said:
+            yield said
+        if not self.fencing.on and len(self.first.nodes) > 1:
+            yield (
+                "a lost node is really down: without fencing that is uncertain,"
+                " and its resources may run twice"
+            )
+        if self.fencing.watchdog and fencing.runs(self.pacemaker) is None:
+            yield "SBD runs on every node"
+        if self.running:
+            yield "resources other than clones begin where they run now"
+        yield from self.first.assumed
+        if not before.finished:
+            yield (
+                "an initial state that never settles:"
+                " even with all nodes online, there are always new actions"
+            )
+
+
+# Resources that must all stay apart, which the scheduler cannot place in any useful time.
+#
+# To place a resource, it adds up the preferences of all that depend on it, along every chain of colocations.
+# Where each must stay apart from all others, every further resource doubles the number of chains: with 18,
+# a run of Pacemaker 2.1.5 or 3.0.0 takes about half a second.
+
+CHAINS_MAX = 2**18
+"""With more, the runs of a verdict take longer than its time limit."""
+
+
+def too_many_apart(pacemaker: Pacemaker) -> str:
+    """One of the colocations that do so; empty if there are not too many."""
+    graph: dict[str, dict[str, str]] = {}
+    for colocation in pacemaker.colocations:
+        for one, other in _apart(colocation):
+            graph.setdefault(one, {})[other] = colocation.id
+    chains: dict[str, int] = {}
+    try:
+        for id_ in TopologicalSorter(graph).static_order():
+            chains[id_] = 1 + sum(chains[other] for other in graph.get(id_, ()))
+            if chains[id_] > CHAINS_MAX:
+                return next(iter(graph[id_].values()))
+    except CycleError:
+        pass
+    return ""
+
+
+def _apart(colocation: Colocation) -> Iterator[tuple[str, str]]:
+    """In a set with a negative score, each member avoids all earlier ones."""
+    if (colocation.score or 0) < 0:
+        yield from ((one.name, other.name) for one, other in colocation.pairs())
+    for one in colocation.sets:
+        score = values.score(one.element.get("score") or "") or colocation.score or 0
+        if one.sequential and score < 0:
+            names = (
+                member.name for member in islice(one.members("role"), CHAINS_MAX.bit_length() + 1)
+            )
+            yield from ((later, earlier) for earlier, later in combinations(names, 2))
+
+
+# Whether the remaining nodes have quorum after losing one, as votequorum counts.
+
+
+class Rest(NamedTuple):
+    """The remaining nodes."""
+
+    quorate: bool
+    votes: str = ""
+    """Their votes if those are not enough: `1 of 2 votes`."""
+
+
+def assumed(nodes: int, corosync: Corosync | None) -> str | None:
+    """Assumptions about quorum."""
+    if corosync is None:
+        if nodes == 2:
+            return (
+                "'two_node: 1' is set (no corosync.conf given);"
+                " without it, a single node has no quorum"
+            )
+        if nodes > 2:
+            return "every node has one vote (no corosync.conf given)"
+        return None
+    if not corosync.votes.counted:
+        return "the remaining nodes have quorum: corosync.conf does not configure votequorum"
+    if corosync.votes.device:
+        return "the quorum device is available and votes for the remaining nodes"
+    return None
+
+
+def rest(lost: str, nodes: int, corosync: Corosync | None) -> Rest:
+    """`nodes`: the number of nodes including the lost one, if corosync.conf does not tell."""
+    if corosync is None or not corosync.votes.counted:
+        return Rest(nodes > 1)
+    votes = corosync.votes
+    named, _ = corosync_names(corosync)
+    node = named.get(lost.lower())
+    total = votes.node_votes if corosync.nodes else nodes
+    left = total - (1 if node is None else node.votes)
+    expected = votes.expected
+    if votes.device:
+        written = votes.device_votes
+        if written is not None and not votes.expected_votes:
+            expected += written
+        left += max(0, expected - total) if written is None else written
+    quorum = 1 if votes.two_node_in_force else expected // 2 + 1
+    if left >= quorum:
+        return Rest(True)
+    if votes.tie_breaking and left * 2 == expected and not _breaks_ties(node, corosync):
+        return Rest(True)
+    return Rest(False, f"{left} of {expected} votes")
+
+
+def _breaks_ties(lost: Node | None, corosync: Corosync) -> bool:
+    """Whether the lost node is the tie breaker, whose partition needs only half of the votes."""
+    entry = corosync.entry("quorum.auto_tie_breaker_node")
+    word = entry.text if entry is not None else "lowest"
+    ids = sorted(node.nodeid for node in corosync.nodes if node.nodeid is not None)
+    if word == "highest":
+        ids.reverse()
+    elif word != "lowest":
+        listed = [id_ for id_ in tie_breaker_ids(word) if id_ in ids]
+        ids = listed or ids
+    return lost is not None and ids[:1] == [lost.nodeid]
+
+
+# Predictions for all Pacemaker configurations of a run.
+
+
+def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
+    """One verdict per Pacemaker configuration. Nodes of a cluster have copies of the same one, so
+    duplicates are simulated only once."""
+    subjects = [subject for subject in subjects if subject.whole]
+    found: list[Verdict] = []
+    seen: set[str] = set()
+    for corosync, subject in pairs(subjects):
+        if subject is None or subject.language != PACEMAKER:
+            continue
+        configuration = _configuration(subject, corosync)
+        if isinstance(configuration, Verdict):
+            found.append(configuration)
+            continue
+        text = render(configuration.pacemaker.configuration)
+        if text not in seen:
+            seen.add(text)
+            found.append(judge(configuration))
+    return tuple(found)
+
+
+def _configuration(subject: Subject, partner: Subject | None) -> Configuration | Verdict:
+    path = subject.input.path
+    file, pacemaker = subject.facts.get(PacemakerFile), subject.facts.get(Pacemaker)
+    if isinstance(file, Unknown):
+        return Verdict(path, unchecked=file.why)
+    if isinstance(pacemaker, Unknown):
+        return Verdict(path, unchecked=pacemaker.why)
+    if file.session is not None:
+        return Verdict(path, unchecked="these are commands, not a whole configuration")
+    if not file.accepted:
+        return Verdict(path, unchecked=f"{NOTATIONS[file.notation].rejects} it")
+    if not pacemaker.whole:
+        return Verdict(path, unchecked="this is only a part of a configuration")
+    if command := _needed_output(pacemaker):
+        return Verdict(
+            path, unchecked=f"placement depends on the nodes; add the output of {command}"
+        )
+    corosync = partner.facts.get(Corosync) if partner is not None else None
+    return Configuration(
+        path,
+        pacemaker,
+        corosync if isinstance(corosync, Corosync) else None,
+        file.cib,
+        _schemas(file),
+        tuple(_running(subject, pacemaker)),
+    )
+
+
+def _needed_output(pacemaker: Pacemaker) -> str:
+    """The command that shows what the scheduler needs and `pcs config` leaves out."""
+    if Hidden.CAPACITIES in pacemaker.hidden and pacemaker.property("placement-strategy"):
+        return "pcs node utilization"
+    if Hidden.NODE_ATTRIBUTES not in pacemaker.hidden:
+        return ""
+    names = [*readers(pacemaker), *(one.get("target-attribute") for one in pacemaker.elements)]
+    measured = writers(pacemaker)
+    own = any(name and name not in measured and not name.startswith("#") for name in names)
+    return "pcs node attribute" if own else ""
+
+
+def _running(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
+    """Stickiness keeps resources where they are, which may not be where they would first start."""
+    state = subject.facts.get(ClusterState)
+    for one in state.resources if isinstance(state, ClusterState) else ():
+        if len(one.nodes) == 1 and not one.copied and one.id in pacemaker.resources:
+            yield one.id, one.nodes[0]
+
+
+def _schemas(file: PacemakerFile) -> tuple[str, ...]:
+    named = file.cib.get("validate-with") if file.cib is not None else None
+    if named is not None:
+        return (named,)
+    # A configuration for one release may be simulated by another.
+    return tuple(dict.fromkeys([newest(file.targets.pacemaker), *SHIPPED]))

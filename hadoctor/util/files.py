@@ -1,0 +1,208 @@
+"""Replaces files safely, and tells whether another user could have changed one."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+import signal
+import stat
+import tempfile
+from collections.abc import Iterator
+
+# Replaces the content of a file so that it is never half-written. Owner, mode, extended attributes
+# (such as the SELinux label) and links stay the same.
+
+STOPS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+"""The signals with which a user ends the program."""
+_UNREPLACEABLE = (errno.EACCES, errno.EPERM, errno.EBUSY, errno.EROFS)
+"""The folder does not allow new files, or the file is a mount point."""
+
+
+class ChangedError(Exception):
+    """The file has changed since it was read."""
+
+
+@contextlib.contextmanager
+def undisturbed() -> Iterator[None]:
+    """Delays signals that would end the program until the block is finished."""
+    before = signal.pthread_sigmask(signal.SIG_BLOCK, STOPS)
+    try:
+        yield
+    finally:
+        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+
+def replace(path: str, data: bytes, expected: bytes | None = None) -> int:
+    """Writes a temporary file next to the target, copies the target's attributes to it, and renames
+    it over the target.
+
+    A symbolic link is kept, and the file that it points to is replaced. Returns how many other
+    names (hard links) that file had: they keep the old text. Raises ChangedError if the file is not
+    as `expected`, OSError if it cannot be written; the target is then unchanged.
+    """
+    before = os.stat(path)
+    if not stat.S_ISREG(before.st_mode):
+        raise OSError(errno.EINVAL, "not a regular file")
+    if not os.access(path, os.W_OK):
+        raise PermissionError(errno.EACCES, "the file is read-only")
+    target = os.path.realpath(path)
+    folder = os.path.dirname(target)
+    with undisturbed():
+        handle, temporary = tempfile.mkstemp(prefix=".hadoctor-", dir=folder)
+        try:
+            with os.fdopen(handle, "wb") as stream:
+                stream.write(data)
+                _like(stream.fileno(), target, before)
+                stream.flush()
+                os.fsync(stream.fileno())
+            # Checked as late as possible, because a question to the user can stay open for an hour.
+            if expected is not None and _content(path) != expected:
+                raise ChangedError
+            os.replace(temporary, target)
+        except BaseException:
+            with contextlib.suppress(OSError):
+                os.unlink(temporary)
+            raise
+        # The new text is written; not every file system can confirm it.
+        with contextlib.suppress(OSError):
+            sync(folder)
+    return before.st_nlink - 1
+
+
+def put(path: str, data: bytes) -> None:
+    """Writes a new or existing file. The old content stays if the new one cannot be written."""
+    if os.path.exists(path) and (not os.path.isfile(path) or _is_output(path)):
+        # A pipe, a terminal or /dev/stdout: just append to it.
+        with open(path, "ab") as stream:
+            stream.write(data)
+        return
+    if os.path.lexists(path):
+        try:
+            replace(path, data)
+        except OSError as error:
+            if error.errno not in _UNREPLACEABLE:
+                raise
+            _overwrite(path, data)
+        return
+    # Like any new file, it gets its mode from the umask.
+    with undisturbed(), open(path, "xb") as stream:
+        try:
+            stream.write(data)
+            stream.flush()
+        except OSError:
+            os.unlink(path)
+            raise
+
+
+def _is_output(path: str) -> bool:
+    """Whether this file is the program's standard output."""
+    for handle in (1, 2):
+        with contextlib.suppress(OSError):
+            if os.path.samestat(os.fstat(handle), os.stat(path)):
+                return True
+    return False
+
+
+def _overwrite(path: str, data: bytes) -> None:
+    """Overwrites in place; the disk space is reserved before the first byte changes."""
+    with undisturbed(), open(path, "r+b") as stream:
+        size = os.fstat(stream.fileno()).st_size
+        try:
+            if data:
+                os.posix_fallocate(stream.fileno(), 0, len(data))
+        except OSError:
+            stream.truncate(size)
+            raise
+        stream.write(data)
+        stream.truncate()
+
+
+def _content(path: str) -> bytes | None:
+    """None if the file no longer exists."""
+    try:
+        with open(path, "rb") as stream:
+            return stream.read()
+    except (FileNotFoundError, IsADirectoryError, NotADirectoryError):
+        return None
+
+
+def _like(handle: int, target: str, before: os.stat_result) -> None:
+    own = os.fstat(handle)
+    if (own.st_uid, own.st_gid) != (before.st_uid, before.st_gid):
+        os.fchown(handle, before.st_uid, before.st_gid)
+    os.fchmod(handle, before.st_mode & 0o7777)
+    try:
+        names = os.listxattr(target)
+    except OSError:  # a file system without attributes
+        return
+    for name in names:
+        os.setxattr(handle, name, os.getxattr(target, name))
+
+
+def sync(folder: str) -> None:
+    """Syncs a folder: without this, a renamed or new file in it may not be on disk yet."""
+    handle = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    try:
+        os.fsync(handle)
+    finally:
+        os.close(handle)
+
+
+# Whether another user could have put a file in place, or could change it.
+
+LINKS = 40
+"""As many symbolic links as Linux follows in a path."""
+
+
+def exposure(path: str, *, with_content: bool = False) -> str:
+    """Why a path is open to users other than this one and root; empty if it is not. Every folder and
+    link on the way counts. `with_content`: so does everything in the folder."""
+    try:
+        return _on_the_way(path) or (_inside(path) if with_content else "")
+    except OSError as error:
+        return f"{error.filename or path}: {(error.strerror or str(error)).lower()}"
+
+
+def _on_the_way(path: str) -> str:
+    parts = (path if os.path.isabs(path) else os.path.join(os.getcwd(), path)).split("/")
+    reached, links = "/", 0
+    while parts:
+        step = os.path.normpath(os.path.join(reached, parts.pop(0)))
+        if why := _open_to_others(step, passing=True):
+            return why
+        if not os.path.islink(step):
+            reached = step
+        elif (links := links + 1) > LINKS:
+            return f"{path}: too many symbolic links"
+        else:
+            target = os.readlink(step)
+            parts[:0] = target.split("/")
+            reached = "/" if os.path.isabs(target) else reached
+    return _open_to_others(reached, passing=False)
+
+
+def _inside(folder: str) -> str:
+    for above, folders, files in os.walk(folder):
+        for name in folders + files:
+            path = os.path.join(above, name)
+            if os.path.islink(path) and os.path.isdir(path):
+                return f"{path} is a link to another folder"
+            if why := _on_the_way(path):
+                return why
+    return ""
+
+
+def _open_to_others(path: str, *, passing: bool) -> str:
+    status, user = os.lstat(path), os.geteuid()
+    mode = status.st_mode
+    if status.st_uid not in (0, user):
+        return f"{path} belongs to another user (uid {status.st_uid})"
+    # In a folder like /tmp, others can add files but not replace ours.
+    if stat.S_ISLNK(mode) or (passing and stat.S_ISDIR(mode) and mode & stat.S_ISVTX):
+        return ""
+    # Many distributions give each user a group of their own, and a umask that lets it write.
+    own_group = user != 0 and status.st_gid == os.getegid()
+    if mode & stat.S_IWOTH or (mode & stat.S_IWGRP and not own_group):
+        return f"other users can write to {path}"
+    return ""

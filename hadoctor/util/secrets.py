@@ -1,0 +1,480 @@
+"""Finds secrets in a text, and masks them in whatever leaves a node. This module also runs under Python
+3.6."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from functools import lru_cache
+from hashlib import shake_256
+
+# What is secret, and where it is in a text. Every output that hides secrets asks here.
+#
+# A secret is recognised by its name. No parser is used, because the line that a report shows is often
+# the one that cannot be parsed. This module is also sent to the nodes.
+
+_CERTAIN = rb"passw|passphrase|secret|credential|(?:api|access|private|token)_?key"
+_NAME = _CERTAIN + rb"|(?:token|community|(?<![a-z])(?:pass|pwd))$"
+_HARMLESS = rb"[_-](?:script|file|path|dir|url|method|profile|use_empty)$"
+"""Such a parameter says where the secret is, or how it is used."""
+_MISSPELT = b"password passwd passphrase secret token community apikey apitoken accesskey testpass"
+_TYPOS = [(word, 1 if len(word) < 8 else 2) for word in _MISSPELT.split()]
+_NOT_MISSPELT = (b"passed", b"taken", b"tokens")
+_GLUED = rb"(?i)[\w-]{0,30}?(?:passw(?:or)?d|token|community|[_i]key|_pass)|secret"
+"""The beginning of a word in which the `=` after the name was lost."""
+_PLACEHOLDER = r"(?s)\*+|[/$<{%@].*|lrm://.*"
+"""Values that are not secret themselves: stars, a path, a template variable, and Pacemaker's
+placeholder for values that it stores elsewhere (cibsecret)."""
+
+_PIECE = 4096
+_REACH = 2048
+"""How far the beginning of a statement or a tag is searched for."""
+_LETTERS = bytes(
+    one if one in b"abcdefghijklmnopqrstuvwxyz_.-" else 32 for one in bytes(range(256)).lower()
+)
+_QUOTED = rb"\"(?:[^\"\\\n]|\\\r?[\s\S])*\"|'(?:[^'\\\n]|\\\r?\n?)*'"
+_SECRET_WORD = rb"(?:" + _QUOTED + rb"|\\\r?\n(?=\S)|\\[^\r\n]|[^\s\"'\\])+"
+_BLANKS = rb"(?:[ \t]|\\\r?\n)*"
+_REST = rb"(?:[^\\\r\n]|\\\r?\n?)*"
+_NEXT = (
+    rb"[\"']?\$?[\w.-]+=[^\s=]|(?:op|meta|params|utilization|operations|clone|promotable)\s"
+    rb"|--(?:force|group|disabled|wait|no-default-ops)\b|&& |\|\| |[\r\n]|\Z"
+)
+"""What can follow a parameter in crm text or a pcs command."""
+_LONG = 30
+_WRAPPED = rb"(?:\r?\n {8,99}[^\s=:]+=*(?=\r?\n|\Z))*"
+"""On a terminal, pcs breaks a word that is too long for one line, and indents the rest."""
+_ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
+
+
+@lru_cache(maxsize=4096)
+def is_secret_name(name: bytes) -> bool:
+    """Whether a parameter with this name holds a secret, even if the name is misspelt."""
+    name = name[-100:].lower()
+    parts = name.replace(b".", b"_").replace(b"-", b"_").split(b"_")
+    secret = re.search(_NAME, name) or any(map(_is_misspelt, {parts[-1], b"".join(parts[-2:])}))
+    return bool(secret) and not re.search(_HARMLESS, name)
+
+
+def _is_misspelt(end: bytes) -> bool:
+    for word, typos in _TYPOS:
+        # Each letter that the word does not have is a typo. This rules out nearly all names fast.
+        if len(end.translate(None, word)) <= typos and _resembles(end, word, typos):
+            return end not in _NOT_MISSPELT
+    return False
+
+
+def _resembles(one: bytes, other: bytes, typos: int) -> bool:
+    if abs(len(one) - len(other)) > typos or len(set(other).difference(one)) > typos:
+        return False
+    while one and one[:1] == other[:1]:
+        one, other = one[1:], other[1:]
+    if one == other or not typos:
+        return one == other
+    rests = [(one[1:], other), (one, other[1:]), (one[1:], other[1:])]
+    if one[:2] == other[1::-1]:
+        rests.append((one[2:], other[2:]))
+    return any(_resembles(a, b, typos - 1) for a, b in rests)
+
+
+def is_secret(name: str, value: str) -> bool:
+    """Whether a parameter has a secret in plain text."""
+    return is_secret_name(name.encode()) and value != "" and not re.fullmatch(_PLACEHOLDER, value)
+
+
+def mentioned(text: bytes) -> bool:
+    """Whether a text has a word that may be the name of a secret."""
+    return any(_names(text))
+
+
+def secrets(text: bytes) -> list[tuple[int, int]]:
+    """The start and end of all that people must not see, in order. In a damaged line, that is
+    everything that may belong to the secret."""
+    found: list[tuple[int, int]] = []
+    places = [*keys(text), *values(text, _damaged_value), *_by_position(text)]
+    for start, end in sorted((*places, *_of_variables(text, places))):
+        if found and start <= found[-1][1]:
+            found[-1] = found[-1][0], max(end, found[-1][1])
+        elif start < end:
+            found.append((start, end))
+    return found
+
+
+def _by_position(text: bytes) -> Iterator[tuple[int, int]]:
+    """Passwords without a name before them: the option -p of pcs, the input of passwd, and a new
+    value in Pacemaker's log, where only the ID of the nvpair hints at its name."""
+    if b"@value=" in text:
+        for one in re.finditer(rb"nvpair\[@id='([^'\n]{1,300})'\]:[^\n]{0,300}?@value=(.*)", text):
+            if is_secret_name(one[1].rpartition(b"-")[2]) or re.search(_CERTAIN, one[1].lower()):
+                yield one.span(2)
+    if b"auth" in text:
+        # In YAML, the options may be on further lines without a backslash.
+        auth = rb"(?:host |cluster |local-) {0,9}auth\b%s(?:\r?\n[ \t]+-[up]%s)*" % (_REST, _REST)
+        for command in re.finditer(auth, text):
+            option = re.compile(rb"\s-p" + _BLANKS).search(text, *command.span())
+            if option:
+                yield option.end(), _words_end(text, option.end(), listed=False)
+    if b"passwd" in text:
+        piped = rb"\b(?:echo|printf) ([^\n]{1,200}?) ?\| ?(?:(?:sudo|ssh) [^|\n]{0,60}?)?"
+        program = rb"(?:/[a-z/]{1,12}/)?(?:ch)?passwd\b"
+        for pattern in (piped + program, rb"passwd [^<\n]{0,60}<<< ?([^\r\n]+)"):
+            yield from (one.span(1) for one in re.finditer(pattern, text))
+
+
+def _of_variables(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
+    """The values of the variables that these secrets come from, in a script or a playbook."""
+    # `token` is usually corosync's timeout, and a variable for an API's token is named after it.
+    waiting = [one for one in places if b"token" not in text[max(0, one[0] - 8) : one[0]]]
+    if not waiting or (b"$" not in text and b"{{" not in text):
+        return
+    use = re.compile(rb"(?:\$\{?|\{\{ ?(?:item\.)?)([A-Za-z_]\w*)")
+    assigned: dict[bytes, list[tuple[int, int]]] = {}
+    # The value in YAML is only looked at, as it may contain further assignments.
+    for one in re.finditer(rb"\b(\w+)(?:=(%s)|: +(?=([^\r\n]{1,200})))" % _SECRET_WORD, text):
+        assigned.setdefault(one[1], []).append(one.span(2) if one[2] else one.span(3))
+    while waiting and assigned:
+        start, end = waiting.pop()
+        # A blank ends the secret in `passwd={{ name }}`.
+        end += 100 if text.endswith(b"{{", start, end) else 0
+        for name in use.findall(text, start, end):
+            found = assigned.pop(name, [])
+            waiting += found
+            yield from found
+
+
+def masked(text: bytes) -> bytes:
+    """The text without its secrets. Positions and line numbers stay valid."""
+    return starred(text, secrets(text))
+
+
+def starred(text: bytes, places: Iterable[tuple[int, int]]) -> bytes:
+    """The text with a star for each byte at these places, except line ends."""
+    result = bytearray(text)
+    for start, end in places:
+        result[start:end] = re.sub(rb"[^\r\n]", b"*", text[start:end])
+    return bytes(result)
+
+
+def keys(text: bytes) -> Iterator[tuple[int, int]]:
+    """The places of totem.key: in a corosync.conf, a comment, or the output of corosync-cmapctl."""
+    if b"key" in text:
+        line = rb"(?m)(?:^|[{#\r])[ \t]*(?:totem\.)?key(?: \(str\) =|[ \t]*[:=])[ \t]*(\S[^\r\n]*)"
+        yield from (_stripped(one) for one in re.finditer(line, text))
+    if not _is_conf(text):
+        return
+    # The name is misspelt or has no colon, and the key may go on in the next line.
+    name = rb"(?im)^[^a-z\n#]{0,20}(?:k[key]{1,3}|ek?y)(?![\w.-])[ \t:=]*"
+    damaged = name + rb"([^\r\n]*(?:\r?\n[^\s:{}#]+\r?$)*)"
+    yield from (_stripped(one) for one in re.finditer(damaged, text))
+    # Nothing else in this file is such a long run of random characters.
+    for run in re.finditer(rb"(?<![\w+/.-])(?:key)?([\w+][\w+/=]{64,})", text):
+        if len(set(run[1])) >= 16 and re.search(rb"\d", run[1]):
+            yield run.span(1)
+
+
+def _is_conf(text: bytes) -> bool:
+    return b"totem" in text and re.search(rb"totem[\s:]{0,9}\{", text) is not None
+
+
+def _stripped(match: re.Match[bytes]) -> tuple[int, int]:
+    return match.start(1), match.start(1) + len(match[1].rstrip())
+
+
+def values(
+    text: bytes, value_after: Callable[[re.Match[bytes]], tuple[int, int]]
+) -> Iterator[tuple[int, int]]:
+    """The places of the values that belong to secret names, and of passwords in URLs. `value_after`
+    finds the value of a name outside XML."""
+    if b"@" in text:
+        yield from (url.span(1) for url in re.finditer(rb"://[\w.%-]*:([^\s/@\"']+)@", text))
+    done, conf = 0, _is_conf(text)
+    for name in _names(text):
+        if name.start() < done or _is_timeout(name, conf) or _is_folder(name):
+            continue
+        for start, end in _xml_values(name) or [value_after(name)]:
+            if start < end and text[start:end].strip(b"\"'") != b"lrm://":
+                done = max(done, end)
+                yield start, end
+
+
+def _names(text: bytes) -> Iterator[re.Match[bytes]]:
+    """Most pieces of a large text have no such word, and their few different words show that fast."""
+    word, at = re.compile(rb"[\w.-]+"), 0
+    while at < len(text):
+        last = word.match(text, at + _PIECE)
+        end = last.end() if last else at + _PIECE
+        if any(map(_is_suspect, set(text[at:end].translate(_LETTERS, b"0123456789").split()))):
+            yield from (one for one in word.finditer(text, at, end) if _is_suspect(one[0]))
+        at = end
+
+
+@lru_cache(maxsize=4096)
+def _is_suspect(word: bytes) -> bool:
+    if len(word) < 3:
+        return False
+    suspect = is_secret_name(word) or re.search(rb"token|community|_pass|passw", word.lower())
+    return bool(suspect) and not re.search(_HARMLESS, word[-20:])
+
+
+def _is_timeout(name: re.Match[bytes], conf: bool) -> bool:
+    """corosync's `token` is a time, or in a template a tag."""
+    if not name[0].lower().endswith(b"token"):
+        return conf and not re.search(_CERTAIN, name[0].lower())
+    number = rb"[ =:\"']{1,4}\d{1,7}[a-z]{0,3}(?![^\s\"',;)])|: ?(?:\{\{|<%=)"
+    return bool(re.compile(number).match(name.string, name.end())) or (
+        conf and not _in_parameters(name)
+    )
+
+
+def _is_folder(name: re.Match[bytes]) -> bool:
+    """In a line of sudo, PWD is the working directory."""
+    return bool(re.compile(rb"PWD=/[^;\n]{0,500}; USER=").match(name.string, name.start()))
+
+
+def _xml_values(name: re.Match[bytes]) -> list[tuple[int, int]]:
+    """The value of the nvpair with this name, or all that may be its value if the tag is damaged."""
+    text, (start, end) = name.string, name.span()
+    before = text[max(0, start - 12) : start]
+    named = re.search(rb"(?:name(?:\W{1,5}|=&quot;)|(?<!id=)[\"'])\Z", before)
+    assigned = re.compile(rb"=(?![\"'][/ ])").match(text, end)
+    if not named or assigned or not is_secret_name(name[0]):
+        return []
+    near = max(0, start - _REACH)
+    opening = max(near, text.rfind(b"<", near, start))
+    tag = re.compile(rb"<([\w:-]+)(?:" + _ATTRIBUTE + rb")+\s*/?>").match(text, opening)
+    pair = tag is not None and tag[1].startswith(b"nv")
+    if tag and tag.end() > end and not (pair and b"value" not in tag[0] and tag[0][-2:] != b"/>"):
+        found = list(re.compile(_ATTRIBUTE).finditer(text, opening, tag.end()))
+        own = [one[1] for one in found if one.start() < start < one.end()]
+        # In an nvpair, the names of the attributes may be misspelt as well.
+        return [
+            (one.start(2) + 1, one.end(2) - 1)
+            for one in found
+            if (one[1] == b"value" and b"name" in own)
+            or (
+                pair
+                and own not in ([], [b"value"], [b"id"])
+                and one[1] not in (b"id", b"id-ref", *own)
+            )
+        ]
+    return _in_damaged_tag(name, start - len(named[0]))
+
+
+def _in_damaged_tag(name: re.Match[bytes], label: int) -> list[tuple[int, int]]:
+    """`label`: where the attribute with the name begins."""
+    text, near = name.string, max(0, name.start() - _REACH)
+    begin = max(near, text.rfind(b"/>", near, label), text.rfind(b"<nvpair", near, label))
+    if all(text.find(word, begin, name.end() + 200) < 0 for word in (b"nvpair", b"value=")):
+        return []
+    following = re.compile(rb"<nvpair|</\w|\n\s{0,99}<").search(text, name.end())
+    end = following.start() if following else len(text)
+    after = _past(rb"\W{0,99}value=?[\"']?|[\"']", text, name.end())
+    earlier = re.compile(rb"value=?[\"']?|\bv[^=]{0,7}=").search(text, begin, label)
+    return [*([(earlier.end(), label)] if earlier else []), (after, end)]
+
+
+def _statement(name: re.Match[bytes]) -> bytes:
+    """The text before a name in its line, with the lines that it continues."""
+    before = name.string[max(0, name.start() - _REACH) : name.start()]
+    return before.replace(b"\\\n", b" ").replace(b"\\\r\n", b" ").rpartition(b"\n")[2]
+
+
+def _in_parameters(name: re.Match[bytes]) -> bool:
+    """Whether a name is among the parameters of a resource, in crm text, or a command or the output of
+    pcs."""
+    before = _statement(name)
+    created = rb"(?:primitive|(?:stonith|resource) (?:create|update)) +\S{1,99} +\S"
+    signs = (rb"params\s", b"stonith:", created, rb"(?:Attributes|Options): ")
+    return any(re.search(one, before) for one in signs)
+
+
+def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
+    """What follows a name, up to where something else certainly begins."""
+    text, before, listed = name.string, _statement(name), _in_parameters(name)
+    if is_secret_name(name[0]):
+        at = _past(rb"[ \t]*=" if name[0][:2] != b"--" else rb"[ =]", text, name.end())
+        if at > name.end() and (listed or before.strip() or text[name.end()] == ord("=")):
+            return _assigned(text, at, before, listed)
+        # As in an INI or YAML file.
+        at = _past(rb"[ \t]*[:=][ \t]*", text, name.end())
+        if at > name.end() and not before.strip(b" \t#"):
+            return at, _past(rb"[^\r\n]*", text, at)
+        # As in the variables of the role ha_cluster.
+        at = _past(rb"[\"']?,?\s+value: +", text, name.end())
+        if at > name.end() and before.rstrip(b"\"' ").endswith(b"name:"):
+            return at, _past(rb"[^\r\n]*", text, at)
+    # Among parameters, a name without '=' is a mistake, and the secret follows.
+    outside = before.rstrip(b"\"'\\")
+    if not listed or not outside[-1:].isspace() or _open_quote(outside):
+        return 0, 0
+    glued = re.match(_GLUED, name[0])
+    if text[name.end() : name.end() + 1] == b"=" or not (glued or is_secret_name(name[0])):
+        return 0, 0
+    at = _past(_BLANKS, text, name.start() + glued.end() if glued else name.end())
+    return at, _words_end(text, at, listed)
+
+
+def _assigned(text: bytes, at: int, before: bytes, listed: bool) -> tuple[int, int]:
+    quote = _open_quote(before)
+    if quote:
+        end = _past(rb"(?:\\.|[^\n\\%s])+(?=%s(?![^\s/>,}]))" % (quote, quote), text, at)
+        if end > at:
+            following = _past(_BLANKS, text, end + 1)
+            more = listed and following > end + 1 and not re.compile(_NEXT).match(text, following)
+            return at, _words_end(text, following, listed) if more else end
+    start = _past(_BLANKS, text, at)
+    if start > at and re.compile(_NEXT).match(text, start):
+        return 0, 0
+    return start, _words_end(text, start, listed)
+
+
+def _open_quote(before: bytes) -> bytes:
+    unclosed = re.search(rb"[\"']", re.sub(_QUOTED, b"", before.rpartition(b"<")[2]))
+    return unclosed[0] if unclosed else b""
+
+
+def _words_end(text: bytes, at: int, listed: bool) -> int:
+    """The end of a value. Among parameters, words without a name are a part of it."""
+    while True:
+        end = _past(_SECRET_WORD, text, at)
+        quote = text[end : end + 1]
+        if quote in (b'"', b"'"):
+            # It is not closed, or in the next line if the text was wrapped.
+            wrapped = rb"(?:\r?\n[^\n=%s]*%s(?!\S))?" % (quote, quote)
+            return _past(_REST + wrapped, text, end)
+        end = _past(_WRAPPED, text, end) if end - at > _LONG else end
+        following = _past(_BLANKS, text, end)
+        if not listed or following == at or re.compile(_NEXT).match(text, following):
+            return end
+        at = following
+
+
+def _past(pattern: bytes, text: bytes, at: int) -> int:
+    """The position after the pattern; `at` if it does not match there."""
+    found = re.compile(pattern).match(text, at)
+    return found.end() if found else at
+
+
+# Removes secrets from what leaves a node: its answers over ssh, and its saved facts.
+#
+# Unlike the texts that `secret.masked` prepares for people, these are still to be parsed and checked:
+# their syntax and positions stay valid, and different keys stay different.
+
+_MASKING_WORD = re.compile(rb"\"(?:[^\"\\\n]|\\.)*\"|'[^'\n]*'|[^\s\"<]+|\".*")
+_MOUNT_OPTION = re.compile(rb"[^\s,]+")
+_CHANGE = re.compile(rb"nvpair\[@id='[^']{0,300}?([^'-]{0,100})'\].{0,200}?@value=(.*)")
+"""How Pacemaker logs a new value."""
+_KEY_SYNTAX = re.compile(rb"[\s{}]|(?<=\s)#")
+_GARBLED = re.compile(rb"(\xc2\xa0|\xe2\x80[\x8b-\x9f]|[\r\n])|.", re.S)
+"""Typographic quotes, dashes and spaces are kept: they come from a web page, and are a finding."""
+_REASON = re.compile(rb"(?:exit-?reason|exit_reason)=(\"[^\"]*\")")
+_ENTITIES = {b"lt": b"<", b"gt": b">", b"quot": b'"', b"apos": b"'", b"amp": b"&"}
+KEY_MIN = 128
+"""The shortest key that corosync accepts. A shorter one might be guessed from its digest."""
+CUT_MIN = 80
+"""No quoted line is cut shorter than this."""
+
+
+class Masks:
+    """Finds secrets by their names, and the passwords of the given CIBs also by their values.
+
+    `vocabulary`: the words by which log messages are recognised. A password that is one of them, or
+    the name of a node or resource, is only masked next to its name: stars elsewhere would change
+    findings and give it away.
+    """
+
+    def __init__(self, cibs: Iterable[bytes], vocabulary: Iterable[bytes] = ()) -> None:
+        known: set[bytes] = set()
+        public = set(vocabulary)
+        for cib in cibs:
+            known.update(cib[start:end] for start, end in values(cib, lambda _: (0, 0)))
+            public.update(re.findall(rb'\s(?:id|uname|type)="([^"]*)"', cib))
+            public.update(re.findall(rb'"(?:cluster-name|username|login)" value="([^"]*)"', cib))
+        known = {one for one in known | set(map(_unescaped, known)) if len(one) > 3} - public
+        self._in_messages = _any_of(known)
+        self._beginnings = tuple({one[:n] for one in known for n in range(4, min(len(one), 200))})
+        # Outside messages, a simple word or a number is more likely to mean something else.
+        simple = re.compile(rb".{,7}|[a-z]+|[\d.]+")
+        self._anywhere = _any_of({one for one in known if not simple.fullmatch(one)})
+
+    def text(self, data: bytes, path: str = "") -> bytes:
+        """A file, or the output of a command."""
+        data = _by_name(data, _MOUNT_OPTION if path == "/etc/fstab" else _MASKING_WORD)
+        data = _REASON.sub(lambda one: _with(one, 1, _hide(self._in_messages, one[1])), data)
+        return _hide(self._anywhere, data)
+
+    def messages(self, data: bytes) -> bytes:
+        """A log, error messages or a command line."""
+        return _by_name(_hide(self._in_messages, data), _MASKING_WORD)
+
+    def line(self, text: str) -> str:
+        """The same for a line that is already decoded, and may have been cut within a password."""
+        data = self.messages(text.encode("utf-8", "replace"))
+        if len(data) >= CUT_MIN and data.endswith(self._beginnings):
+            cut = max(len(one) for one in self._beginnings if data.endswith(one))
+            data = data[:-cut] + b"*" * cut
+        return data.decode("utf-8", "replace")
+
+
+def _by_name(data: bytes, word: re.Pattern[bytes]) -> bytes:
+    def value_after(name: re.Match[bytes]) -> tuple[int, int]:
+        sign = re.compile(rb"=| +" if name[0][:2] == b"--" else rb"=").match(data, name.end())
+        value = word.match(data, sign.end()) if sign and is_secret_name(name[0]) else None
+        return value.span() if value else (0, 0)
+
+    masked, done = bytearray(data), 0
+    changes = (one.span(2) for one in _CHANGE.finditer(data) if is_secret_name(one[1]))
+    for start, end in (*values(data, value_after), *changes):
+        masked[start:end] = _stars(data[start:end])
+    for start, end in sorted(keys(data), key=lambda place: (place[0], -place[1])):
+        if start >= done:
+            masked[start:end], done = _stand_in(data[start:end]), end
+    return bytes(masked)
+
+
+def _stand_in(key: bytes) -> bytes:
+    """A text of the same length and syntax, equal for equal keys."""
+    if len(key) >= KEY_MIN and len(set(key)) >= 16:
+        made = bytearray(shake_256(key).hexdigest(len(key))[: len(key)], "ascii")
+    else:
+        made = bytearray(b"*" * len(key))
+    for kept in _KEY_SYNTAX.finditer(key):
+        made[kept.start()] = key[kept.start()]
+    return bytes(made)
+
+
+def _unquoted(value: bytes) -> bytes:
+    quoted = len(value) > 1 and value[:1] == value[-1:] and value[:1] in b"\"'"
+    return value[1:-1] if quoted else value
+
+
+def _unescaped(value: bytes) -> bytes:
+    def character(entity: re.Match[bytes]) -> bytes:
+        if entity[3]:
+            return _ENTITIES.get(entity[3], entity[0])
+        return chr(int(entity[1], 16) if entity[1] else int(entity[2])).encode("utf-8", "replace")
+
+    return re.sub(rb"&(?:#x([\dA-Fa-f]{1,5})|#(\d{1,6})|(\w+));", character, value)
+
+
+def _stars(value: bytes) -> bytes:
+    inner = _unquoted(value)
+    quote = value[:1] if inner != value else b""
+    return quote + _GARBLED.sub(lambda one: one[1] or b"*", inner) + quote
+
+
+def _with(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
+    return match.string[match.start() : match.start(last_group)] + new
+
+
+def _any_of(texts: set[bytes]) -> re.Pattern[bytes] | None:
+    """Short values only count as whole words; longer ones also in `-Psecret`."""
+    forms = [
+        re.escape(one) if len(one) > 7 else rb"(?<!\w)" + re.escape(one) + rb"(?!\w)"
+        for one in sorted(texts, key=len, reverse=True)
+    ]
+    return re.compile(b"|".join(forms)) if forms else None
+
+
+def _hide(known: re.Pattern[bytes] | None, data: bytes) -> bytes:
+    return known.sub(lambda one: b"*" * len(one[0]), data) if known else data

@@ -1,0 +1,30 @@
+"""A CIB with its status is a cluster, with and without Pacemaker's own tools."""
+
+import bz2
+from pathlib import Path
+
+import pytest
+
+from hadoctor.diagnosis import pasted_nodes
+from hadoctor.diagnosis.pasted_nodes import members
+from hadoctor.facts.node.cluster import ClusterState, by_resource
+from hadoctor.scheduler import simulate
+
+CIB = (Path(__file__).parents[3] / "fixtures/nodes/cib-with-mixed-states.xml").read_bytes()
+
+
+@pytest.mark.parametrize("installed", [True, False])
+def test_an_input_of_the_scheduler(installed, tmp_path, monkeypatch):
+    if not installed:
+        monkeypatch.setattr(simulate, "FOLDERS", ())
+    elif not simulate.program():
+        pytest.skip("crm_simulate is not installed")
+    monkeypatch.setattr(pasted_nodes, "_asked", pasted_nodes._asked.__wrapped__)
+    path = tmp_path / "pe-input-12.bz2"
+    path.write_bytes(bz2.compress(CIB))
+    (node,) = members(pasted_nodes.read([str(path)], b"").parts, lambda targets: targets, 0.0)
+    state = node.facts.get(ClusterState)
+    failed = {one.id for one in by_resource(state) if any(c.failed for c in one.instances)}
+    assert failed == {"web_1", "stuck", "slow", "volume"}
+    # Only the scheduler numbers the copies of a cloned group.
+    assert any("base:0" in one.parents for one in state.resources) == installed

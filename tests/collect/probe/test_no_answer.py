@@ -1,0 +1,122 @@
+"""A question without an answer never leads to a silent pass or to a false finding."""
+
+from __future__ import annotations
+
+import json
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from hadoctor.collect.inputs import snapshot as saved
+from hadoctor.collect.inputs.snapshot import subjects
+from hadoctor.collect.probe import node
+from hadoctor.collect.probe.gather import Watched
+from hadoctor.engine.registry import chosen
+from hadoctor.engine.run import run
+from hadoctor.facts import Missing, Unknown
+from hadoctor.facts.node.gaps import Gaps
+from hadoctor.facts.wire import dump_unknown
+from hadoctor.report import board
+from hadoctor.report.gaps import sentences
+from hadoctor.target import DEFAULTS
+from tests.collect.probe.frozen import Frozen
+
+SOUND = Path(__file__).parents[3] / "fixtures" / "worlds" / "healthy-with-firewalld.json"
+LATE = Unknown("it did not answer in 5 s", Missing.NO_ANSWER)
+DENIED = Unknown("it needs root to be read", Missing.NO_PERMISSION)
+FAILURES = {"late": dump_unknown(LATE), "failed": [1, "", "an error"], "garbled": [0, "?", ""]}
+
+
+@cache
+def answers():
+    return json.loads(SOUND.read_text())
+
+
+def with_answer(question, about, answer):
+    return Frozen({**answers(), question: {**answers()[question], about: answer}})
+
+
+class Spy(Frozen):
+    def __init__(self):
+        super().__init__(answers())
+        self.asked = set()
+
+    def _answer(self, question, about):
+        self.asked.add((question, about))
+        return super()._answer(question, about)
+
+
+def judged(snapshot):
+    return run(subjects(snapshot, DEFAULTS), chosen(), DEFAULTS)
+
+
+def said(report):
+    return {(one.code, one.finding.message) for one in report.findings}
+
+
+@pytest.mark.parametrize("failure", [LATE, DENIED], ids=["late", "denied"])
+@pytest.mark.parametrize("probe", tuple(node.probes()), ids=lambda one: one.name)
+def test_a_fact_is_the_same_or_says_what_is_missing(probe, failure):
+    spy = Spy()
+    whole = probe.ask(spy)
+    for question, about in sorted(spy.asked):
+        world = with_answer(question, about, dump_unknown(failure))
+        watched = Watched(world)
+        fact = watched.fact(probe.ask, world)
+        # The resolver's silence is a finding of its own.
+        if question != "resolve":
+            assert fact in (whole, failure) or failure in watched.gaps, (question, about)
+
+
+@pytest.mark.parametrize("failure", FAILURES)
+def test_a_command_without_an_answer_adds_no_finding(failure):
+    whole = node.ask(Frozen(answers())).node
+    expected = judged(whole)
+    assert not expected.unseen
+    for command in answers()["run"]:
+        snapshot = node.ask(with_answer("run", command, FAILURES[failure])).node
+        if snapshot != whole:
+            report = judged(snapshot)
+            # That corosync or Pacemaker does not answer is a finding of its own.
+            new = {code for code, _ in said(report) - said(expected)}
+            assert new <= ({"RUN024", "RUN025"} if failure == "late" else set()), command
+            assert not report.broken, command
+            assert report.unseen or failure != "late", command
+
+
+@pytest.mark.parametrize("program", ["tc", "ss", "systemctl", "crm_node", "busctl", "firewall-cmd"])
+@pytest.mark.parametrize("failure", ["failed", "garbled"])
+def test_nonsense_is_not_an_empty_list(program, failure):
+    def missing(world):
+        facts = node.ask(world).node.facts
+        unknown = {kind.__name__ for kind in facts if isinstance(facts[kind], Unknown)}
+        return unknown | set(facts[Gaps].by_fact)
+
+    usual = missing(Frozen(answers()))
+    commands = [one for one in answers()["run"] if one.startswith(f"{program}\0")]
+    assert commands
+    for command in commands:
+        assert missing(with_answer("run", command, FAILURES[failure])) > usual, command
+
+
+def test_a_slow_firewall_cmd_gets_no_tick():
+    world = with_answer("run", "firewall-cmd\0--list-all-zones", FAILURES["late"])
+    snapshot = saved.load(saved.dump(node.ask(world).node).encode())
+    assert snapshot.facts[Gaps] == Gaps({"FirewallUnits": LATE})
+    report = judged(snapshot)
+    assert board.unknown(report, "firewall") == f"not certain: {LATE.why}"
+    assert board.unknown(report, "time") == ""
+    assert list(sentences(report.unseen)) == [f"not checked: parts of the host ({LATE.why})"]
+
+
+def test_a_command_runs_once_unless_a_probe_repeats_it():
+    class Counting(Frozen):
+        def run(self, *command, limit=0):
+            ran.append(" ".join(command))
+            return super().run(*command)
+
+    ran = []
+    node.ask(Counting(answers()))
+    assert ran.count("ip -j addr") == 1
+    assert ran.count("corosync-cmapctl -m stats stats.knet.node stats.srp.") == 2

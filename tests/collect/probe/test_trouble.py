@@ -1,0 +1,41 @@
+"""What makes a node follow its packets also makes it look for changes."""
+
+import pytest
+
+from hadoctor.collect.probe.node import ring_troubled, troubled
+from hadoctor.facts.node.links import KnetLinks, LinkState, Ring
+from hadoctor.facts.node.running import QuorumState, RunningMap
+from hadoctor.facts.node.services import Stack
+
+KEYS = {
+    "nodelist.node.0.nodeid": "2",
+    "runtime.members.2.status": "joined",
+    "runtime.config.totem.token": "3000",
+}
+HEALTHY = {
+    Stack: Stack(configured=True, pacemaker_used=False),
+    QuorumState: QuorumState(quorate=True),
+    RunningMap: RunningMap(KEYS),
+    KnetLinks: KnetLinks((LinkState(2, 0, connected=True),)),
+    Ring: Ring(token_age=200),
+}
+
+
+def test_a_healthy_ring():
+    assert not ring_troubled(HEALTHY)
+    assert not troubled(HEALTHY)
+
+
+@pytest.mark.parametrize(
+    "fact",
+    [
+        RunningMap(KEYS | {"runtime.members.2.status": "left"}),
+        KnetLinks((LinkState(2, 0, connected=False),)),
+        Ring(token_age=1600),
+        Ring(gather_in_a_row=1),
+    ],
+)
+def test_trouble_in_the_ring(fact):
+    facts = HEALTHY | {type(fact): fact}
+    assert ring_troubled(facts)
+    assert troubled(facts)

@@ -1,0 +1,105 @@
+"""Repairs through a connection, with real files, a real journal and a real Python 3.6."""
+
+import json
+import os
+import shlex
+
+import pytest
+
+from hadoctor.collect.remote import route
+from hadoctor.collect.remote.connection import LostError, connect
+from hadoctor.collect.remote.program import PROGRAM
+from hadoctor.collect.remote.route import READY, Route
+from hadoctor.collect.remote.world import Remote
+from hadoctor.repair.disk import RefusedError
+from hadoctor.repair.journal import State, Unreadable
+from hadoctor.repair.sessions import NodeSession, listing
+from hadoctor.repair.step import Repair, Run, Status, Symptom, WriteFile
+from hadoctor.thing import file
+from tests import old_python
+from tests.repair.conftest import files, steps
+
+__all__ = ["files"]
+pytestmark = pytest.mark.real
+N1 = Route("n1")
+FSTAB = b"//nas/a /a cifs password=Tr0ub4dor 0 0\n/dev/b /b xfs defaults 0 0\n"
+
+
+@pytest.fixture
+def journal(ssh, monkeypatch):
+    """The folder of the node's entries."""
+    monkeypatch.setattr(route, "PYTHONS", old_python.needed())
+    ssh.node(1, {}, folders="/var/lib")
+    return ssh.folder / "n1/var/lib/hadoctor/repairs"
+
+
+def applied(node, repair):
+    assert node.begin(repair).status is Status.WAITING
+    return node.decide("")
+
+
+def state(folder):
+    return {p.name: (p.is_file() and p.read_bytes(), p.stat().st_mode) for p in folder.iterdir()}
+
+
+def test_kept_and_undone_by_the_next_run(journal, files):
+    before = state(files)
+    cures = (Symptom("SEC003", "größe", (file("/a"),)),)
+    repair = Repair("mend everything", cures, (*steps(files), Run(*[("sysctl", "-V")] * 2)))
+    with NodeSession(N1) as node:
+        kept = applied(node, repair)
+        assert (kept.status, set(state(files))) == (Status.KEPT, {"conf", "new", "key", "log"})
+        with pytest.raises(RefusedError, match="another repair"):
+            NodeSession(N1)
+    with NodeSession(N1) as node:
+        assert [(kept.entry.cures, kept.entry.state) for kept in listing(node.connection)] == [
+            (cures, State.KEPT)
+        ]
+        assert node.undo(kept.entry)[:2] == (Status.UNDONE, "")
+    assert state(files) == before
+
+
+def test_an_interrupted_repair_is_rolled_back_and_a_damaged_one_is_named(journal, files):
+    before = state(files)
+    with NodeSession(N1) as node:
+        entry = journal / applied(node, Repair("mend", (), steps(files))).entry
+    fields = json.loads((entry / "entry.json").read_text())
+    (entry / "entry.json").write_text(json.dumps(fields | {"state": "applied"}))
+    (damaged := journal / "20200101T000000Z-1").mkdir()
+    (damaged / "entry.json").write_text(json.dumps(fields | {"records": [{"path": 1}]}))
+    with NodeSession(N1) as node:
+        assert [one.state for one in node.recovered] == [State.UNDONE]
+        assert isinstance(listing(node.connection)[0], Unreadable)
+    assert state(files) == before
+
+
+def test_stars_never_replace_a_secret(journal, files):
+    path = files / "fstab"
+    path.write_bytes(FSTAB)
+    with connect(N1, PROGRAM) as connection:
+        world = Remote(connection)
+        seen = world.read(str(path))
+    assert b"Tr0ub4dor" not in seen
+
+    def edit(old, new):
+        return Repair("edit", (), (WriteFile(str(path), seen, seen.replace(old, new)),))
+
+    patch = Run(("sysctl", "-V"), ("cibadmin", "--xml-text", '<nvpair value="**"/>'))
+    with NodeSession(N1) as node:
+        for repair in (edit(b"cifs", b"smb3"), Repair("patch", (), (patch,))):
+            refused = node.begin(repair)
+            assert (refused.status, "secret" in refused.why) == (Status.UNCHANGED, True)
+        assert applied(node, edit(b"defaults", b"noauto")).status is Status.KEPT
+        assert "has changed" in node.begin(edit(b"xfs", b"ext4")).why
+    assert path.read_bytes() == FSTAB.replace(b"defaults", b"noauto")
+
+
+@pytest.mark.parametrize("answer", ["7", '{"status":"fine"}', '{"unknown":"x"}'])
+def test_an_invalid_answer_ends_the_connection(ssh, answer):
+    lines = (shlex.quote(one) for one in ("[0,true,[]]", f"[1,true,{answer}]"))
+    replies = "; ".join(f"grep -q '^.{n},\"'; echo {line}" for n, line in enumerate(lines))
+    ssh.script("n1", f"echo {READY}; {replies}; cat > {os.devnull}")
+    with NodeSession(N1) as node:
+        assert node.begin(Repair("mend", (), ())).status is Status.LOST
+        with pytest.raises(LostError, match="invalid answer"):
+            listing(node.connection)

@@ -1,0 +1,178 @@
+"""Finding and reaching the nodes. tests/lab/test_remote.py does that with the real ssh."""
+
+import json
+import subprocess
+import sys
+import threading
+
+import pytest
+
+from hadoctor.collect.probe.node import ask
+from hadoctor.collect.remote import connection
+from hadoctor.collect.remote.route import READY
+from hadoctor.collect.remote.survey import survey
+from hadoctor.facts.kinds import Failure
+from tests.collect.remote.standin import ROOT, conf, hadoctor
+
+pytestmark = pytest.mark.real
+SUDO = """#!/bin/sh
+[ $1 = -n ] && echo "sudo: a password is required" >&2 && exit 1
+until [ "$said" = "right one" ]; do printf $4 >&2; read said || exit; echo >> $folder/tries; done
+shift 4; exec "$@"
+"""
+
+
+def files(count):
+    return {"/etc/corosync/corosync.conf": conf(count)}
+
+
+def outcome(found):
+    return [one.name for one in found.visits], {one.name: one.kind for one in found.unreachable}
+
+
+def test_other_routes_to_a_node(ssh):
+    only = 'case "$options" in *%s*) exec {};; esac; echo Connection refused >&2'
+    busy = "mkdir $folder/once || exec {}; echo kex_exchange_identification: closed >&2"
+    ssh.node(1, files(3), busy)
+    ssh.node(2, files(3), only % "HostName=10.0.0.2?-oHostKeyAlias=n2")
+    ssh.node(3, files(3), only % "ProxyJump=admin@n1")
+    found = survey(["admin@n1"])
+    assert outcome(found) == (["n1", "n2", "n3"], {})
+    assert found.visits[2].route.destination == "admin@n3"
+
+
+def test_no_node_waits_for_the_work_of_the_caller(ssh, monkeypatch):
+    for number in (1, 2):
+        ssh.node(number, files(2))
+    both = threading.Barrier(3, timeout=30)
+
+    def probing(world, **options):
+        both.wait()
+        return ask(world, **options)
+
+    monkeypatch.setattr("hadoctor.collect.probe.node.ask", probing)
+    assert outcome(survey(["n1"], meanwhile=both.wait)) == (["n1", "n2"], {})
+
+
+def test_addresses_help_where_names_fail(ssh):
+    ssh.node(1, files(3))
+    ssh.node(2, files(3), 'case "$options" in *HostName*) exec {};; esac; node=n1; . $folder/n1.sh')
+    ssh.node(3, files(3), '[ "$known" ] && exec {}; echo Host key verification failed. >&2')
+    ssh.script("10.0.0.3", "known=yes node=n3; . $folder/n3.sh")
+    assert outcome(survey(["n1"])) == (["n1", "n2", "n3"], {})
+
+
+def test_aliases_and_names_of_the_wrong_host(ssh):
+    ssh.node(1, files(3))
+    for name in ("alias", "n2"):
+        ssh.script(name, "node=n1; . $folder/n1.sh")
+    ssh.node(9, {"/etc/corosync/corosync.conf": conf(1).replace("test", "other")})
+    ssh.script("n3", "node=n9; . $folder/n9.sh")
+    assert outcome(survey(["alias", "n1"])) == (
+        ["n1"],
+        dict.fromkeys(("n2", "n3"), Failure.WRONG_HOST),
+    )
+
+
+@pytest.mark.parametrize(
+    ("text", "missing"),
+    [(conf(2).replace("}", "", 1), "n2"), ("", "other nodes")],
+    ids=["brace", "empty"],
+)
+def test_a_broken_configuration(ssh, text, missing):
+    ssh.node(1, {"/etc/corosync/corosync.conf": text})
+    assert [one.name for one in survey(["n1"]).unreachable] == [missing]
+
+
+def test_nodes_that_hang(ssh, monkeypatch):
+    monkeypatch.setattr(connection, "START_LIMIT", 2)
+    monkeypatch.setattr(connection, "SILENCE", 1)
+    ssh.script("a", "sleep 99")
+    ssh.script("b", f"echo {READY}; sleep 99")
+    assert outcome(survey(["a", "b"])) == ([], {"a": Failure.HANGS, "b": Failure.LOST})
+
+
+def test_no_node_waits_for_another(ssh, tmp_path):
+    """n2 stalls in the middle of its probes until n1 is done, and is then lost."""
+    ssh.node(1, files(2))
+    ssh.node(
+        2, files(2), "(sed -u 40q; until [ -e $folder/n1.done ]; do echo; sleep 0.1; done) | {}"
+    )
+    ended = []
+
+    def progress(name, _total):
+        ended.append(name)
+        (tmp_path / f"{name}.done").touch()
+
+    assert outcome(survey(["n2"], progress=progress)) == (["n1"], {"n2": Failure.LOST})
+    assert ended == ["n1", "n2"]
+
+
+@pytest.mark.parametrize(("password", "tries"), [("right one", 2), ("wrong one", 1), (None, 0)])
+def test_the_password_for_sudo(ssh, tmp_path, password, tries):
+    ssh.program("id", "#!/bin/sh\necho 1000")
+    ssh.program("sudo", SUDO)
+    (tmp_path / "tries").touch()
+    ssh.node(1, files(2))
+    ssh.node(2, files(2))
+    found = survey(["n1", "n2"], [password].pop)
+    assert [one.kind for one in found.unreachable] == (
+        [] if tries == 2 else [Failure.SUDO_PASSWORD] * 2
+    )
+    assert (tmp_path / "tries").read_text() == "\n" * tries
+    assert "right one" not in repr((ssh.calls, found))
+
+
+def test_saving_all_nodes(ssh, tmp_path):
+    for number in (1, 2):
+        key = {"/etc/corosync/authkey": bytes(range(number, number + 128))}
+        ssh.node(number, {"/etc/corosync/corosync.conf": conf(3, "    secauth: on\n"), **key})
+    saved = hadoctor("show", "facts", "--on", "n2", "-o", tmp_path / "out")
+    assert saved.returncode == 3
+    assert "n3: its name does not resolve" in saved.stderr
+    assert sorted(one.name for one in (tmp_path / "out").iterdir()) == ["n1.json", "n2.json"]
+    report = json.loads(hadoctor("check", "--format", "json", tmp_path / "out").stdout)
+    assert "CLU002" in {one["code"] for one in report["findings"]}
+
+
+def test_requests_do_not_grow_with_the_processes(ssh, tmp_path):
+    idle = "for n in $(seq 300); do sleep 99 >&- 2>&- & done; tee $folder/asked | {}; kill 0"
+    ssh.node(1, files(1), idle)
+    assert survey(["n1"]).visits
+    assert 50 < (tmp_path / "asked").read_text().count("]]\n") < 400
+
+
+@pytest.mark.parametrize(
+    "words", ["diagnose --on=", "diagnose --on=-x", "diagnose --on a;b", "show facts --on a"]
+)
+def test_wrong_usage(ssh, words):
+    assert hadoctor(*words.split()).returncode == 2
+    assert ssh.calls == []
+
+
+WATCHED = """
+import sys
+import threading
+def watch(event, arguments):
+    remote = event == "import" and arguments[0].startswith("hadoctor.collect.remote")
+    # A repair of this node uses the agent too, as a child process.
+    remote = remote and "--fix" not in sys.argv
+    sends = event == "subprocess.Popen" and arguments[0].endswith(("ssh", "ping"))
+    if remote or sends or event in ("socket.connect", "socket.sendto"):
+        print("CONNECTS", file=sys.stderr)
+sys.addaudithook(watch)
+from hadoctor.cli import main
+main()
+"""
+
+
+@pytest.mark.parametrize(
+    "words", ["diagnose", "diagnose --fix --dry-run", "show facts", "check", "diagnose --all"]
+)
+def test_no_connection_unless_asked_for(ssh, tmp_path, words):
+    ssh.node(1, files(2))
+    (tmp_path / "watched").write_text(WATCHED)
+    command = f"{sys.executable} - {words} < {tmp_path}/watched"
+    done = subprocess.run(["ssh", "--", "n1", command], cwd=ROOT, capture_output=True, text=True)
+    assert done.stdout
+    assert ("CONNECTS" in done.stderr) == (len(ssh.calls) > 1) == ("--all" in words)

@@ -1,0 +1,93 @@
+"""`hadoctor history` as people call it, and what it reads on a node."""
+
+import gzip
+import json
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+from hadoctor.collect.probe import tasks
+from hadoctor.collect.probe.system import System, streamed
+from hadoctor.facts.logs.catalogue import signs
+
+CUT = Path(__file__).parents[3] / "fixtures/incidents/network-cut"
+
+
+def history(*arguments, stdin=b""):
+    command = [sys.executable, "-m", "hadoctor", "history", *map(str, arguments)]
+    done = subprocess.run(command, input=stdin, capture_output=True, check=False)
+    return done.returncode, done.stdout.decode(), done.stderr.decode()
+
+
+def test_standard_input_and_a_further_output(tmp_path):
+    packed = b"".join(one.read_bytes() for one in sorted(CUT.glob("*/journal.log.gz")))
+    code, out, _ = history("-", f"--output=json={tmp_path}/out", stdin=packed)
+    (incident,) = json.loads((tmp_path / "out").read_text())["incidents"]
+    assert (code, incident["node"]) == (1, "node2")
+    assert "<stdin>:" in out
+
+
+@pytest.mark.parametrize(
+    ("arguments", "expected", "said"),
+    [
+        (["-"], 0, "no incident"),
+        (["-", "missing"], 3, "missing: no such file"),
+        (["-", "--since=2030-01-01"], 3, "no log line in this period"),
+        (["-", "--since=soon"], 2, "--since takes a time such as"),
+        (["-", "--since=1h", "--until=2h"], 2, "later than --until"),
+        (["-", "--format=sarif"], 2, "choose human, json, html"),
+    ],
+)
+def test_exit_codes(arguments, expected, said):
+    code, out, err = history(*arguments, stdin=b"2020-01-01T10:00:00+0000 n1 cron[1]: hello\n")
+    assert code == expected
+    assert said in out + err
+
+
+def test_an_output_does_not_replace_a_log(tmp_path):
+    shutil.copytree(CUT, tmp_path, dirs_exist_ok=True)
+    log = tmp_path / "node1/journal.log.gz"
+    assert history(tmp_path, f"--output=json={log}")[0] == 2
+    assert log.read_bytes() == (CUT / "node1/journal.log.gz").read_bytes()
+
+
+def test_a_node_reads_rotated_logs_and_keeps_other_lines(tmp_path, monkeypatch):
+    (tmp_path / "settings").write_text(f"PCMK_logfile={tmp_path}/own.log\n")
+    monkeypatch.setattr(tasks, "_FILES", [])
+    monkeypatch.setattr(tasks, "_journal", lambda *_: iter(()))
+    head = time.strftime("%b %d %H:%M:%S n1")
+    text = f"{head} shop[1]: private\n{head} crmd[2]: warning: Quorum lost\n".encode()
+    (tmp_path / "own.log-20200101.gz").write_bytes(gzip.compress(text))
+    (tmp_path / "own.log.2.gz").write_bytes(gzip.compress(text)[:30])
+    found = tasks.old_logs(
+        System(), signs(history=True), [f"{tmp_path}/settings"], time.time() - 3600, 0
+    )
+    (sent,) = (one.text for one in found.scans if one.text)
+    assert b"Quorum lost" in sent
+    assert b"private" not in sent
+    assert f"{tmp_path}/own.log.2.gz cannot be decompressed" in found.gaps
+
+
+def test_an_unreadable_settings_file_is_a_gap_but_a_missing_one_is_not(tmp_path, monkeypatch):
+    monkeypatch.setattr(tasks, "_FILES", [])
+    monkeypatch.setattr(tasks, "_journal", lambda *_: iter(()))
+    (tmp_path / "loop").symlink_to("loop")
+    settings = [f"{tmp_path}/loop", f"{tmp_path}/absent"]
+    found = tasks.old_logs(System(), signs(history=True), settings, time.time() - 3600, 0)
+    (gap,) = (one for one in found.gaps if str(tmp_path) in one)
+    assert gap.startswith(settings[0])
+    assert gap.endswith("a log that it names may be missing")
+
+
+def test_an_output_of_any_size():
+    assert (
+        sum(map(len, streamed(("/bin/sh", "-c", "head -c 20000000 /dev/zero"), 60))) == 20_000_000
+    )
+    with pytest.raises(OSError, match="sh: no"):
+        list(streamed(("/bin/sh", "-c", "echo no >&2; exit 1"), 60))
+    with pytest.raises(OSError, match="did not finish"):
+        list(streamed(("/bin/sleep", "600"), 0))

@@ -1,0 +1,61 @@
+"""Runs the sample lines of the messages that explain a failure."""
+
+import re
+
+import pytest
+
+from hadoctor.condition import Condition
+from hadoctor.facts.logs.catalogue import HERE, causes, explained, explanation, kinds, matching
+from tests.patience import ends
+
+EVERY = {**kinds(), **causes()}
+WORDINGS = [(kind, one) for kind in causes().values() for one in kind.wordings]
+
+
+def test_each_sample_is_read_by_its_own_entry():
+    for kind, wording in WORDINGS:
+        assert len(wording.clue) > 4, wording
+        assert wording.samples
+        for line, expected in wording.samples:
+            values = dict(one.split("=", 1) for one in expected.split("; ") if one)
+            assert kind._replace(wordings=[wording]).values(line) == values
+            assert [one.event for one, _ in matching(line)] == [kind.event], line
+
+
+def test_entries_are_complete():
+    assert not set(kinds()) & set(causes())
+    for name, kind in EVERY.items():
+        assert bool(kind.says) == bool(kind.do), name
+        assert {*kind.until.split(), *kind.then.split(), *kind.undone.split()} <= set(EVERY), name
+        for line, _ in (sample for one in kind.wordings for sample in one.samples if kind.says):
+            meant = explanation(name, kind.values(line))
+            assert "{" not in meant.says + meant.do
+            required = re.findall(r"\{(\w+)", re.sub("<<.*?>>", "", kind.says))
+            assert set(required) <= {HERE, *kind.values(line)}, line
+
+
+def test_an_exit_reason_is_explained():
+    meant = explained("Couldn't unmount /srv/it's, giving up!")
+    assert meant.says.startswith("/srv/it's could not be unmounted")
+    assert "fuser -vm '/srv/it'\"'\"'s'" in meant.do
+    assert meant.causes == Condition.RESOURCE_DOWN
+
+
+@pytest.mark.parametrize(
+    "reason", ["", "all is well", "error: new", "link: host: 1 link: 0 is down"]
+)
+def test_only_a_known_cause_is_explained(reason):
+    assert explained(reason) is None
+
+
+def test_what_an_agent_says_is_not_about_corosync():
+    assert explained("Unable to decrypt the volume", "vault") is None
+    assert explained("corosync: [KNET  ] rx: Unable to decrypt packet").name == "key-differs"
+
+
+def test_patterns_are_quick():
+    starts = [line[: len(line) * 3 // 4] for _, one in WORDINGS for line, _ in one.samples]
+    with ends():
+        for start in (*starts, *(one.clue for _, one in WORDINGS)):
+            explained(start * 400)
+            explained("a/" * 900 + start)
