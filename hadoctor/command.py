@@ -54,7 +54,7 @@ def is_host(text: str) -> bool:
 
 
 def is_plain(name: str) -> bool:
-    """Whether a name needs no quotes, and cannot be read as an option."""
+    """Returns whether a name needs no quotes, and cannot be read as an option."""
     return _word(name) == name and not name.startswith("-")
 
 

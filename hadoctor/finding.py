@@ -168,7 +168,7 @@ class Reported(NamedTuple):
         return self.code, self.finding.about, text, at.source.line_bytes(at.line)
 
     def within(self, codes: tuple[str, ...]) -> bool:
-        """Whether its code or that of its group starts with one of `codes`."""
+        """Returns whether its code or that of its group starts with one of `codes`."""
         return self.code.startswith(codes) or self.group.startswith(codes)
 
 

@@ -23,7 +23,7 @@ def did_you_mean(near: str | None) -> str:
 
 
 def is_masked(unit: str) -> str:
-    """Why hadoctor does not enable or start a unit."""
+    """Returns why hadoctor does not enable or start a unit."""
     return f"{unit} is masked, probably on purpose"
 
 

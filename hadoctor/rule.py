@@ -170,7 +170,7 @@ class Rule(NamedTuple):
         return group_code(folder)
 
     def within(self, codes: tuple[str, ...]) -> bool:
-        """Whether its code or that of its group starts with one of `codes`."""
+        """Returns whether its code or that of its group starts with one of `codes`."""
         return self.code.startswith(codes) or self.group.startswith(codes)
 
 

@@ -56,18 +56,18 @@ class Target(NamedTuple):
 
     @property
     def beyond(self) -> bool:
-        """Whether it is newer than the release that it is treated as, so that its new features are
+        """Returns whether it is newer than the release that it is treated as, so that its new features are
         unknown."""
         return self.exact > self.release
 
     @property
     def pinned(self) -> bool:
-        """Whether the user asked for exactly this release."""
+        """Returns whether the user asked for exactly this release."""
         return self.origin == "chosen" and bool(self.exact)
 
     @property
     def assumed(self) -> bool:
-        """Whether neither the user nor the input has named it."""
+        """Returns whether neither the user nor the input has named it."""
         return self.origin in ("installed", "default")
 
     @property
@@ -172,7 +172,7 @@ def nearest(program: str, exact: Release, origin: Origin) -> Target:
 
 
 def supported(program: str, exact: Release) -> bool:
-    """Whether a release belongs to a known series, or is newer than all of them."""
+    """Returns whether a release belongs to a known series, or is newer than all of them."""
     series = [one.series for one in PROGRAMS[program].values() if one.series]
     return exact > series[-1] or any(exact[: len(one)] == one for one in series)
 

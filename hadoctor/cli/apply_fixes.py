@@ -38,7 +38,8 @@ Write = Callable[[str, bytes, bytes, str], bool]
 
 
 def _too_early(path: str, targets: Targets) -> bool:
-    """Whether it is this machine's own corosync.conf, and its corosync may be older than the target."""
+    """Returns whether it is this machine's own corosync.conf, and its corosync may be older than the
+    target."""
     if not targets.distribution or not is_own_conf(path):
         return False
     installed = with_installed(DEFAULTS).corosync
@@ -114,7 +115,9 @@ class Fixer:
         def stop(number: int, _frame: FrameType | None) -> NoReturn:
             raise _StoppedError(number)
 
-        heard = [n for n in STOPS if signal.getsignal(n) is not signal.SIG_IGN]  # nohup ignores one
+        heard = [
+            stop for stop in STOPS if signal.getsignal(stop) is not signal.SIG_IGN
+        ]  # nohup ignores one
         before = {number: signal.signal(number, stop) for number in heard}
         try:
             yield

@@ -370,10 +370,14 @@ def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> i
     clean = Exit.INPUT if cut_off else Exit.CLEAN
     if fixer is not None and options.diff:
         # Without a difference a file is not clean yet: some errors have no fix.
-        errors = (r for r in report.findings if r.severity is Severity.ERROR or r.finding.blocks)
+        errors = (
+            reported
+            for reported in report.findings
+            if reported.severity is Severity.ERROR or reported.finding.blocks
+        )
         left = not options.exit_zero and any(errors)
         return Exit.FINDINGS if fixer.changed or left else clean
-    if not options.exit_zero and any(r.severity >= lowest for r in report.findings):
+    if not options.exit_zero and any(reported.severity >= lowest for reported in report.findings):
         return Exit.FINDINGS
     # A node with an unknown state is not clean, unless only selected rules were asked for.
     undecided = report.upgrade and report.upgrade.missing
@@ -414,7 +418,7 @@ class BaselineFile:
             put(self.path, dump(self.known))
         except OSError as error:
             fail(f"cannot write {self.path}: {error.strerror}", Exit.USAGE)
-        blocking = sum(one.finding.blocks is not None for one in report.findings)
+        blocking = sum(reported.finding.blocks is not None for reported in report.findings)
         note = f" ({blocking} blocking)" if blocking else ""
         self._say(f"recorded {plural(len(self.known), 'finding')}{note}")
 
@@ -449,7 +453,7 @@ def _of(subject: Subject, text: bytes) -> tuple[Failure, ...]:
         return ()
     state = Status(cib, model).cluster(0)
     # A probe that finds no agent is harmless if the resource runs on another node.
-    running = {one.id for one in state.resources if one.active}
+    running = {resource.id for resource in state.resources if resource.active}
     return (*state.failures, *(one for one in state.unfit if one.resource not in running))
 
 

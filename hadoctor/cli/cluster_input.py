@@ -100,7 +100,7 @@ def _live(on: Sequence[str] | None, target: Sequence[str]) -> Iterator[Cluster |
     else:
         from hadoctor.cli.terminal import ask_all
 
-        nodes = [(one.node, one.route) for one in ask_all(on, look=configurations).visits]
+        nodes = [(visit.node, visit.route) for visit in ask_all(on, look=configurations).visits]
     for node, route in nodes:
         *_, whole = subjects(node, parse(target, installed(node)))
         assert isinstance(whole, Subject)
@@ -129,8 +129,10 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
                 found = snapshots(given.captures, given.unreadable, targets)
             except UnrelatedError as error:
                 fail(str(error), Exit.USAGE)
-            taken = {one.node: one.taken for one in found.origins if one.used}
-            yield from (_cluster(one.facts, taken.get(one.name, 0)) for one in found.members)
+            taken = {origin.node: origin.taken for origin in found.origins if origin.used}
+            yield from (
+                _cluster(member.facts, taken.get(member.name, 0)) for member in found.members
+            )
         elif given.parts:
             yield Unknown("the input has no CIB; add the output of 'cibadmin --query'")
             yield from (_cluster(one.facts) for one in members(given.parts, targets, time.time()))

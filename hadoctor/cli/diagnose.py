@@ -269,9 +269,9 @@ def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> No
 def _state(report: Report, *, infos: bool) -> State:
     """Findings by what they are about, as their messages contain counters and times."""
     state: dict[object, str] = {
-        (one.code, one.severity, one.on, one.finding.about): str(one)
-        for one in report.findings
-        if infos or one.severity > Severity.INFO
+        (reported.code, reported.severity, reported.on, reported.finding.about): str(reported)
+        for reported in report.findings
+        if infos or reported.severity > Severity.INFO
     }
     if report.unseen:
         parts = frozenset((one.node, one.part) for one in report.unseen)

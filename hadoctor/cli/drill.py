@@ -120,7 +120,7 @@ class _Session(Console):
         addresses = floating(pacemaker)
         held = holders(addresses, seen.cluster)
         node = wanted or _holder(held)
-        members = [one.name for one in seen.cluster.nodes if one.type == "member"]
+        members = [node.name for node in seen.cluster.nodes if node.type == "member"]
         if node not in members:
             fail(
                 f"unknown node '{printable(node)}'; the cluster has {', '.join(members)}",
@@ -130,7 +130,7 @@ class _Session(Console):
             expected = standby_preview(cib, node, pacemaker)
         except SchedulerError as error:
             fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
-        measured = tuple(one for one in addresses if one.resource in held)
+        measured = tuple(address for address in addresses if address.resource in held)
         return Plan(
             node,
             own,
@@ -144,7 +144,7 @@ class _Session(Console):
     def _refusals(
         self, looked: Diagnosis, seen: PacemakerStatus, plan: Plan
     ) -> tuple[list[str], list[str]]:
-        """Why the drill is refused, and which resources would be down without permission."""
+        """Returns why the drill is refused, and which resources would be down without permission."""
         from hadoctor.facts.node.fencing import FenceHistory
         from hadoctor.facts.node.running import QuorumState
         from hadoctor.repair import drill as guard

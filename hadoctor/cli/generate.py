@@ -249,9 +249,9 @@ def _read_generate(found: Told) -> Description:
     try:
         return read(found.text)
     except DescriptionError as error:
-        for one in error.problems:
-            place = f"{found.path}:{one.line}:{one.column}" if found.path else "hadoctor"
-            print(printable(f"{place}: error: {one.message}"), file=sys.stderr)
+        for problem in error.problems:
+            place = f"{found.path}:{problem.line}:{problem.column}" if found.path else "hadoctor"
+            print(printable(f"{place}: error: {problem.message}"), file=sys.stderr)
         if found.path is None:
             print(
                 "hadoctor: --describe prints the description, for you to complete", file=sys.stderr

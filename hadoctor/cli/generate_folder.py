@@ -180,8 +180,8 @@ def described(kept: Kept) -> str:
         try:
             read(text)
         except DescriptionError as error:
-            for one in error.problems:
-                _say(f"error: {one.message}")
+            for problem in error.problems:
+                _say(f"error: {problem.message}")
             _say("Please correct your answers: Enter takes the one in brackets.")
         else:
             return text

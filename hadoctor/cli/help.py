@@ -61,13 +61,17 @@ def page_of(name: str, command: Any, context: Any) -> Page:
     entries += [
         Entry((word,), "", one.help) for word, one in getattr(command, "commands", {}).items()
     ]
-    arguments = [one for one in entries if not one.names]
-    left = {one.names[-1]: one for one in entries if one.names}
+    arguments = [entry for entry in entries if not entry.names]
+    left = {entry.names[-1]: entry for entry in entries if entry.names}
     sections = {"Arguments": arguments}
     for heading, names in guide.groups.items():
         sections[heading] = [left.pop(word) for word in names.split()]
     sections[UNGROUPED] = list(left.values())
-    words = [name, "[OPTIONS]", *(one.value for one in arguments)] if name else ["COMMAND ..."]
+    words = (
+        [name, "[OPTIONS]", *(argument.value for argument in arguments)]
+        if name
+        else ["COMMAND ..."]
+    )
     return Page(
         " ".join(["hadoctor", *words]),
         command.help,
@@ -78,14 +82,14 @@ def page_of(name: str, command: Any, context: Any) -> Page:
 
 def lines(page: Page, width: int) -> Iterator[str]:
     yield from (f"Usage: {page.usage}", "", *_wrapped(page.help, 0, width))
-    longest = max(len(one.term) for entries in page.sections.values() for one in entries)
+    longest = max(len(entry.term) for entries in page.sections.values() for entry in entries)
     column = min(longest + 4, _COLUMN)
     for heading, entries in page.sections.items():
         yield from ("", f"{heading}:")
-        for one in entries:
-            term, text = f"  {one.term}  ", _wrapped(one.help, column, width)
+        for entry in entries:
+            term, text = f"  {entry.term}  ", _wrapped(entry.help, column, width)
             if len(term) > column:
-                first, *more = re.findall(rf".{{1,{width - 6}}}(?:\||$)|.+", one.term)
+                first, *more = re.findall(rf".{{1,{width - 6}}}(?:\||$)|.+", entry.term)
                 yield from (f"  {first}", *(f"      {choices}" for choices in more), *text)
             else:
                 yield from (term + text[0][len(term) :], *text[1:])

@@ -198,6 +198,6 @@ def _of_nodes(on: Sequence[str] | None, period: Period) -> Logs:
 
     found = ask_all(on, look=partial(asked, period))
     with working("reading the logs"):
-        logs = of_nodes({one.name: one.node for one in found.visits})
+        logs = of_nodes({visit.name: visit.node for visit in found.visits})
     missing = [f"{one.name}: not read: {one.why}" for one in found.unreachable]
     return logs._replace(gaps=[*missing, *logs.gaps], incomplete=logs.incomplete or bool(missing))

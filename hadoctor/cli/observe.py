@@ -114,10 +114,10 @@ class Looker:
         from hadoctor.collect.snapshots import Snapshots, member
 
         members = tuple(
-            member(one.name, one.node, for_node(self.options.target, installed(one.node)))
-            for one in found.visits
+            member(visit.name, visit.node, for_node(self.options.target, installed(visit.node)))
+            for visit in found.visits
         )
-        origin = next((one.name for one in found.visits if not one.route.destination), "")
+        origin = next((visit.name for visit in found.visits if not visit.route.destination), "")
         return Snapshots(members, tuple(found.unreachable), origin, found.seconds, found.visits)
 
     def _from_files(self) -> Diagnosis:
@@ -182,7 +182,7 @@ def _recent(found: Diagnosis, on: Sequence[str] | None) -> str:
     from hadoctor.diagnosis.changes import recent
     from hadoctor.diagnosis.graph import current
 
-    if any(current(one.findings) for one in found.report.causes):
+    if any(current(cause.findings) for cause in found.report.causes):
         return ""
     what = recent(found.snapshots.members)
     nodes = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
@@ -204,7 +204,7 @@ def possible_repairs(found: Diagnosis) -> Plan | None:
     from hadoctor.diagnosis.graph import deliberate
 
     report = found.report
-    problems = [one for one in report.findings if one.severity > Severity.INFO]
+    problems = [reported for reported in report.findings if reported.severity > Severity.INFO]
     if all(map(deliberate, problems)) and report.count(Severity.ERROR) == 0:
         return None
     from hadoctor.collect.probe.machine import Machine
@@ -229,11 +229,13 @@ def read_saved(path: str) -> dict[str, NodeSnapshot]:
     except OSError as error:
         fail(f"{path}: {reason(error)}", Exit.INPUT)
     paths = (
-        [path] if names is None else [os.path.join(path, n) for n in names if n.endswith(".json")]
+        [path]
+        if names is None
+        else [os.path.join(path, name) for name in names if name.endswith(".json")]
     )
     if not paths:
         fail(f"{path}: no .json files; {HOW}", Exit.INPUT)
-    return {one: _load(one) for one in paths}
+    return {path: _load(path) for path in paths}
 
 
 def _load(path: str) -> NodeSnapshot:
@@ -248,8 +250,10 @@ def _load(path: str) -> NodeSnapshot:
 
 def with_comparisons(found: Diagnosis, path: str, good: Mapping[str, NodeSnapshot]) -> Diagnosis:
     snapshots = found.snapshots
-    nodes = (one.facts.get(NodeSnapshot) for one in snapshots.members)
-    if not snapshots.live and not all(isinstance(n, NodeSnapshot) and n.written for n in nodes):
+    nodes = (member.facts.get(NodeSnapshot) for member in snapshots.members)
+    if not snapshots.live and not all(
+        isinstance(node, NodeSnapshot) and node.written for node in nodes
+    ):
         fail("--compare needs live nodes or saved facts, not bundles or pasted text", Exit.USAGE)
     try:
         return found._replace(report=found.report._replace(comparisons=compare(found, good)))

@@ -169,7 +169,7 @@ def of_pacemaker(
     if old is new:
         return [], []
     texts = [Source("", render(_bare(one), 0).encode("utf-8", "replace")) for one in (old, new)]
-    added, removed = _difference(*(check(pacemaker.subject(one, CIB, targets)) for one in texts))
+    added, removed = _difference(*(check(pacemaker.subject(text, CIB, targets)) for text in texts))
     kept = engine.apply(_placed(added, new), engine.find(remarks), None)[0]
     return kept, _placed(removed, old)
 
@@ -252,11 +252,11 @@ class _Planner:
         name = self.options.names[0]
         data, found = self._read(self.options.paths[0])
         subjects = _subjects(found)
-        if any(one.language == NODE for one in subjects):
+        if any(subject.language == NODE for subject in subjects):
             fail(f"{name}: saved facts are not a change; pass them with --against", Exit.INPUT)
-        scripts = [one for one in subjects if COROSYNC in programs(one)]
-        confs = scripts or [one for one in subjects if one.language == COROSYNC]
-        texts = [text for one in subjects if (text := text_of(one))]
+        scripts = [subject for subject in subjects if COROSYNC in programs(subject)]
+        confs = scripts or [subject for subject in subjects if subject.language == COROSYNC]
+        texts = [text for subject in subjects if (text := text_of(subject))]
         source = Source(name, recognise(name, data).restored or data)
         change = read_change(source, texts, corosync=bool(confs))
         if change is None and not confs:
@@ -299,7 +299,11 @@ class _Planner:
         if errors and not stored:
             fail(errors, Exit.INPUT)
         subjects = _subjects(found)
-        return () if errors or (stored and any(s.language == NODE for s in subjects)) else subjects
+        return (
+            ()
+            if errors or (stored and any(subject.language == NODE for subject in subjects))
+            else subjects
+        )
 
     def _check(self, subject: Subject | Input) -> Sequence[Reported]:
         return run([subject], self.rules, self.targets, self.settings).findings
@@ -313,7 +317,7 @@ class _Planner:
             inputs = (one for member in snapshots.members for one in member.inputs)
             current = Current(self.name, _subjects(inputs), snapshots)
         part = predict_corosync(new, current, rejection)
-        for old in (one for one in current.subjects if one.language == COROSYNC):
+        for old in (subject for subject in current.subjects if subject.language == COROSYNC):
             targets = old.targets or self.targets
             return part, of_corosync(old.source, part.text, self._check, targets)
         return part, ([], [])

@@ -88,7 +88,9 @@ class RepairLoop(Console):
             if self.scope is not Scope.CLUSTER or (why_not and not self._show_unfinished(access)):
                 self._plan(access)
             if self.scope is Scope.FILES:
-                visits = [v for v in visits if any(job.node == v.name for job in self.shown)]
+                visits = [
+                    visit for visit in visits if any(job.node == visit.name for job in self.shown)
+                ]
             if not why_not and (visits or self.scope is Scope.NODE):
                 with Sessions(visits, access if self.scope is Scope.NODE else None) as sessions:
                     self._work(sessions, access if self.scope is Scope.FILES else sessions.access)

@@ -186,7 +186,11 @@ class JobRun:
             raise RefusedError(f"{name} no longer answers")
         report = self._planner.report_on(self._job.node)
         revealed = new_errors(self._before, report) - {symptom.code for symptom in self._job.cures}
-        findings = (f for f in report.findings if not (f.code in revealed and self._job.reveals(f)))
+        findings = (
+            reported
+            for reported in report.findings
+            if not (reported.code in revealed and self._job.reveals(reported))
+        )
         return report._replace(findings=tuple(findings))
 
     def _reacting(self) -> bool:
@@ -286,7 +290,7 @@ class StopConsent:
 
     @paused()
     def refusal(self, *, yes: bool) -> str:
-        """Why the cluster must not be stopped; empty if it may be. With `yes`, nobody is asked."""
+        """Returns why the cluster must not be stopped; empty if it may be. With `yes`, nobody is asked."""
         name = self._names[0]
         if self._given:
             return ""

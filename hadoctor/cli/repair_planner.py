@@ -87,7 +87,10 @@ class Planner:
     def hosts(self) -> list[Host]:
         pythons = {visit.name: visit.python for visit in self.diagnosis.snapshots.visits}
         members = (node for node in self.diagnosis.snapshots.members if node.name in pythons)
-        return [Host(n.name, n.facts, n.targets.corosync, pythons[n.name]) for n in members]
+        return [
+            Host(member.name, member.facts, member.targets.corosync, pythons[member.name])
+            for member in members
+        ]
 
     def report_on(self, node: str) -> Report:
         """Returns the report by which a job on this node is judged; without a node, that of the
@@ -120,23 +123,27 @@ class Planner:
                 plans = {name: self.plan_here(self.whole, access)}
                 planned = repair_plan((), (), plans, facts, gate, lambda r: alike().printed(r))
                 repairs = planned.by_node[name].repairs
-                return planned._replace(jobs=tuple(j for j in planned.jobs if j.work in repairs))
+                return planned._replace(
+                    jobs=tuple(job for job in planned.jobs if job.work in repairs)
+                )
             files = proposals(self.hosts(), everywhere=scope is Scope.CLUSTER)
             files = tuple(proposal for proposal in files if proposal.code in self._selected)
             plans = self._node_plans(files)
             copies = [*self.installed, *(copy for file in files for copy in file.transfers)]
             repairs = tuple(repair for node in plans.values() for repair in node.repairs)
             opened = {
-                s.key for repair in repairs if opens_links(repair.cures) for s in repair.cures
+                cure.key for repair in repairs if opens_links(repair.cures) for cure in repair.cures
             }
             findings = [
-                f for f in self.whole.report.findings if (f.code, f.finding.about) not in opened
+                reported
+                for reported in self.whole.report.findings
+                if (reported.code, reported.finding.about) not in opened
             ]
             joint = wanted.procedures(copies, self.hosts(), findings, self._selected)
             planned = repair_plan(files, joint, plans, facts, gate, cache(gate.rollout))
         if scope is Scope.FILES:
             return planned._replace(
-                jobs=tuple(j for j in planned.jobs if isinstance(j.work, Transfer))
+                jobs=tuple(job for job in planned.jobs if isinstance(job.work, Transfer))
             )
         return planned
 
@@ -211,5 +218,7 @@ class Planner:
 
 
 def _harmless(planned: Plan) -> Plan:
-    repairs: Iterator[Repair] = (r for r in planned.repairs if r.disruption is Disruption.NONE)
+    repairs: Iterator[Repair] = (
+        repair for repair in planned.repairs if repair.disruption is Disruption.NONE
+    )
     return planned._replace(repairs=tuple(repairs), procedures=())

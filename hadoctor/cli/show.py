@@ -135,7 +135,7 @@ def _save_all(on: list[str], folder: str) -> None:
     if os.path.exists(folder) and not os.path.isdir(folder):
         fail(f"-o takes a folder, and {folder} is a file", Exit.USAGE)
     found = ask_all(on, look=partial(all_probes, thorough=True))
-    paths = {one.name: os.path.join(folder, f"{one.name}.json") for one in found.visits}
+    paths = {visit.name: os.path.join(folder, f"{visit.name}.json") for visit in found.visits}
     try:
         os.makedirs(folder, 0o700, exist_ok=True)
         for visit in found.visits:

@@ -134,9 +134,12 @@ def ask_all(
 ) -> Survey:
     """`on`: the values of --on. Ends the program if no node answers."""
     destinations = [word.strip() for words in on for word in words.split(",")]
-    for one in destinations:
-        if not is_destination(one):
-            fail(f"--on takes NODE or USER@NODE, separated by commas, not {one!r}", Exit.USAGE)
+    for destination in destinations:
+        if not is_destination(destination):
+            fail(
+                f"--on takes NODE or USER@NODE, separated by commas, not {destination!r}",
+                Exit.USAGE,
+            )
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
     with working("waiting for the nodes"), Progress() as progress:
@@ -148,10 +151,10 @@ def ask_all(
 
 
 def say_unreachable(nodes: Sequence[Unreachable]) -> None:
-    for one in nodes:
-        say(f"{one.name}: {one.why}")
-        if one.hint:
-            print(printable(f"  {one.hint}"), file=sys.stderr)
+    for node in nodes:
+        say(f"{node.name}: {node.why}")
+        if node.hint:
+            print(printable(f"  {node.hint}"), file=sys.stderr)
 
 
 @cache

@@ -213,7 +213,7 @@ def _give_up(
             _unknown(asked.name, resources, "resource")
         _unknown(asked.name, [*nodes, *resources], "resource or node")
     if history and asked.inputs and isinstance(cluster, Unknown):
-        named = (name for one in history.incidents for name in one.resources)
+        named = (name for incident in history.incidents for name in incident.resources)
         _unknown(asked.name, [*history.nodes, *named], "resource or node")
     fail(f"cannot explain {asked.name!r}: {answer.why}", Exit.INPUT)
 
@@ -239,8 +239,8 @@ def _history(asked: Asked) -> History | None:
 def _past(history: History, name: str, cluster: Cluster | Unknown) -> report.Past:
     resource = cluster.pacemaker.resources.get(name) if isinstance(cluster, Cluster) else None
     names = {one.id for one in resource.walk()} if resource else {plain(name)}
-    for one in reversed(history.incidents):
-        resources = {*one.resources, *(outage.resource for outage in one.outages)}
-        if names & resources or _meant(name, [one.node or "", *one.fenced]):
-            return report.Past(history, one, named=True)
+    for incident in reversed(history.incidents):
+        resources = {*incident.resources, *(outage.resource for outage in incident.outages)}
+        if names & resources or _meant(name, [incident.node or "", *incident.fenced]):
+            return report.Past(history, incident, named=True)
     return report.Past(history, None, bool(_meant(name, history.nodes)))

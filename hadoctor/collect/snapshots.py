@@ -103,7 +103,7 @@ class Snapshots(NamedTuple):
 
     @property
     def alone(self) -> bool:
-        """Whether a node was asked only about itself."""
+        """Returns whether a node was asked only about itself."""
         return not self.members[0].subject.saved
 
 
@@ -116,12 +116,16 @@ class Roster:
     """Maps places, host names and names in the nodelist to the names of the diagnosis."""
 
     def __init__(self, members: Sequence[Member], unreachable: Sequence[str] = ()) -> None:
-        self.asked = tuple(one.name for one in members)
+        self.asked = tuple(member.name for member in members)
         self.names = (*self.asked, *unreachable)
-        self._files = {one.subject.saved: one.name for one in members if one.subject.saved}
+        self._files = {
+            member.subject.saved: member.name for member in members if member.subject.saved
+        }
         self.aliases = {
             peer.name: self._files[peer.file]
-            for one in (gather(one.subject for one in members).clusters if members[1:] else ())
+            for one in (
+                gather(member.subject for member in members).clusters if members[1:] else ()
+            )
             for peer in (*one.members, *one.unconfigured)
         }
         for one in members:

@@ -42,7 +42,7 @@ def advised(cause: Cause, snapshots: Snapshots) -> Cause:
     if snapshots.alone:
         return _with_probe(cause, snapshots)
     first, shown = cause.finding, _observed(cause.finding)
-    asked = {one.name for one in snapshots.members}
+    asked = {member.name for member in snapshots.members}
     if shown is Condition.NODE_ABSENT and snapshots.visits and first.on and asked >= {*first.on}:
         first = _with_both_sides(first)
     # Nobody can read the log of a node that ssh does not reach.
@@ -57,7 +57,9 @@ def advised(cause: Cause, snapshots: Snapshots) -> Cause:
     if shown in ADVICE and up:
         first = _on_console(first, snapshots)
     # A consequence goes away with its cause.
-    follows = (_with_fix(one, "") if _observed(one) in ADVICE else one for one in cause.follows)
+    follows = (
+        _with_fix(follow, "") if _observed(follow) in ADVICE else follow for follow in cause.follows
+    )
     return Cause(first, tuple(follows))
 
 
@@ -65,7 +67,7 @@ def _without_trails(cause: Cause) -> Cause:
     """Where the packets stop adds nothing to a finding that knows what stops them."""
     if role(cause.finding).shows & Condition.LINK_DOWN:
         return cause
-    kept = (one for one in cause.follows if not isinstance(one.finding.data, Trail))
+    kept = (follow for follow in cause.follows if not isinstance(follow.finding.data, Trail))
     return cause._replace(follows=tuple(kept))
 
 
@@ -103,7 +105,7 @@ def _with_ssh(reported: Reported, snapshots: Snapshots) -> Reported:
         *(Note(evidence(sh("ssh -- {}", one.name)), one.why) for one in off),
     )
     title = f"check the power, console and network of {', '.join(one.name for one in off)}"
-    if [one.name for one in snapshots.members] == [origin] and len(off) == len(unreachable):
+    if [member.name for member in snapshots.members] == [origin] and len(off) == len(unreachable):
         own = f"check the cables and switch ports of {origin}, which reaches no other node"
         title = f"{own}; then {title}" if len(off) > 1 else f"{title}; then {own}"
         if len(off) > 1:
@@ -138,10 +140,11 @@ def _on_console(reported: Reported, snapshots: Snapshots) -> Reported:
 
 
 def _answers(name: str, snapshots: Snapshots) -> bool:
-    """Whether a node's address has answered a ping or ARP, so that it is neither off nor unplugged."""
-    measured = (one.facts.get(Pings) for one in snapshots.members)
+    """Returns whether a node's address has answered a ping or ARP, so that it is neither off nor
+    unplugged."""
+    measured = (member.facts.get(Pings) for member in snapshots.members)
     paths = (ping for one in measured if isinstance(one, Pings) for ping in one.pings)
-    return any(one.node == name and (one.answered or one.macs) for one in paths)
+    return any(path.node == name and (path.answered or path.macs) for path in paths)
 
 
 # The first line of a symptom that nothing explains says what probably does.

@@ -74,7 +74,7 @@ def snapshots(
             f"{' and '.join(pair)} are in different clusters: diagnose one cluster at a time"
         )
     used = [one for some in by_node.values() for one in some]
-    unused = [one for one in captures if not any(one is other for other in used)]
+    unused = [capture for capture in captures if not any(capture is other for other in used)]
     return Snapshots(
         members,
         origins=(*(_origin(one, used=True) for one in used), *map(_origin, unused)),
@@ -148,7 +148,7 @@ def _captures(tree: Tree, path: str) -> Iterator[Capture]:
 def chosen(captures: Sequence[Capture]) -> dict[str, list[Capture]]:
     """For each node its newest capture, then those that other tools made of the same state.
     Cleaned reports cannot be compared with others."""
-    comparable = [one for one in captures if not one.cleaned] or captures
+    comparable = [capture for capture in captures if not capture.cleaned] or captures
     found: dict[str, list[Capture]] = {}
     for one in sorted(comparable, key=lambda capture: (capture.name, -capture.node.taken)):
         newer = found.setdefault(one.name, [])
@@ -159,18 +159,18 @@ def chosen(captures: Sequence[Capture]) -> dict[str, list[Capture]]:
 
 def _same_state(newer: NodeSnapshot, older: NodeSnapshot) -> bool:
     states = (node.facts.get(ClusterState) for node in (newer, older))
-    online = {one.sure if isinstance(one, ClusterState) else None for one in states}
+    online = {state.sure if isinstance(state, ClusterState) else None for state in states}
     return newer.taken - older.taken <= TOGETHER and len(online) == 1
 
 
 def combined(captures: Sequence[Capture]) -> NodeSnapshot:
     """The first one, with its gaps filled from the others."""
-    facts = _filled([one.node.facts for one in captures])
+    facts = _filled([capture.node.facts for capture in captures])
     for substitute, kind in ((Membership, RunningMap), (Quorate, QuorumState)):
         if isinstance(facts.get(kind), kind):
             facts.pop(substitute, None)
     return captures[0].node._replace(
-        texts=_filled([one.node.texts for one in captures]), facts=facts
+        texts=_filled([capture.node.texts for capture in captures]), facts=facts
     )
 
 
@@ -201,7 +201,7 @@ def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
         facts[PowerKey] = NOT_COLLECTED  # The drop-ins may be missing.
     if isinstance(facts[Names], Names):
         # A name that is not in the hosts file may be in DNS.
-        facts[Names] = Names(tuple(one for one in facts[Names].answers if one.addresses))
+        facts[Names] = Names(tuple(answer for answer in facts[Names].answers if answer.addresses))
     if isinstance(daemons := facts[Stack], Stack):
         clustered = daemons.corosync or node.files.get(CONF_FILE)
         used = daemons.pacemaker_used or bool(node.files.text(PACEMAKER_LOG))
@@ -260,7 +260,7 @@ def changes(node: Collected, world: BundleWorld, found: NodeSnapshot) -> Changes
     clues = logged.clues()
     records = (one for text in texts for one in in_text(text, clues, node.taken, node.zone))
     fact = run.changes(world, found, logged.events(records, found), list(_dated(node)), node.zone)
-    stored = {one.name for one in fact.changes if one.sort is Sort.CIB}
+    stored = {change.name for change in fact.changes if change.sort is Sort.CIB}
     further = (one for one in _of_cib(node) if ".".join(one.name.split(".")[:2]) not in stored)
     every = sorted((*fact.changes, *further), key=lambda one: one.time)
     return fact._replace(changes=tuple(every))
@@ -276,7 +276,7 @@ def _dated(node: Collected) -> Iterator[str]:
 def _of_cib(node: Collected) -> Iterator[Change]:
     """Bundles have few of its earlier versions, but Pacemaker's own log has the differences."""
     wanted = map(kinds(history=True).__getitem__, ("cib-difference", "cib-written"))
-    clues = {one.clue: 0 for kind in wanted for one in kind.wordings}
+    clues = {wording.clue: 0 for kind in wanted for wording in kind.wordings}
     read = (
         event
         for origin, text in node.logs.items()

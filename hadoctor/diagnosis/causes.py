@@ -36,10 +36,10 @@ def by_cause(findings: Iterable[Reported], roster: Roster) -> tuple[list[Cause],
     found = located(findings, roster)
     tree = Explanations(found)
     follows: dict[Hashable, list[Located]] = {}
-    for n in sorted(
+    for parent in sorted(
         tree.parents, key=lambda n: (-found[n].reported.severity, not found[n].role.compares)
     ):
-        follows.setdefault(found[tree.root(n)].key, []).append(found[n])
+        follows.setdefault(found[tree.root(parent)].key, []).append(found[parent])
     made = []
     for root in _merged(
         one for n, one in enumerate(found) if one.matters and n not in tree.parents
@@ -51,7 +51,7 @@ def by_cause(findings: Iterable[Reported], roster: Roster) -> tuple[list[Cause],
     ranked = [(root, cause) for _, root, cause in sorted(made, key=lambda one: one[0])]
     return (
         defects_first(ranked, roster.asked),
-        [one.reported._replace(on=roster.ordered(_where(one))) for one in infos],
+        [info.reported._replace(on=roster.ordered(_where(info))) for info in infos],
     )
 
 
@@ -71,7 +71,7 @@ def _causes_doubt(
     large, the one without quorum."""
     if not root.role.hearsay or len(roster.asked) == 1:
         return 0, False
-    outvoted = any(one.role.shows & Condition.NO_QUORUM for one in follows)
+    outvoted = any(follow.role.shows & Condition.NO_QUORUM for follow in follows)
     return len(cause.finding.on), outvoted and bool(root.role.shows & Condition.NODE_ABSENT)
 
 
@@ -103,7 +103,7 @@ def _points_to_one(root: Located, roster: Roster) -> bool:
 
 def _cause(root: Located, follows: list[Located], roster: Roster) -> Cause:
     blamed = root.named if _points_to_one(root, roster) else _where(root)
-    affected = root.on.union(*(one.on for one in follows)) - blamed
+    affected = root.on.union(*(follow.on for follow in follows)) - blamed
     return Cause(
         root.reported._replace(on=roster.ordered(blamed), affects=roster.ordered(affected)),
         tuple(
@@ -152,7 +152,11 @@ class Explanations:
 
     def _candidates(self, one: Located) -> Iterator[int]:
         """The best one first."""
-        clues = (n for n in one.clues if self.found[n].reported.severity >= one.reported.severity)
+        clues = (
+            clue
+            for clue in one.clues
+            if self.found[clue].reported.severity >= one.reported.severity
+        )
         yield from sorted(clues, key=lambda n: self.found[n].reported.finding.blocks is None)
         suspects = self._suspects(one, one.role.shows)
         far = one.role.shows & FROM_PEERS
@@ -168,7 +172,7 @@ class Explanations:
     def _suspects(self, one: Located, shown: Condition) -> dict[int, Located]:
         """The findings that can explain these conditions of it, wherever they are."""
         kinds = (ns for ns in self._kinds.values() if _can_explain(self.found[ns[0]], one, shown))
-        return {n: self.found[n] for numbers in kinds for n in numbers}
+        return {number: self.found[number] for numbers in kinds for number in numbers}
 
     def _nearby(self, one: Located, suspects: dict[int, Located], on: frozenset[str]) -> list[int]:
         # Much faster than `related`, if a thousand resources are down.
@@ -267,7 +271,7 @@ def defects_first(ranked: Sequence[_Ranked], asked: Sequence[str]) -> list[Cause
 
 
 def _lacks_a_reason(root: Located) -> bool:
-    """Whether it says where the trouble is, but not why."""
+    """Returns whether it says where the trouble is, but not why."""
     stopped = root.role.shows & (C.COROSYNC_DOWN | C.PACEMAKER_DOWN) and not root.role.causes
     return bool(stopped or root.role.shows & C.CUT_OFF or _is_bad_path(root))
 
@@ -300,14 +304,14 @@ def _has_a_part(candidate: _Ranked, symptom: _Ranked, asked: Sequence[str]) -> b
 
 def _as_grave(candidate: _Ranked, symptom: Located) -> bool:
     root, cause = candidate
-    grave = [one for one in cause.follows if one.severity >= symptom.reported.severity]
+    grave = [follow for follow in cause.follows if follow.severity >= symptom.reported.severity]
     return not root.role.shows and current(grave)
 
 
 def _sets_apart(root: Located, trouble: Cause, symptom: Located, asked: Sequence[str]) -> bool:
-    """Whether only the failing nodes have this error, and it would do the same harm by itself. Then
+    """Returns whether only the failing nodes have this error, and it would do the same harm by itself. Then
     it does not help to start their daemons."""
-    shown = reduce(or_, (role(one).shows for one in trouble.findings))
+    shown = reduce(or_, (role(reported).shows for reported in trouble.findings))
     return (
         root.on <= symptom.on < frozenset(asked)
         and root.reported.severity >= symptom.reported.severity

@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
     causes = [_with_origins(cause, snapshots) for cause in causes] if snapshots.live else causes
-    count = pressing([one.findings for one in causes])
+    count = pressing([cause.findings for cause in causes])
     if not count:
         return causes
     from hadoctor.diagnosis.suspects import Suspects
@@ -48,7 +48,8 @@ def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
 
 
 def intended(cause: Cause) -> bool:
-    """Whether a person has set the cause itself, so that no other change or difference explains it."""
+    """Returns whether a person has set the cause itself, so that no other change or difference explains
+    it."""
     return bool(cause.finding.finding.intents) and any(
         lead.kind is Kind.ORIGIN for lead in cause.leads
     )
@@ -66,13 +67,13 @@ def _unread(snapshots: Snapshots) -> Iterator[Lead]:
     """Without these lines, it would seem that nothing has changed."""
 
     nodes: dict[str, list[str]] = {}
-    for one in snapshots.members:
-        fact = one.facts.get(Changes)
+    for member in snapshots.members:
+        fact = member.facts.get(Changes)
         if not isinstance(fact, Unknown):
             for part, why in fact.unread.items():
-                nodes.setdefault(f"changes to {part} ({why.why})", []).append(one.name)
+                nodes.setdefault(f"changes to {part} ({why.why})", []).append(member.name)
         elif timed_out(fact):
-            nodes.setdefault(f"changes ({fact.why})", []).append(one.name)
+            nodes.setdefault(f"changes ({fact.why})", []).append(member.name)
     for text, names in nodes.items():
         where = "" if snapshots.alone else f" on {listed(names, 3)}"
         yield Lead(Kind.CHANGE, f"not checked{where}: {text}")
@@ -166,8 +167,10 @@ TROUBLE = {*SIGNS, "decided", "token", "paused", "killed", "out-of-memory", "cor
 def in_bundles(snapshots: Snapshots) -> History | None:
     """What `hadoctor history` finds in them, if their facts give a reason to look. They are read
     again, as a diagnosis keeps too little of their logs to tell the cause."""
-    logs = (one.facts.get(Log) for one in snapshots.members)
-    if not any(one.kind in TROUBLE for log in logs if isinstance(log, Log) for one in log.events):
+    logs = (member.facts.get(Log) for member in snapshots.members)
+    if not any(
+        event.kind in TROUBLE for log in logs if isinstance(log, Log) for event in log.events
+    ):
         return None
     from hadoctor.collect.logs import in_files
     from hadoctor.collect.logs.hosts import ALL
@@ -179,20 +182,24 @@ def in_bundles(snapshots: Snapshots) -> History | None:
 
 def bundles(snapshots: Snapshots) -> list[str]:
     """The paths of those that were used. A pipe cannot be read twice."""
-    paths = dict.fromkeys(one.path for one in snapshots.origins if one.used)
-    return [one for one in paths if os.path.isfile(one) or os.path.isdir(one)]
+    paths = dict.fromkeys(origin.path for origin in snapshots.origins if origin.used)
+    return [path for path in paths if os.path.isfile(path) or os.path.isdir(path)]
 
 
 def foremost(found: History) -> Incident:
     """The latest incident, or the latest with fencing in the days before it."""
-    late = [one for one in found.incidents if one.end >= found.incidents[-1].start - PERIOD]
+    late = [
+        incident
+        for incident in found.incidents
+        if incident.end >= found.incidents[-1].start - PERIOD
+    ]
     return max(reversed(late), key=lambda one: bool(one.fenced))
 
 
 def recent(members: Sequence[Member]) -> str:
     """The gravest sign of an incident on live nodes, and its age; empty if there is none. It names
     no cause, as a diagnosis does not read the lines that would show it."""
-    found = min((sign for one in members for sign in _signs(one)), default=None)
+    found = min((sign for member in members for sign in _signs(member)), default=None)
     return f"{found[2]} {ago(found[1])}" if found else ""
 
 
@@ -201,7 +208,7 @@ def _signs(member: Member) -> Iterator[tuple[int, float, str]]:
     log, fencing = member.facts.get(Log), member.facts.get(FenceHistory)
     if not isinstance(log, Log):
         return
-    seen = [(one.kind, one.time, one.values) for one in log.events if one.kind in SIGNS]
+    seen = [(event.kind, event.time, event.values) for event in log.events if event.kind in SIGNS]
     # A fenced node has no line about that, but gets the history from the others.
     for one in fencing.events if isinstance(fencing, FenceHistory) else ():
         if one.took_down:

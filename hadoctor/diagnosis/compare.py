@@ -211,19 +211,23 @@ def _interfaces(found: Interfaces | Unknown) -> Iterator[Item]:
         return
     among = Item("", among=ADDRESSES, topic=_NETWORK, moves=True)
     yield among
-    for one in found.interfaces:
-        at = among._replace(what=f"interface {one.name}")
+    for interface in found.interfaces:
+        at = among._replace(what=f"interface {interface.name}")
         yield at
         at = at._replace(among=at.what)
-        flags = {flag.lower(): flag in one.flags for flag in ("UP", "NOARP", "MULTICAST")}
-        settings = {**flags, "MTU": one.mtu or None, "part of": one.master}
+        flags = {flag.lower(): flag in interface.flags for flag in ("UP", "NOARP", "MULTICAST")}
+        settings = {**flags, "MTU": interface.mtu or None, "part of": interface.master}
         yield from collection(settings, at, Field("{}", partial=True))
         # A locally administered one is often drawn at random at each boot.
-        mac = one.mac if one.mac[1:2] in "014589cd" else None
+        mac = interface.mac if interface.mac[1:2] in "014589cd" else None
         own = at._replace(nature=Nature.OWN)
         yield from collection({"hardware address": mac}, own, Field("{}", partial=True))
         # The kernel makes up the others, and replaces them.
-        lasting = (a for a in one.addresses if a.literal.family == 4 or not a.dynamic)
+        lasting = (
+            address
+            for address in interface.addresses
+            if address.literal.family == 4 or not address.dynamic
+        )
         addresses = (f"{a.literal}/{a.length}" for a in lasting)
         shared = tuple(text for text in addresses if not text.startswith("fe80:"))
         yield from collection(shared, at, Field("address {}"))
@@ -297,7 +301,9 @@ def anonymous(nodes: Iterable[Facts]) -> Alias:
         for listed in corosync.nodes if isinstance(corosync, Corosync) else ():
             words |= {listed.label, *(entry.text for entry in listed.addresses.values())}
         if isinstance(own, Interfaces):
-            words |= {str(a.literal) for a in own.addresses if not a.literal.loopback}
+            words |= {
+                str(address.literal) for address in own.addresses if not address.literal.loopback
+            }
 
     def word(found: re.Match[str]) -> str:
         return "NODE" if found[0] in words or found[0].partition(".")[0] in words else found[0]
@@ -458,10 +464,10 @@ class Comparer:
     """Gives each difference to the first cause that it fits."""
 
     def __init__(self, snapshots: Snapshots, problems: Sequence[Cause]) -> None:
-        self._members = {one.name: one for one in snapshots.members}
-        self._tools = {one.node: one.tool for one in snapshots.origins if one.used}
+        self._members = {member.name: member for member in snapshots.members}
+        self._tools = {origin.node: origin.tool for origin in snapshots.origins if origin.used}
         self._roster = Roster(snapshots.members)
-        self._suspects = {name for one in problems for name in self._sick(one)}
+        self._suspects = {name for problem in problems for name in self._sick(problem)}
         self._side = cache(self._read)
         self._of = cache(self._differences)
         self._told: set[frozenset[object]] = set()
@@ -504,7 +510,7 @@ class Comparer:
         def key(one: Difference) -> object:
             return one.mine, one.other and (alias(one.other.what), alias(one.other.value or ""))
 
-        first, *more = (between_nodes(self._side(name), self._side(one), alias) for one in peers)
+        first, *more = (between_nodes(self._side(name), self._side(peer), alias) for peer in peers)
         common = set(map(key, first)).intersection(*(map(key, one) for one in more))
         return [one for one in first if key(one) in common]
 

@@ -30,9 +30,12 @@ class MismatchError(Exception):
 def compare(found: Diagnosis, saved: Mapping[str, NodeSnapshot]) -> tuple[Comparison, ...]:
     """`saved`: by path. Raises MismatchError."""
     members = found.snapshots.members
-    results = tuple(_compared(found, one, saved) for one in members)
-    if not any(one.path for one in results):
-        theirs, ours = listed(o.name for o in saved.values()), listed(o.name for o in members)
+    results = tuple(_compared(found, member, saved) for member in members)
+    if not any(result.path for result in results):
+        theirs, ours = (
+            listed(o.name for o in saved.values()),
+            listed(member.name for member in members),
+        )
         raise MismatchError(f"these are the facts of {theirs}, not of {ours}")
     return results
 
@@ -49,7 +52,7 @@ def _compared(found: Diagnosis, now: Member, saved: Mapping[str, NodeSnapshot]) 
     if _elsewhere(now.facts, then.facts):
         raise MismatchError(f"these are the facts of a node {now.name} in another cluster")
     sides = side(now.facts), side(then.facts)
-    seen = symptom((one for one in found.report.causes if current(one.findings)), now.facts)
+    seen = symptom((cause for cause in found.report.causes if current(cause.findings)), now.facts)
     every = [*_edits(*sides, now.targets), *over_time(*sides)]
     differences = tuple(map(_changed, ordered(every, seen)))
     one_sided = tuple(sorted(sides[0].parts ^ sides[1].parts))
@@ -77,7 +80,7 @@ def _edits(now: Side, then: Side, targets: Targets) -> Iterator[Difference]:
     if new is None or old is None:
         return
     for parts in split(old, new):
-        if not all(one.name in _BY_PACEMAKER for one in parts):
+        if not all(part.name in _BY_PACEMAKER for part in parts):
             text = f"CIB, {describe(parts, old, new)}"
             yield Difference(Item(text, among=CIB, topic=Topic.RESOURCES), None)
 

@@ -111,7 +111,7 @@ def deliberate(reported: Reported) -> bool:
 
 
 def current(findings: Iterable[Reported]) -> bool:
-    """Whether a cause or one of its consequences is a problem now: something is down or cannot
+    """Returns whether a cause or one of its consequences is a problem now: something is down or cannot
     start again."""
     return any(one.finding.blocks is not None or when(one) is When.NOW for one in findings)
 
@@ -130,9 +130,9 @@ def urgency(cause: Cause, doubt: tuple[int, bool]) -> tuple[object, ...]:
     """The sort key of a cause. `doubt`: higher if the real defect is probably elsewhere."""
     one = cause.finding
     # An error in the configuration is only as urgent as what it does now.
-    now = max((r.severity for r in cause.findings if current((r,))), default=0)
+    now = max((reported.severity for reported in cause.findings if current((reported,))), default=0)
     last = not now and (deliberate(one) or when(one) is When.PAST)
-    harm = max((r.severity for r in cause.follows), default=0)
+    harm = max((follow.severity for follow in cause.follows), default=0)
     return not now, last, doubt, -now, -one.severity, -harm, rank(one)
 
 
@@ -174,7 +174,7 @@ class Role(NamedTuple):
 
     @property
     def hearsay(self) -> bool:
-        """Whether it is only what one node notices of a defect that may be anywhere."""
+        """Returns whether it is only what one node notices of a defect that may be anywhere."""
         return not self.compares and bool(self.shows & FROM_PEERS)
 
 
@@ -230,7 +230,7 @@ def key(reported: Reported) -> Hashable:
 
 @cache
 def compares(code: str) -> bool:
-    """Whether the rule looks at several nodes."""
+    """Returns whether the rule looks at several nodes."""
     return any(file.code == code and file.scope in (PEERS, FLEET) for file in files())
 
 
@@ -352,5 +352,5 @@ def _as_one(some: Sequence[_Seen], roster: Roster) -> tuple[Reported, frozenset[
         about=tuple(dict.fromkeys(t for one in some for t in one.reported.finding.about)),
     )
     # A ring needs all paths, so a blamed node may lose the others as well.
-    apart = frozenset(frozenset((a, b)) for a in blamed for b in roster.names if a != b)
+    apart = frozenset(frozenset((a, name)) for a in blamed for name in roster.names if a != name)
     return first.reported._replace(finding=finding), blamed, Paths(pairs, separated=apart)

@@ -44,10 +44,12 @@ def diagnose(
     nodes = tuple(members(every, targets, now))
     snapshots = Snapshots(nodes, unreadable=tuple(unreadable), paths=paths)
     report = run.diagnose(snapshots, rules, settings).report
-    causes = tuple(cited(one, every) for one in sorted(report.causes, key=_order))
-    alone = (Cause(one, ()) for one in report.findings if one.severity is Severity.INFO)
+    causes = tuple(cited(cause, every) for cause in sorted(report.causes, key=_order))
+    alone = (
+        Cause(reported, ()) for reported in report.findings if reported.severity is Severity.INFO
+    )
     infos = (cited(one, every).finding for one in alone)
-    findings = (*(one for cause in causes for one in cause.findings), *infos)
+    findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     # Nobody pastes a whole cluster, so unseen parts are not worth a mention.
     report = report._replace(causes=causes, findings=findings, unseen=())
     shown = tuple(dict.fromkeys(Shown(one.found.reader.name, one.node) for one in every))
@@ -62,13 +64,15 @@ def _history(every: Sequence[Told], nodes: Sequence[Member], now: float) -> Hist
         return None
     from hadoctor.diagnosis.history.run import history
 
-    confs = (one.facts.get(Corosync) for one in nodes)
+    confs = (node.facts.get(Corosync) for node in nodes)
     listed = (node for conf in confs if isinstance(conf, Corosync) for node in conf.nodes)
     names = {str(node.nodeid): node.label for node in listed if node.nodeid and node.nameable}
     found = history([one._replace(names=names) for one in logged])
     # In a selection of lines, these would only repeat a finding, or pass a fatal error as orderly.
     vague = Trigger.UNKNOWN, Trigger.SHUT_DOWN
-    told = tuple(one for one in found.incidents if one.fenced or one.trigger not in vague)
+    told = tuple(
+        incident for incident in found.incidents if incident.fenced or incident.trigger not in vague
+    )
     return found._replace(incidents=told) if told else None
 
 
@@ -84,7 +88,7 @@ _PROBED = {"crm_mon -1 -r --output-as=xml": ClusterState, "drbdsetup status --js
 
 
 def cited(cause: Cause, every: Sequence[Told]) -> Cause:
-    first, *follows = (_reported(one, every) for one in cause.findings)
+    first, *follows = (_reported(reported, every) for reported in cause.findings)
     return cause._replace(finding=first, follows=tuple(follows))
 
 

@@ -96,7 +96,7 @@ class Told(NamedTuple):
         """If it is a status: the nodes that it cannot be from, and says nothing about."""
         state = self.answers.facts.get(ClusterState)
         nodes = state.nodes if state else ()
-        return {one.name.partition(".")[0] for one in nodes if not one.online}
+        return {node.name.partition(".")[0] for node in nodes if not node.online}
 
     @property
     def has_cib(self) -> bool:
@@ -109,9 +109,9 @@ def _is_address(name: str) -> bool:
 
 def told(parts: Sequence[Found]) -> list[Told]:
     return [
-        Told(one, answers)
-        for one in parts
-        for answers in ([Answers()] if one.reader.notation else one.reader.read(one.part))
+        Told(part, answers)
+        for part in parts
+        for answers in ([Answers()] if part.reader.notation else part.reader.read(part.part))
     ]
 
 
@@ -132,7 +132,7 @@ def by_node(every: Sequence[Told]) -> dict[str, list[Told]]:
 
 
 def _is_shared(one: Told) -> bool:
-    """Whether it is the same on all nodes."""
+    """Returns whether it is the same on all nodes."""
     return bool(one.found.reader.notation) or one.has_cib or ClusterState in one.answers.facts
 
 
@@ -179,13 +179,17 @@ def _collected(
 ) -> Collected:
     answers = [one.answers for one in every]
     files = {
-        path.lstrip("/"): File(text.encode()) for a in answers for path, text in a.files.items()
+        path.lstrip("/"): File(text.encode())
+        for answer in answers
+        for path, text in answer.files.items()
     }
     for notation, one in configurations.items():
         if notation in _PATHS and one.whole:
             files[_PATHS[notation]] = File(one.data)
-    outputs = {command_name(line): text for one in answers for line, text in one.outputs.items()}
-    log = "".join(one.log for one in answers)
+    outputs = {
+        command_name(line): text for answer in answers for line, text in answer.outputs.items()
+    }
+    log = "".join(answer.log for answer in answers)
     return Collected(name, "pasted text", taken, 0, Tree(files), outputs, log)
 
 
@@ -203,7 +207,7 @@ def _snapshot(
     if log:
         running = facts.get(RunningMap, found.facts.get(RunningMap))
         facts[Log] = log._replace(names=_names(node, configurations.get(CONF), running))
-    if log and any(one.kind == "shared-memory-full" for one in log.complaints):
+    if log and any(complaint.kind == "shared-memory-full" for complaint in log.complaints):
         # Then the tools cannot connect to a daemon that runs, either.
         facts.pop(NoCluster, None)
         if Daemons in facts:
@@ -231,7 +235,7 @@ def _names(node: Collected, conf: Excerpt | None, running: object) -> dict[str, 
     return {
         **stated_names([logged(node.name, node.journal, node.taken)]),
         **(node_names(file.facts.get(Corosync)) if isinstance(file, Subject) else {}),
-        **{str(one.nodeid): one.name for one in nodes if one.nodeid},
+        **{str(node.nodeid): node.name for node in nodes if node.nodeid},
     }
 
 
@@ -273,7 +277,7 @@ def simulated(cib: bytes, own: ClusterState) -> ClusterState:
         return own
     state, actions = found
     # The scheduler saves its input before it acts, so these are not stuck.
-    next_ = (plain(one.resource) for one in actions if one.task in ("start", "promote"))
+    next_ = (plain(action.resource) for action in actions if action.task in ("start", "promote"))
     pending = tuple(dict.fromkeys((*own.pending, *next_)))
     return own._replace(nodes=state.nodes, resources=state.resources, pending=pending)
 
@@ -372,14 +376,14 @@ def _of_file(path: str, data: bytes | Input) -> Sequence[Told | Input]:
         return [Input(path, "unknown", why)]
     named = by_name(os.path.basename(path))
     if named in (LANGUAGE_CONF, CRM):
-        reader = next(one for one in READERS if one.notation == named)
+        reader = next(reader for reader in READERS if reader.notation == named)
         return told([Found(path, reader, Part(data.decode(errors="surrogateescape")), file=True)])
     known: Sequence[Told | Input] = told(parts_of(path, data))
     return known or [Input(path, "unknown", ONLY_COMMANDS if _only_commands(data) else NOTHING)]
 
 
 def _only_commands(data: bytes) -> bool:
-    """Whether a text is just crm or pcs commands, of which one changes something."""
+    """Returns whether a text is just crm or pcs commands, of which one changes something."""
     lines = "\n".join(lines_plain(data)).replace("\\\n", " ").split("\n")
     typed = [prompt(line, lambda _: False) or line for line in lines]
     commands = [one.command for one in typed if isinstance(one, Prompt)]

@@ -51,7 +51,7 @@ def diagnose(snapshots: Snapshots, rules: RuleSet, settings: Settings) -> Diagno
     members = snapshots.members
     inputs = [one for node in members for one in node.inputs]
     inputs += (Input(one.name, "node", one.why) for one in snapshots.unreachable)
-    routes = {} if snapshots.asked_from else {one.name: one.route for one in snapshots.visits}
+    routes = {} if snapshots.asked_from else {visit.name: visit.route for visit in snapshots.visits}
     how = rules, members[0].targets, settings
     report = run(inputs, *how, per_node=True, routes=routes, source=_source(snapshots))
     report = explained(without_outdated(report, members), snapshots)
@@ -67,17 +67,19 @@ def _source(snapshots: Snapshots) -> tuple[str, ...]:
     """The arguments with which another command looks at the same cluster."""
     if snapshots.visits:
         return () if snapshots.asked_from else ("--on", snapshots.visits[0].route.destination)
-    return snapshots.paths or tuple(dict.fromkeys(o.path for o in snapshots.origins if o.used))
+    return snapshots.paths or tuple(
+        dict.fromkeys(origin.path for origin in snapshots.origins if origin.used)
+    )
 
 
 def explained(report: Report, snapshots: Snapshots) -> Report:
     """A report on these nodes, with its causes."""
     roster = Roster(snapshots.members, [one.name for one in snapshots.unreachable])
     causes, infos = by_cause(report.findings, roster)
-    causes = [advised(one, snapshots) for one in causes]
+    causes = [advised(cause, snapshots) for cause in causes]
     causes = with_differences(with_changes(causes, snapshots), snapshots)
-    causes = [with_guess(one, snapshots) for one in causes]
-    findings = (*(one for cause in causes for one in cause.findings), *infos)
+    causes = [with_guess(cause, snapshots) for cause in causes]
+    findings = (*(reported for cause in causes for reported in cause.findings), *infos)
     return report._replace(findings=findings, causes=tuple(causes))
 
 
@@ -99,24 +101,32 @@ def without_outdated(report: Report, members: Sequence[Member]) -> Report:
     if not paths:
         return report
     valid = {
-        key(r) for r in report.findings if r.finding.at.source.name not in paths or compares(r.code)
+        key(reported)
+        for reported in report.findings
+        if reported.finding.at.source.name not in paths or compares(reported.code)
     }
     skipped = (
-        Skipped(r.code, r.name, OUTDATED, r.finding.at.source.name, r.finding.at)
-        for r in report.findings
-        if key(r) not in valid
+        Skipped(
+            reported.code,
+            reported.name,
+            OUTDATED,
+            reported.finding.at.source.name,
+            reported.finding.at,
+        )
+        for reported in report.findings
+        if key(reported) not in valid
     )
-    kept = tuple(r for r in report.findings if key(r) in valid)
+    kept = tuple(reported for reported in report.findings if key(reported) in valid)
     return report._replace(findings=kept, skipped=(*report.skipped, *skipped))
 
 
 def _undecided(report: Report, members: Sequence[Member]) -> Iterator[Skipped]:
-    silent = sorted(report.checked - {one.code for one in report.findings})
-    for one in members:
-        for code in silent if one.undecided else ():
-            why = one.undecided.get(layer(code)) or one.undecided.get(code)
+    silent = sorted(report.checked - {reported.code for reported in report.findings})
+    for member in members:
+        for code in silent if member.undecided else ():
+            why = member.undecided.get(layer(code)) or member.undecided.get(code)
             if why and (rule := rule_of(code)):
-                yield Skipped(code, rule.name, why, one.subject.input.path)
+                yield Skipped(code, rule.name, why, member.subject.input.path)
 
 
 # The causes in a report of `check`, which may be about several clusters and other files.
@@ -127,8 +137,8 @@ def with_causes(report: Report) -> Report:
     clusters = [_named(one) for one in by_cluster(list(_members(report))) if one]
     numbers = {one.subject.saved: n for n, cluster in enumerate(clusters) for one in cluster}
     found: dict[int | None, list[Reported]] = {}
-    for one in report.findings:
-        found.setdefault(numbers.get(saved_in(one.finding.at, numbers)), []).append(one)
+    for reported in report.findings:
+        found.setdefault(numbers.get(saved_in(reported.finding.at, numbers)), []).append(reported)
     parts, skipped = [], report.skipped
     for number, members in enumerate(clusters):
         whole = report._replace(findings=tuple(found.get(number, ())), skipped=())
@@ -138,15 +148,24 @@ def with_causes(report: Report) -> Report:
         parts.append(explained(part, Snapshots(members)))
         skipped += part.skipped
     causes = tuple(cause for part in parts for cause in part.causes)
-    infos = (one for part in parts for one in part.findings if one.severity is Severity.INFO)
-    findings = (*(one for cause in causes for one in cause.findings), *infos, *found.get(None, ()))
+    infos = (
+        reported
+        for part in parts
+        for reported in part.findings
+        if reported.severity is Severity.INFO
+    )
+    findings = (
+        *(reported for cause in causes for reported in cause.findings),
+        *infos,
+        *found.get(None, ()),
+    )
     return report._replace(findings=findings, causes=causes, skipped=skipped)
 
 
 def _members(report: Report) -> Iterator[Member]:
     files: dict[str, list[Subject]] = {}
-    for one in report.subjects:
-        files.setdefault(one.saved, []).append(one)
+    for subject in report.subjects:
+        files.setdefault(subject.saved, []).append(subject)
     for *inputs, node in files.values():
         if node.saved and node.language == NODE:
             name = node.input.path.removeprefix(node.prefix).partition(".")[0]
@@ -155,12 +174,15 @@ def _members(report: Report) -> Iterator[Member]:
 
 def _named(members: Sequence[Member]) -> tuple[Member, ...]:
     """Nodes with the same host name go by their files."""
-    counts = Counter(one.name for one in members)
-    return tuple(m if counts[m.name] == 1 else m._replace(name=m.subject.saved) for m in members)
+    counts = Counter(member.name for member in members)
+    return tuple(
+        member if counts[member.name] == 1 else member._replace(name=member.subject.saved)
+        for member in members
+    )
 
 
 def _worst(report: Report) -> Severity | None:
-    return max((one.severity for one in report.findings), default=None)
+    return max((reported.severity for reported in report.findings), default=None)
 
 
 # Which nodes belong to one cluster, and which of its nodes are missing.
@@ -168,7 +190,7 @@ def _worst(report: Report) -> Severity | None:
 
 def strangers(members: Sequence[Member]) -> tuple[str, str] | None:
     """Two nodes that know their clusters, if these have no node in common."""
-    first, *others = [(one.name, names) for one in members if (names := _names(one))] or [
+    first, *others = [(member.name, names) for member in members if (names := _names(member))] or [
         ("", set())
     ]
     return next(((first[0], name) for name, names in others if names.isdisjoint(first[1])), None)
@@ -176,14 +198,14 @@ def strangers(members: Sequence[Member]) -> tuple[str, str] | None:
 
 def by_cluster(members: Sequence[Member]) -> list[list[Member]]:
     """A node whose file has drifted too far for a comparison still belongs to its cluster."""
-    by_file = {one.subject.saved: one for one in members}
+    by_file = {member.subject.saved: member for member in members}
     found = [
         [
             by_file.pop(peer.file)
-            for peer in (*one.members, *one.unconfigured)
+            for peer in (*cluster.members, *cluster.unconfigured)
             if peer.file in by_file
         ]
-        for one in gather(one.subject for one in members).clusters
+        for cluster in gather(member.subject for member in members).clusters
     ]
     for one in by_file.values():
         fits = (
@@ -198,7 +220,7 @@ def by_cluster(members: Sequence[Member]) -> list[list[Member]]:
 
 def absent(members: Sequence[Member]) -> tuple[str, ...]:
     """The nodes that the members list besides themselves."""
-    listed = {name for one in members for name in _listed(one)}
+    listed = {name for member in members for name in _listed(member)}
     if len(listed) <= len(members):
         return ()
     known = set(map(_short, Roster(members).aliases))
@@ -216,9 +238,11 @@ def _listed(node: Member) -> set[str]:
     if isinstance(cib, Pacemaker) and cib.members:
         both = lists(conf, cib) if isinstance(conf, Corosync) else None
         gone = both.forgotten if both else []  # a rule reports them
-        return {one.name for one in cib.members if one.name and one not in gone}
+        return {member.name for member in cib.members if member.name and member not in gone}
     return (
-        {one.name.text for one in conf.nodes if one.name} if isinstance(conf, Corosync) else set()
+        {node.name.text for node in conf.nodes if node.name}
+        if isinstance(conf, Corosync)
+        else set()
     )
 
 

@@ -87,7 +87,7 @@ class _Suspect(NamedTuple):
 
     @property
     def is_onset(self) -> bool:
-        """Whether it is the very start or stop of a daemon that dates the problem."""
+        """Returns whether it is the very start or stop of a daemon that dates the problem."""
         change, onset = self.change, self.onset
         return bool(onset and change.sort is Sort.UNIT and change.name == onset.trouble.value)
 
@@ -133,12 +133,12 @@ class Suspects:
             until = onset.time if onset else node.fact.now
             proven = min(_last_good_start(node.fact.changes, onset), until - NEAR)
             before = [
-                one
-                for one in node.fact.changes
-                if one.time <= until + (STORING if one.sort is Sort.CIB else ROUNDED)
-                and (here or _of_cluster(one))
-                and not _survived(one, onset)
-                and not _long_in_use(one, proven, problem)
+                change
+                for change in node.fact.changes
+                if change.time <= until + (STORING if change.sort is Sort.CIB else ROUNDED)
+                and (here or _of_cluster(change))
+                and not _survived(change, onset)
+                and not _long_in_use(change, proven, problem)
             ]
             for change, then in combined(before):
                 age = until - (then or change).time
@@ -147,11 +147,11 @@ class Suspects:
 
     def _problem(self, cause: Cause) -> _Problem:
         root, found = role(cause.finding), cause.finding.finding
-        shows = reduce(or_, (role(one).shows for one in cause.findings))
+        shows = reduce(or_, (role(reported).shows for reported in cause.findings))
         about = {one for reported in cause.findings for one in reported.finding.about}
         about |= {
             thing.file(one.source.name.rpartition(":")[2])
-            for one in (found.at, *(n.at for n in found.notes))
+            for one in (found.at, *(note.at for note in found.notes))
         }
         about |= {
             thing.option(name) for one, names in _SWITCHES.items() if shows & one for name in names
@@ -189,8 +189,8 @@ class Suspects:
 
 
 def _nodes(members: Sequence[Member]) -> Iterator[_Node]:
-    offsets = [one.facts.get(ClockOffset) for one in members]
-    runs = {one.reference if isinstance(one, ClockOffset) else None for one in offsets}
+    offsets = [member.facts.get(ClockOffset) for member in members]
+    runs = {offset.reference if isinstance(offset, ClockOffset) else None for offset in offsets}
     for one, offset in zip(members, offsets, strict=True):
         if isinstance(fact := one.facts.get(Changes), Changes):
             ahead = offset.seconds if isinstance(offset, ClockOffset) and len(runs) == 1 else 0.0
@@ -201,7 +201,7 @@ def _unseen(node: Member) -> frozenset[str]:
     running = node.facts.get(RunningMap)
     if not isinstance(running, RunningMap):
         return frozenset()
-    return frozenset(one.name for one in running.nodes if not running.member(one.nodeid))
+    return frozenset(node.name for node in running.nodes if not running.member(node.nodeid))
 
 
 def _with_drift(fact: Changes, node: Member) -> Changes:
@@ -210,10 +210,10 @@ def _with_drift(fact: Changes, node: Member) -> Changes:
     if not isinstance(conf, Corosync) or not isinstance(running, RunningMap):
         return fact
     every = (
-        one._replace(details=tuple(f"running: {d}" for d in differences(conf, running)[:MOST]))
-        if one.name == CONF and not one.details
-        else one
-        for one in fact.changes
+        change._replace(details=tuple(f"running: {d}" for d in differences(conf, running)[:MOST]))
+        if change.name == CONF and not change.details
+        else change
+        for change in fact.changes
     )
     return fact._replace(changes=tuple(every))
 
@@ -221,7 +221,7 @@ def _with_drift(fact: Changes, node: Member) -> Changes:
 def _onset(node: _Node, problem: _Problem) -> Onset | None:
     names = {one.name for one in problem.about}
     for trouble in Trouble:
-        every = [one for one in node.fact.onsets if one.trouble is trouble]
+        every = [onset for onset in node.fact.onsets if onset.trouble is trouble]
         named = [one for one in every if one.name in names]
         if trouble in _DATES:
             named = (named or every) if problem.shows & _DATES[trouble] else []
@@ -234,7 +234,7 @@ def _onset(node: _Node, problem: _Problem) -> Onset | None:
 
 def _loss(onsets: Sequence[Onset], unseen: frozenset[str]) -> Onset:
     """Only a node that is known to have been a member can have gone missing."""
-    lost = [one for one in onsets if one.worked or one.name not in unseen]
+    lost = [onset for onset in onsets if onset.worked or onset.name not in unseen]
     first = min(lost or onsets, key=lambda one: one.time)
     names = listed((one.name for one in lost or onsets if one.time < first.time + NOTICING), 3)
     text = f"{names} went missing" if lost else f"the first ring without {names}"
@@ -255,8 +255,8 @@ def _survived(change: Change, onset: Onset | None) -> bool:
 
 def _last_good_start(changes: Sequence[Change], onset: Onset | None) -> float:
     """When corosync was last started and then worked; 0 if that is not known."""
-    starts = (one for one in changes if one.sort is Sort.UNIT and one.applies)
-    return max((one.time for one in starts if _survived(one, onset)), default=0.0)
+    starts = (change for change in changes if change.sort is Sort.UNIT and change.applies)
+    return max((start.time for start in starts if _survived(start, onset)), default=0.0)
 
 
 def _long_in_use(change: Change, proven: float, problem: _Problem) -> bool:
@@ -307,37 +307,45 @@ _ACTING = {
 
 def combined(changes: Sequence[Change]) -> Iterator[tuple[Change, Change | None]]:
     """`changes`: in order of time. Each result comes with the change that put it into effect."""
-    commands = [one for one in changes if one.sort is Sort.COMMAND]
-    others = _with_restarts([one for one in changes if one.sort is not Sort.COMMAND])
+    commands = [change for change in changes if change.sort is Sort.COMMAND]
+    others = _with_restarts([change for change in changes if change.sort is not Sort.COMMAND])
     joined: set[Change] = set()
     for one in others:
         if one in joined:
             continue
         details = one.details
-        if command := next((c for c in reversed(commands) if _made(c, one)), None):
+        if command := next(
+            (command for command in reversed(commands) if _made(command, one)), None
+        ):
             joined.add(command)
             details = (*details, command.text)
         # A boot applies every edit, so it says nothing about one among many.
         applying = (o for o in others if o.sort is not Sort.BOOT or not _in_a_crowd(one, others))
         if then := next((other for other in applying if _applies(other, one)), None):
-            joined |= {then, *(c for c in commands if _made(c, then))}
+            joined |= {then, *(command for command in commands if _made(command, then))}
         yield one._replace(details=details), then
-    yield from ((one, None) for one in commands if one not in joined and _acts(one.name))
+    yield from (
+        (command, None) for command in commands if command not in joined and _acts(command.name)
+    )
 
 
 def _with_restarts(changes: Sequence[Change]) -> list[Change]:
     """A resource that was disabled and enabled again was merely restarted."""
     kept: list[Change] = []
-    for one in changes:
-        toggles = {t for t in one.about if t.kind is thing.Kind.OPTION} == {_ROLE}
-        undone = [o for o in kept if toggles and o.about == one.about]
+    for change in changes:
+        toggles = {t for t in change.about if t.kind is thing.Kind.OPTION} == {_ROLE}
+        undone = [o for o in kept if toggles and o.about == change.about]
         kept = [o for o in kept if o not in undone]
-        kept.append(one._replace(applies=True) if undone else one)
+        kept.append(change._replace(applies=True) if undone else change)
     return kept
 
 
 def _in_a_crowd(edit: Change, changes: Sequence[Change]) -> bool:
-    near = (o for o in changes if o.sort is Sort.FILE and abs(o.time - edit.time) < SETTING_UP)
+    near = (
+        change
+        for change in changes
+        if change.sort is Sort.FILE and abs(change.time - edit.time) < SETTING_UP
+    )
     return edit.name != CONF and not edit.of_resources and sum(1 for _ in near) >= CROWD
 
 

@@ -119,13 +119,13 @@ class Upgrade(NamedTuple):
 
     @property
     def blockers(self) -> tuple[Reported, ...]:
-        every = (one.reported for one in self.changes)
+        every = (change.reported for change in self.changes)
         return tuple(one for one in every if one.severity is Severity.ERROR or one.finding.blocks)
 
     @property
     def preparations(self) -> tuple[Reported, ...]:
         """The findings whose edits can be made today, and need no decision."""
-        early = (one.reported for one in self.changes if one.before)
+        early = (change.reported for change in self.changes if change.before)
         return tuple(
             one
             for one in early
@@ -194,8 +194,8 @@ class Report(NamedTuple):
         report is written, so that no repair is planned for them."""
         if self.upgrade is None:
             return self
-        known = {(located(one), one.severity) for one in self.findings}
-        every = (one.reported for one in self.upgrade.changes)
+        known = {(located(reported), reported.severity) for reported in self.findings}
+        every = (change.reported for change in self.upgrade.changes)
         new = (one for one in every if (located(one), one.severity) not in known)
         return self._replace(findings=(*self.findings, *new))
 
@@ -205,7 +205,7 @@ class Report(NamedTuple):
 
     @property
     def mixed(self) -> bool:
-        """Whether inputs were checked against different releases of a program. Callers of
+        """Returns whether inputs were checked against different releases of a program. Callers of
         `hadoctor.check()` rely on it."""
         different = {(program, target.release) for program, target in self.releases}
         return len(different) > len(dict(self.releases))
@@ -219,7 +219,7 @@ class Report(NamedTuple):
         return tuple(one for one in self.skipped if one.cut_off is not None)
 
     def count(self, severity: Severity) -> int:
-        return sum(r.severity is severity for r in self.findings)
+        return sum(reported.severity is severity for reported in self.findings)
 
 
 # Suppressions: a comment on the line above tells hadoctor to ignore a finding.
@@ -286,7 +286,7 @@ def _find(remarks: Iterable[Remark]) -> Iterator[Suppression]:
 
 
 def _is_meant(text: str) -> bool:
-    """Whether a comment looks like a malformed suppression."""
+    """Returns whether a comment looks like a malformed suppression."""
     found = re.match(r"(?i)hadoctor:\s*([a-z-]+)", text)
     if found is None:
         return False
@@ -315,7 +315,11 @@ def apply(
     kept: list[R] = []
     used: set[Suppression] = set()
     suppressed = 0
-    valid = [s for s in suppressions if not s.fault and not _expired(s, today)]
+    valid = [
+        suppression
+        for suppression in suppressions
+        if not suppression.fault and not _expired(suppression, today)
+    ]
     lookup: dict[tuple[str, int, str], list[Suppression]] = {}
     for one in valid:
         for code in one.codes:
@@ -336,11 +340,15 @@ def apply(
         if not by:
             kept.append(item)
     unused = [Unused(s.at, "unused suppression", s.codes) for s in valid if s not in used]
-    unused += [Unused(s.at, s.fault) for s in suppressions if s.fault]
     unused += [
-        Unused(s.at, f"suppression expired on {s.until}")
-        for s in suppressions
-        if _expired(s, today)
+        Unused(suppression.at, suppression.fault)
+        for suppression in suppressions
+        if suppression.fault
+    ]
+    unused += [
+        Unused(suppression.at, f"suppression expired on {suppression.until}")
+        for suppression in suppressions
+        if _expired(suppression, today)
     ]
     return kept, suppressed, unused
 

@@ -94,15 +94,15 @@ def entries_of(report: Report, path: str) -> list[Entry]:
     relative = _relative_to(path)
     return [
         Entry(
-            relative(one.finding.at.source.name),
-            one.code,
-            one.finding.message,
-            subjects(one.finding),
-            1 + len(one.finding.notes),
-            fingerprint(one),
-            surroundings(one.finding.at),
+            relative(reported.finding.at.source.name),
+            reported.code,
+            reported.finding.message,
+            subjects(reported.finding),
+            1 + len(reported.finding.notes),
+            fingerprint(reported),
+            surroundings(reported.finding.at),
         )
-        for one in report.findings
+        for reported in report.findings
     ]
 
 
@@ -209,7 +209,7 @@ def _looked_for(
 
 
 def _above(roots: tuple[str, ...], path: str) -> bool:
-    """Whether a root such as `./` or `../` contains the path."""
+    """Returns whether a root such as `./` or `../` contains the path."""
     return any(not root.strip("./") and root.count("../") >= path.count("../") for root in roots)
 
 

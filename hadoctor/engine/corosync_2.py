@@ -75,7 +75,7 @@ def _signs(conf: Corosync, keys: set[str]) -> Iterator[bool]:
 
 
 def _is_newer(conf: Corosync, keys: set[str]) -> bool:
-    """Whether it has something that came with corosync 3."""
+    """Returns whether it has something that came with corosync 3."""
     from hadoctor.model.schema import schema
 
     old = schema(COROSYNC_2)

@@ -49,7 +49,7 @@ def checker(
     """Returns a function that checks a text as if it were at `path`. `beside`: the folder with the
     other files that belong to it; `kind`: its language, which no fix changes; `settings`: ignored
     findings are not fixed, nor are the notations in `uncounted`, or what rests on a refuted guess."""
-    refuted = tuple(one for one in guesses if one.refuted)
+    refuted = tuple(guess for guess in guesses if guess.refuted)
 
     def check(text: bytes) -> Report:
         found = from_bytes(path, text, targets, beside, kind)
@@ -111,8 +111,8 @@ def fix(
 
 
 def _is_misread(report: Report) -> bool:
-    """Whether corosync rejects the form of a line, so that it is not known what the text means."""
-    return any(r.finding.blocks and r.code in DAMAGE for r in report.findings)
+    """Returns whether corosync rejects the form of a line, so that it is not known what the text means."""
+    return any(reported.finding.blocks and reported.code in DAMAGE for reported in report.findings)
 
 
 def _removes_lines(reported: Reported) -> bool:
@@ -150,7 +150,7 @@ def difference(before: bytes, after: bytes, old: str, new: str, context: int = 3
     from hadoctor.syntax.diff import unified
 
     hunks = list(unified(*_lines_to_show(before, after), context))
-    lines = [line for one in hunks for line in one.split("\n")]
+    lines = [line for hunk in hunks for line in hunk.split("\n")]
     return [f"--- {old}", f"+++ {new}", *lines] if lines else []
 
 
@@ -205,14 +205,14 @@ def _sift(
 
 def usable(report: Report, classes: frozenset[Applicability]) -> list[Reported]:
     """The findings with a fix of these classes that applies to exactly this text."""
-    return [r for r in report.findings if _wanted(r, classes)]
+    return [reported for reported in report.findings if _wanted(reported, classes)]
 
 
 def _wanted(reported: Reported, classes: frozenset[Applicability]) -> bool:
     fix = reported.finding.fix
     if fix is None or not fix.edits or fix.applicability not in classes:
         return False
-    return all(e.span.source.name == reported.finding.at.source.name for e in fix.edits)
+    return all(edit.span.source.name == reported.finding.at.source.name for edit in fix.edits)
 
 
 def apart(waiting: list[Reported]) -> list[Reported]:
@@ -246,10 +246,12 @@ def new_errors(before: Report, after: Report) -> set[str]:
     """The codes of new errors, and of findings that did not block before."""
 
     def errors(report: Report) -> Counter[str]:
-        return Counter(r.code for r in report.findings if r.severity is Severity.ERROR)
+        return Counter(
+            reported.code for reported in report.findings if reported.severity is Severity.ERROR
+        )
 
-    blocked = {r.code for r in before.findings if r.finding.blocks}
-    blocks = {r.code for r in after.findings if r.finding.blocks}
+    blocked = {reported.code for reported in before.findings if reported.finding.blocks}
+    blocks = {reported.code for reported in after.findings if reported.finding.blocks}
     grown = errors(after) - errors(before)
     # If a syntax error prevented rules from running, they may find more once it is fixed.
     newly_checked = {s.code for s in before.skipped if s.at is None}
@@ -259,11 +261,11 @@ def new_errors(before: Report, after: Report) -> set[str]:
 
 
 def _gone(batch: list[Reported], before: Report, after: Report) -> bool:
-    """Whether the batch has reduced the number of findings. Otherwise the fixes would be applied
+    """Returns whether the batch has reduced the number of findings. Otherwise the fixes would be applied
     again and again."""
 
     def counted(report: Report) -> Counter[tuple[object, ...]]:
-        return Counter(one.identity for one in report.findings)
+        return Counter(reported.identity for reported in report.findings)
 
     was, now = counted(before), counted(after)
     # If there are very many findings, not all are listed, so others take the place of the fixed

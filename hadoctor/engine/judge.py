@@ -49,8 +49,12 @@ class Judge:
     def __init__(self, rules: RuleSet, settings: Settings, subjects: Sequence[Subject]) -> None:
         self.rules = rules
         self.settings = settings
-        self._derived = any(one.source and one.source.file is not one.source for one in subjects)
-        self._allows = {one.input.path: one.allows for one in subjects if one.allows}
+        self._derived = any(
+            subject.source and subject.source.file is not subject.source for subject in subjects
+        )
+        self._allows = {
+            subject.input.path: subject.allows for subject in subjects if subject.allows
+        }
         self._by_input: dict[tuple[str, frozenset[type]], tuple[Rule, ...]] = {}
 
     @cached_property
@@ -171,7 +175,7 @@ Answer = Finding | Unchecked | Unknown | Failure
 
 
 def applies(rule: Rule, facts: Facts) -> bool:
-    """Whether inputs can have the facts that the rule needs. If not, it does not apply, and is not
+    """Returns whether inputs can have the facts that the rule needs. If not, it does not apply, and is not
     counted as skipped."""
     foreign = {name for name, kind in rule.needs.items() if not facts.applies_to(kind)}
     if not foreign:
@@ -242,7 +246,8 @@ def _named(finding: Finding, arguments: dict[str, Any]) -> Finding:
 
 
 def _passes_sample(rule: Rule, arguments: dict[str, Any]) -> bool:
-    """Whether the rule has nothing to say about the samples. False if the samples are all there is."""
+    """Returns whether the rule has nothing to say about the samples. False if the samples are all there
+    is."""
     samples = {parameter: sample(arguments[parameter]) for parameter, sample in rule.samples}
     if all(arguments[parameter] is sample for parameter, sample in samples.items()):
         return False
@@ -298,10 +303,10 @@ class SharedAnswers:
         return Span(known, at.start, at.end)
 
     def _finding(self, found: Finding, first: str, prefix: str) -> Finding:
-        notes = tuple(n._replace(at=self.named(n.at, prefix, first)) for n in found.notes)
+        notes = tuple(note._replace(at=self.named(note.at, prefix, first)) for note in found.notes)
         fix = found.fix
         if fix is not None and fix.edits:
-            edits = (e._replace(span=self.named(e.span, prefix, first)) for e in fix.edits)
+            edits = (edit._replace(span=self.named(edit.span, prefix, first)) for edit in fix.edits)
             fix = fix._replace(edits=tuple(edits))
         return found._replace(at=self.named(found.at, prefix, first), notes=notes, fix=fix)
 
@@ -357,7 +362,7 @@ def alike(found: Iterable[Reported], nodes: Iterable[str]) -> list[Reported]:
         at = reported.finding.at
         name = at.source.name
         if name not in by_name:
-            by_name[name] = next((p for p in prefixes if name.startswith(p)), None)
+            by_name[name] = next((prefix for prefix in prefixes if name.startswith(prefix)), None)
         prefix = by_name[name]
         if prefix is None:
             kept.append(reported)

@@ -60,7 +60,7 @@ class RuleFile(NamedTuple):
     group: RuleGroup | None = None
 
     def within(self, codes: tuple[str, ...]) -> bool:
-        """Whether its code or that of its group starts with one of `codes`."""
+        """Returns whether its code or that of its group starts with one of `codes`."""
         return self.code.startswith(codes) or (
             self.group is not None and self.group.code.startswith(codes)
         )
@@ -183,7 +183,7 @@ class RuleSet:
     def names(self, scope: str) -> tuple[tuple[str, str], ...]:
         """Codes and names of the rules for a scope, without loading them."""
         site = ((code, one.rule.name) for code, one in self.site.items() if one.scope == scope)
-        return (*((f.code, f.name) for f in self._files if f.scope == scope), *site)
+        return (*((file.code, file.name) for file in self._files if file.scope == scope), *site)
 
 
 @cache

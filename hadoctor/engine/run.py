@@ -51,9 +51,9 @@ def run(
 
     given = tuple(with_parts(inputs))
     subjects = tuple(one for one in given if isinstance(one, Subject))
-    if not any(one.language == NODE and not one.saved for one in subjects):
-        subjects = tuple(corosync_2.for_its_release(one, targets) for one in subjects)
-    if any(one.language == NODE for one in subjects):
+    if not any(subject.language == NODE and not subject.saved for subject in subjects):
+        subjects = tuple(corosync_2.for_its_release(subject, targets) for subject in subjects)
+    if any(subject.language == NODE for subject in subjects):
         subjects = with_reasons(subjects, routes or {}, source)
     seen = list(dict.fromkeys(one.input if isinstance(one, Subject) else one for one in given))
     judge, total = Judge(rules, settings, subjects), Results()
@@ -63,7 +63,7 @@ def run(
     by_file: dict[str, list[engine.Suppression]] = {}
     for comment in comments:
         by_file.setdefault(comment.at.source.name, []).append(comment)
-    guesses = {one.input.path: one.guesses for one in subjects if one.guesses}
+    guesses = {subject.input.path: subject.guesses for subject in subjects if subject.guesses}
     for group in groups(subjects, settings.platform):
         if isinstance(group, Input):
             seen.append(group)
@@ -81,7 +81,11 @@ def run(
             nodes.append(tuple(member.prefix for member in group.members))
     kept, suppressed, unused = engine.apply(merged(total.found, nodes), comments, None)
     # A suppression in a template may be for the text that is rendered from it.
-    templated = {s.input.path for s in subjects if isinstance(s.facts.get(Template), Template)}
+    templated = {
+        subject.input.path
+        for subject in subjects
+        if isinstance(subject.facts.get(Template), Template)
+    }
     unused = [one for one in unused if not (one.codes and one.at.source.name in templated)]
     releases = tuple(sorted(set(_releases(subjects, targets))))
     return Report(
@@ -175,8 +179,10 @@ def weigh(
 
     for one in found:
         at = one.finding.at
-        files = dict.fromkeys((at.source.name, *(n.at.source.name for n in one.finding.notes)))
-        needed = [g for f in files for g in applying(f) if g.affects(one.code, one.finding)]
+        files = dict.fromkeys(
+            (at.source.name, *(note.at.source.name for note in one.finding.notes))
+        )
+        needed = [g for file in files for g in applying(file) if g.affects(one.code, one.finding)]
         if not _assumes_release(one, targets):
             needed = [guess for guess in needed if not guess.of_release]
         if refuted := next((guess for guess in needed if guess.refuted), None):
@@ -188,7 +194,7 @@ def weigh(
 
 
 def _assumes_release(one: Reported, targets: Targets) -> bool:
-    """Whether another release would accept this, and the user has not ruled that out."""
+    """Returns whether another release would accept this, and the user has not ruled that out."""
     data = one.finding.data
     if not isinstance(data, Dated | Early):
         return one.upgrade
@@ -254,8 +260,10 @@ def with_reasons(
     `Reasons`; None for files with saved facts."""
     asker = _Asker()
     return tuple(
-        asker.explained(one, routes.get(one.saved), (one.saved,) if source is None else source)
-        for one in subjects
+        asker.explained(
+            subject, routes.get(subject.saved), (subject.saved,) if source is None else source
+        )
+        for subject in subjects
     )
 
 
@@ -313,7 +321,9 @@ def _questions(cluster: ClusterState, pacemaker: Pacemaker) -> Iterator[Question
     behind = {firsts[id_]: id_ for id_ in reversed(idle) if not stopped[firsts[id_]].wanted}
     yield from map(Question, behind.values())
     # Whoever starts one of these again should know if it is also banned.
-    banning = (one for one in pacemaker.locations if one.rules or (one.score or 0) < 0)
+    banning = (
+        location for location in pacemaker.locations if location.rules or (location.score or 0) < 0
+    )
     named = (r for one in banning for m in one.members() for r in pacemaker.named(m.name))
     banned = {one.id for resource in named for one in resource.walk()}
     yield from (Question(id_) for id_, one in stopped.items() if one.stopped and id_ in banned)

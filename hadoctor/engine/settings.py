@@ -34,7 +34,7 @@ class Settings(NamedTuple):
         )
 
     def ignores(self, reported: Reported) -> bool:
-        """Whether a finding is ignored for one of its files, or for all of its objects."""
+        """Returns whether a finding is ignored for one of its files, or for all of its objects."""
         if self.per_object_ignores and self._ignores_objects(reported):
             return True
         if not self.per_file_ignores:
@@ -51,7 +51,9 @@ class Settings(NamedTuple):
         patterns = [p for p, codes in self.per_object_ignores.items() if reported.within(codes)]
         for kind in (Kind.RESOURCE, Kind.NODE):
             names = [thing.name for thing in reported.finding.about if thing.kind is kind]
-            if names and all(any(fnmatchcase(name, p) for p in patterns) for name in names):
+            if names and all(
+                any(fnmatchcase(name, pattern) for pattern in patterns) for name in names
+            ):
                 return True
         return False
 

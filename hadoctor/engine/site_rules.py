@@ -104,7 +104,7 @@ def _load(path: Path, name: str) -> SiteRule:
     with _contained():
         module = import_module(name)
     rules = [one for one in vars(module).values() if isinstance(one, Rule) and one.module == name]
-    if [one.code for one in rules] != [code]:
+    if [rule.code for rule in rules] != [code]:
         raise _InvalidError(f'the file must have exactly one @rule, with the code "{code}"')
     (rule,) = rules
     if not isinstance(rule.severity, Severity) or rule.layer not in LAYERS:
@@ -205,7 +205,7 @@ def trust(settings: str) -> None:
 
 
 def refusal(config: Config) -> str:
-    """Why the rules of a settings file must not run; empty if they may."""
+    """Returns why the rules of a settings file must not run; empty if they may."""
     if why := unsafe(config.path):
         return why
     if config.origin == NAMED:
@@ -216,7 +216,7 @@ def refusal(config: Config) -> str:
 
 
 def unsafe(path: str) -> str:
-    """Why root must not take code from a file or folder."""
+    """Returns why root must not take code from a file or folder."""
     why = exposure(path, with_content=True) if os.geteuid() == 0 else ""
     return why and f"running as root, and {why}"
 

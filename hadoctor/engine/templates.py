@@ -20,20 +20,20 @@ def results(judge: Judge, group: Group, template: Template) -> Results:
     # Readings are compared by the places in their own texts.
     in_place = Judge(judge.rules, judge.settings, ())
     own = _of_groups(in_place, [group])
-    readings = [_of_reading(in_place, one.subject) for one in template.readings]
+    readings = [_of_reading(in_place, reading.subject) for reading in template.readings]
     agreement = Agreement(template)
     if template.literal:
         literal = _of_reading(in_place, template.literal).found
         own.found = [agreement.blocking(one, literal) for one in own.found]
-    found = (*own.found, *agreement.findings([one.found for one in readings]))
+    found = (*own.found, *agreement.findings([reading.found for reading in readings]))
     total = Results()
     for one in (own, *readings):
         total.add(one)
     total.found = [one._replace(finding=judge.placed(one.finding, derived=True)) for one in found]
     total.skipped = [one for one in own.skipped if one.at]
-    total.skipped += agreement.skipped([one.skipped for one in readings])
+    total.skipped += agreement.skipped([reading.skipped for reading in readings])
     total.broken = list(dict.fromkeys(total.broken))
-    total.passed = min((one.passed for one in readings), default=0)
+    total.passed = min((reading.passed for reading in readings), default=0)
     return total
 
 
@@ -72,7 +72,7 @@ class Agreement:
     def __init__(self, template: Template) -> None:
         self._template = template
         self._unknown, self._near = _Ranges(template.unknown), _Ranges(template.near)
-        self._included = [_Ranges(one.included) for one in template.readings]
+        self._included = [_Ranges(reading.included) for reading in template.readings]
 
     def findings(self, found: Sequence[Iterable[Reported]]) -> Iterator[Reported]:
         """`found`: those of each reading."""
@@ -95,7 +95,7 @@ class Agreement:
         """The finding about the placeholders blocks what they block in the text as it is."""
         found = (one.finding for one in literal)
         blocks = {one.blocks for one in found if self._near.touch(one.at.start, one.at.end)}
-        first = next((one for one in Blocks if one in blocks), reported.finding.blocks)
+        first = next((block for block in Blocks if block in blocks), reported.finding.blocks)
         return reported._replace(finding=reported.finding._replace(blocks=first))
 
     def skipped(self, found: Sequence[Iterable[Skipped]]) -> list[Skipped]:
@@ -116,7 +116,10 @@ class Agreement:
         reach = one.finding.reach
         if self._template.incomplete and reach > Reach.STATEMENT:
             return False
-        at, notes = reading.place(one.finding.at), [reading.place(n.at) for n in one.finding.notes]
+        at, notes = (
+            reading.place(one.finding.at),
+            [reading.place(note.at) for note in one.finding.notes],
+        )
         if at is None:
             return True
         if one.upgrade and any("version" in condition for condition in self._needs(at)):
@@ -130,7 +133,7 @@ class Agreement:
             if place and (repeated or not self._needs(place).items() <= own.items()):
                 return False
         places = [(place.start, place.end) for place in (at, *notes) if place]
-        return not any(self._near.touch(*one) or self._unknown.touch(*one) for one in places)
+        return not any(self._near.touch(*place) or self._unknown.touch(*place) for place in places)
 
     def _needs(self, at: Span) -> dict[str, bool]:
         branches = self._template.branches
@@ -161,25 +164,25 @@ def _common(versions: list[Finding]) -> Finding:
     first = versions[0]
 
     def alike(field: str) -> bool:
-        return all(getattr(one, field) == getattr(first, field) for one in versions)
+        return all(getattr(version, field) == getattr(first, field) for version in versions)
 
-    notes = [{(origin(note.at), note.text) for note in one.notes} for one in versions]
-    kept = {(origin(n.at), n.text): n for n in first.notes}
+    notes = [{(origin(note.at), note.text) for note in version.notes} for version in versions]
+    kept = {(origin(note.at), note.text): note for note in first.notes}
     return first._replace(
         why=first.why if alike("why") else "",
         blocks=first.blocks if alike("blocks") else None,
         data=first.data if alike("data") else None,
-        about=tuple(x for x in first.about if all(x in one.about for one in versions)),
+        about=tuple(x for x in first.about if all(x in version.about for version in versions)),
         notes=tuple(note for key, note in kept.items() if all(key in some for some in notes)),
-        fix=_common_fix([one.fix for one in versions]),
+        fix=_common_fix([version.fix for version in versions]),
     )
 
 
 def _common_fix(fixes: list[Fix | None]) -> Fix | None:
     """Only words are corrected: where new ones belong in a template is for its author to say."""
     first = fixes[0]
-    if first is None or any(one is None or one.title != first.title for one in fixes):
+    if first is None or any(fix is None or fix.title != first.title for fix in fixes):
         return None
-    edits = {tuple((origin(e.span), e.text) for e in one.edits) for one in fixes if one}
+    edits = {tuple((origin(edit.span), edit.text) for edit in fix.edits) for fix in fixes if fix}
     replaces = all(edit.span.text for edit in first.edits)
     return first if replaces and len(edits) == 1 else guided(first.title)

@@ -30,22 +30,26 @@ def with_upgrade(
 ) -> Report:
     """`targets` must name a distribution. `limits`: what else was not checked."""
     judge = _Judge(targets, rules, settings)
-    configurations = [one for one in report.subjects if one.language != NODE]
+    configurations = [subject for subject in report.subjects if subject.language != NODE]
     files: list[Subject] = []
     nodes: dict[str, list[Subject]] = {}
     # The first configuration in a file brings the others with it.
-    for one in {one.input.path: one for one in reversed(configurations)}.values():
+    for one in {
+        configuration.input.path: configuration for configuration in reversed(configurations)
+    }.values():
         of_node = not (one.targets or targets).distribution
         (nodes.setdefault(one.saved, []) if of_node else files).insert(0, one)
-    names = {one.input.path for one in files}
-    changes = judge.changes(files, [r for r in report.findings if located(r)[1] in names])
+    names = {file.input.path for file in files}
+    changes = judge.changes(
+        files, [reported for reported in report.findings if located(reported)[1] in names]
+    )
     shared: dict[tuple[object, ...], Change] = {}
     for own in reversed(nodes.values()):
         for change in judge.changes(own, judge.findings(_for_target(own, targets))):
             shared.setdefault((change.reported.code, change.reported.finding.message), change)
     changes += shared.values()
-    listed = {located(one.reported) for one in changes}
-    errors = (one for one in report.findings if one.severity is Severity.ERROR)
+    listed = {located(change.reported) for change in changes}
+    errors = (reported for reported in report.findings if reported.severity is Severity.ERROR)
     unchecked = (*limits, *_unchecked(report, configurations, targets.distribution))
     upgrade = Upgrade(
         targets.distribution,
@@ -53,7 +57,7 @@ def with_upgrade(
         tuple(_missing(report)),
         tuple(dict.fromkeys(unchecked)),
         needs_stop=judge.needs_stop,
-        other_errors=sum(located(one) not in listed for one in errors),
+        other_errors=sum(located(error) not in listed for error in errors),
     )
     return report._replace(upgrade=upgrade)
 
@@ -91,12 +95,12 @@ class _Judge:
         earlier = DISTRIBUTIONS[self.targets.distribution].follows
         usual = DEFAULTS.with_("distribution", earlier) if earlier else DEFAULTS
         usual = Targets(*(one._replace(origin="default") for one in usual))
-        for one in subjects:
-            own = one.targets or self.targets
+        for subject in subjects:
+            own = subject.targets or self.targets
             if own.distribution and not earlier:
                 continue
             own = usual if own.distribution else own
-            if new := _read_again(one, own):
+            if new := _read_again(subject, own):
                 yield for_its_release(new, own)
 
     def _leaves_corosync_2(self, today: Subject) -> bool:
@@ -104,14 +108,18 @@ class _Judge:
         return old and self.targets.corosync.since("3")
 
     def _possible_today(self, reported: Reported, today: Subject | None) -> bool:
-        """Whether today's release accepts the fix. One without edits cannot be tried."""
+        """Returns whether today's release accepts the fix. One without edits cannot be tried."""
         if today is None or today.source is None or today.targets is None:
             return False
         source, fix = today.source.file, reported.finding.fix
-        if not fix or not fix.edits or any(e.span.source.data != source.data for e in fix.edits):
+        if (
+            not fix
+            or not fix.edits
+            or any(edit.span.source.data != source.data for edit in fix.edits)
+        ):
             return not self._leaves_corosync_2(today)
         # The fixed text must not pass as one for a newer release.
-        same = Targets(*(one._replace(origin="chosen") for one in today.targets))
+        same = Targets(*(target._replace(origin="chosen") for target in today.targets))
         fixed = today._replace(read=apply(source.data, list(fix.edits)))
         before, after = _read_again(today, same), _read_again(fixed, same)
         return bool(before and after and self._problems(after) <= self._problems(before))
@@ -145,14 +153,16 @@ def _missing(report: Report) -> Iterator[str]:
     yield from (f"{one.path} could not be read" for one in report.unreadable)
     if not report.subjects:
         yield "there is no configuration"
-    for node in (one for one in report.subjects if one.language == NODE):
-        own = {one.language for one in report.subjects if one.saved == node.saved}
+    for node in (subject for subject in report.subjects if subject.language == NODE):
+        own = {subject.language for subject in report.subjects if subject.saved == node.saved}
         if COROSYNC not in own:
             name = node.saved or node.input.path
             yield f"corosync.conf {f'of {name} ' if name else ''}is not known"
     # All nodes share the CIB, so one copy is enough.
-    if not any(one.language == PACEMAKER for one in report.subjects):
-        hosts = (one.facts.get(Identity) for one in report.subjects if one.language == NODE)
+    if not any(subject.language == PACEMAKER for subject in report.subjects):
+        hosts = (
+            subject.facts.get(Identity) for subject in report.subjects if subject.language == NODE
+        )
         if any(not isinstance(host, Identity) or host.pacemaker for host in hosts):
             yield "the CIB is not known"
 
@@ -160,10 +170,15 @@ def _missing(report: Report) -> Iterator[str]:
 def _unchecked(report: Report, configurations: Sequence[Subject], name: str) -> Iterator[str]:
     """The limits of the answer."""
     gone, title = dropped(name), DISTRIBUTIONS[name].title
-    cibs = (one.facts.get(Pacemaker) for one in configurations)
-    used = [r.agent for cib in cibs if isinstance(cib, Pacemaker) for r in cib.primitives]
-    if not any(one.language == NODE for one in report.subjects):
-        given = {one.language for one in configurations}
+    cibs = (configuration.facts.get(Pacemaker) for configuration in configurations)
+    used = [
+        primitive.agent
+        for cib in cibs
+        if isinstance(cib, Pacemaker)
+        for primitive in cib.primitives
+    ]
+    if not any(subject.language == NODE for subject in report.subjects):
+        given = {configuration.language for configuration in configurations}
         for language, what in ((COROSYNC, "corosync.conf"), (PACEMAKER, "the CIB")):
             if language not in given and not (language == PACEMAKER and name.startswith("pve")):
                 yield f"{what}, which is not among the files"

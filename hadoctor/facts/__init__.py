@@ -70,7 +70,7 @@ class Facts:
         return _absent(cast(type, kind))
 
     def applies_to(self, kind: type) -> bool:
-        """Whether this kind of input can have such a fact at all. If not, rules that need it do not
+        """Returns whether this kind of input can have such a fact at all. If not, rules that need it do not
         apply and are not counted as skipped."""
         return kind not in self.foreign
 

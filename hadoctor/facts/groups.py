@@ -71,7 +71,9 @@ def groups(subjects: Sequence[Subject], platform: str = "auto") -> Iterator[Grou
         if any(agent.startswith("SAP") for agent in agents):
             yield Group(SAP, subject.input.path, (subject,), facts)
     yield from _fleet([s for s in related.get("", ()) if s.language == COROSYNC and verbatim(s)])
-    yield from _peers([s for s in subjects if s.saved and s.language == NODE])
+    yield from _peers(
+        [subject for subject in subjects if subject.saved and subject.language == NODE]
+    )
     for corosync, cib in paired:
         members = tuple(subject for subject in (cib, corosync) if subject is not None)
         missing = "corosync.conf" if corosync is None else "CIB"
@@ -90,7 +92,7 @@ def _agents(subject: Subject) -> set[str]:
 
     found = subject.facts.get(Pacemaker)
     primitives = () if isinstance(found, Unknown) else found.primitives
-    return {one.agent.type for one in primitives if one.agent}
+    return {primitive.agent.type for primitive in primitives if primitive.agent}
 
 
 def _sbd(cib: Subject) -> SbdInUse | None:
@@ -132,18 +134,20 @@ def _fleet(subjects: Sequence[Subject]) -> Iterator[Group]:
     from hadoctor.facts.kinds import Fleet
     from hadoctor.model.corosync import Corosync
 
-    found = [(s, s.facts.get(Corosync)) for s in subjects]
+    found = [(subject, subject.facts.get(Corosync)) for subject in subjects]
     files = [corosync for _, corosync in found if isinstance(corosync, Corosync)]
     if len(files) > 1:
         members = tuple(s for s, corosync in found if isinstance(corosync, Corosync))
-        fleet = Fleet(files, _host_names(members) if all(one.saved for one in members) else ())
+        fleet = Fleet(
+            files, _host_names(members) if all(member.saved for member in members) else ()
+        )
         yield Group(FLEET, f"{len(files)} files", members, Facts({Fleet: fleet}))
 
 
 def _host_names(nodes: Sequence[Subject]) -> list[str]:
     from hadoctor.facts.node.identity import Identity
 
-    found = (one.facts.get(Identity) for one in nodes)
+    found = (node.facts.get(Identity) for node in nodes)
     return [one.hostname if isinstance(one, Identity) else "" for one in found]
 
 
@@ -216,11 +220,11 @@ def pairs(subjects: Iterable[Subject]) -> Iterator[Pair]:
         else:
             paired.add(id(partner))
             yield partner.subject, cib.subject
-    yield from ((c.subject, None) for c in confs if c.corosync and id(c) not in paired)
+    yield from ((conf.subject, None) for conf in confs if conf.corosync and id(conf) not in paired)
 
 
 def verbatim(subject: Subject) -> bool:
-    """Whether it is a file as a node could have it, and not made from a template or commands."""
+    """Returns whether it is a file as a node could have it, and not made from a template or commands."""
     return subject.source is None or subject.source.file is subject.source
 
 
@@ -303,7 +307,8 @@ def _possible(cib: _Half, conf: _Half) -> bool:
 
 
 def _taken(conf: _Half, cib: _Half, cibs: list[_Half]) -> bool:
-    """Whether a corosync.conf in an unrelated folder is nearer to another Pacemaker configuration."""
+    """Returns whether a corosync.conf in an unrelated folder is nearer to another Pacemaker
+    configuration."""
     if cib.same_name(conf) or (conf.folder and cib.folder[: len(conf.folder)] == conf.folder):
         return False
     return any(other.nearness(conf) > cib.nearness(conf) for other in cibs)

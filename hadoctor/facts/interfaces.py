@@ -74,11 +74,11 @@ class Interfaces:
 
     @cached_property
     def addresses(self) -> tuple[Local, ...]:
-        return tuple(a for interface in self.interfaces for a in interface.addresses)
+        return tuple(address for interface in self.interfaces for address in interface.addresses)
 
     @cached_property
     def _by_value(self) -> dict[Literal, Local]:
-        return {a.literal: a for a in reversed(self.addresses)}
+        return {address.literal: address for address in reversed(self.addresses)}
 
     @cached_property
     def _by_network(self) -> dict[Network, list[Local]]:
@@ -89,7 +89,9 @@ class Interfaces:
 
     @cached_property
     def _lengths(self) -> dict[int, list[int]]:
-        return {f: sorted({n.length for n in self._by_network if n.family == f}) for f in BITS}
+        return {
+            bit: sorted({n.length for n in self._by_network if n.family == bit}) for bit in BITS
+        }
 
     def own(self, literal: object) -> Local | None:
         """The host's own address, if it is one. Loopback addresses do not count, as every host has
@@ -107,7 +109,7 @@ class Interfaces:
         if len(found) < 2:
             return found
         near = set(found)
-        return [a for a in self.addresses if a in near]
+        return [address for address in self.addresses if address in near]
 
     def connected(self, literal: Literal) -> Network | None:
         """The smallest network of the host that contains an address."""
@@ -134,7 +136,7 @@ class Interfaces:
         ]
 
     def denies(self, node: Node, literal: Literal, local: Node | Unknown | None) -> bool:
-        """Whether the nodelist contradicts the addresses of this host, if it is node `local`: one
+        """Returns whether the nodelist contradicts the addresses of this host, if it is node `local`: one
         of its addresses is missing here, or the host has an address of another node."""
         return isinstance(local, Node) and (self.own(literal) is None) == (node is local)
 
@@ -188,7 +190,7 @@ def _interface(item: dict[str, Any]) -> Interface:
     return Interface(
         name,
         _number(item.get("ifindex"), 1 << 31) or 0,
-        frozenset(f for f in flags if isinstance(f, str))
+        frozenset(flag for flag in flags if isinstance(flag, str))
         if isinstance(flags, list)
         else frozenset(),
         tuple(a for info in infos if (a := _local(info, name))) if isinstance(infos, list) else (),
@@ -296,7 +298,7 @@ class Hosts:
                 # When asked for IPv4 only, the library turns ::1 into 127.0.0.1.
                 fits = [m for m in found if m.literal.family == 4 or m.literal.loopback]
             if fits:
-                return next((m for m in fits if m.literal.loopback), fits[0])
+                return next((fit for fit in fits if fit.literal.loopback), fits[0])
         return None
 
 

@@ -164,7 +164,9 @@ class PacemakerFile(NamedTuple):
         rules need not report it again."""
         starts: list[int] = []
         ends: list[int] = []
-        for start, end in sorted((r.at.start, r.at.end) for r in self.refusals if r.refused):
+        for start, end in sorted(
+            (refusal.at.start, refusal.at.end) for refusal in self.refusals if refusal.refused
+        ):
             starts.append(start)
             ends.append(max(end, start + 1, *ends[-1:]))
 

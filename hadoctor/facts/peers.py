@@ -95,7 +95,7 @@ class Peer:
         known = self.get(Interfaces)
         if self.node is None or self.here is None or isinstance(known, Unknown):
             return
-        by_name = {one.name: one for one in known.interfaces}
+        by_name = {interface.name: interface for interface in known.interfaces}
         for link, entry in self.node.addresses.items():
             local = known.own(self.here.address(entry, self.corosync.families))
             if local is not None and local.interface in by_name:
@@ -134,14 +134,18 @@ class Peers:
 
     @cached_property
     def simultaneous(self) -> bool:
-        """Whether the nodes were seen at about the same time, even if their clocks differ."""
+        """Returns whether the nodes were seen at about the same time, even if their clocks differ."""
         ahead = {peer: offset.seconds for peer, offset in self.each(ClockOffset)}
         times = [log.now - ahead.get(peer, 0) for peer, log in self.each(Log)]
         return not times or max(times) - min(times) <= MOMENT
 
     @cached_property
     def links(self) -> tuple[int, ...]:
-        return tuple(sorted({n for peer in self.members if peer.node for n in peer.node.addresses}))
+        return tuple(
+            sorted(
+                {address for peer in self.members if peer.node for address in peer.node.addresses}
+            )
+        )
 
     def owners(self, link: int) -> dict[str, Peer]:
         """The nodes by their address on a link."""

@@ -77,7 +77,7 @@ class Explanation:
         answer = self._reasons.of(question)
         if answer.reasons:
             more = f" (there may be more: {answer.limit})" if answer.limit else ""
-            return "; also, ".join(one.words for one in answer.reasons) + more
+            return "; also, ".join(reason.words for reason in answer.reasons) + more
         delay = self._property("transition-delay")
         if answer.starts and (values.interval(delay, self._pacemaker.target) or 0) >= LATE:
             return f"transition-delay is '{delay}': the cluster waits that long before it acts"
@@ -112,7 +112,7 @@ class Explanation:
         known = self._pacemaker.once(_bans)
         bans = {node: by for one in resource.lineage for node, by in known.get(one.id, {}).items()}
         said = []
-        for node in (one for one in self._cluster.nodes if one.online):
+        for node in (node for node in self._cluster.nodes if node.online):
             if node.standby or node.maintenance:
                 said.append(f"{node.name} is in {'standby' if node.standby else 'maintenance'}")
             elif node.name in bans:
@@ -129,11 +129,16 @@ class Explanation:
 def _bans(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
     """By resource and node: a location without conditions that forbids it."""
     found: dict[str, dict[str, str]] = {}
-    for one in pacemaker.locations:
-        if one.node and one.score == -INFINITY and one.role in _WHOLE and not one.has_lifetime:
-            for member in (member for member in one.members() if member.role in _WHOLE):
+    for location in pacemaker.locations:
+        if (
+            location.node
+            and location.score == -INFINITY
+            and location.role in _WHOLE
+            and not location.has_lifetime
+        ):
+            for member in (member for member in location.members() if member.role in _WHOLE):
                 for resource in pacemaker.named(member.name):
-                    found.setdefault(resource.id, {})[one.node] = one.id
+                    found.setdefault(resource.id, {})[location.node] = location.id
     return found
 
 
@@ -159,9 +164,13 @@ class Waiting:
         online = {node.name for node in cluster.nodes if node.online}
         self._running: dict[str, bool] = {}
         """By primitive, and by all that is around it: whether it is promoted."""
-        for one in cluster.resources:
-            for name in (plain(one.id), *one.parents) if online.intersection(one.nodes) else ():
-                self._running[name] = self._running.get(name, False) or is_promoted(one.role)
+        for resource in cluster.resources:
+            for name in (
+                (plain(resource.id), *resource.parents)
+                if online.intersection(resource.nodes)
+                else ()
+            ):
+                self._running[name] = self._running.get(name, False) or is_promoted(resource.role)
 
     def of(self, id_: str, *, promoted: bool = False) -> Wait | None:
         """The first resource that it needs, but that is down or not promoted."""

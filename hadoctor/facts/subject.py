@@ -108,7 +108,7 @@ class Subject(NamedTuple):
 
     @property
     def whole(self) -> bool:
-        """Whether it is a program's configuration (not an excerpt or a file in uidgid.d)."""
+        """Returns whether it is a program's configuration (not an excerpt or a file in uidgid.d)."""
         return self.language != NODE and self.input.kind != "uidgid.d" and not self.excerpt
 
 
@@ -124,7 +124,7 @@ def not_counting(subject: Subject | Input, kinds: frozenset[str]) -> Subject | I
 
 
 def with_guesses(subject: Subject, guesses: tuple[Guess, ...]) -> Subject:
-    parts = tuple(one._replace(guesses=guesses) for one in subject.parts)
+    parts = tuple(part._replace(guesses=guesses) for part in subject.parts)
     return subject._replace(guesses=guesses, parts=parts)
 
 
@@ -135,9 +135,9 @@ def counted(subjects: Iterable[Subject | Input], aside: list[Subject]) -> Iterat
             yield subject
             continue
         parts = (subject, *subject.parts)
-        remarks = tuple(remark for one in parts for remark in one.remarks)
-        kept = [one for one in parts if one.input.kind not in subject.uncounted]
-        others = [one for one in parts if one.input.kind in subject.uncounted]
+        remarks = tuple(remark for part in parts for remark in part.remarks)
+        kept = [part for part in parts if part.input.kind not in subject.uncounted]
+        others = [part for part in parts if part.input.kind in subject.uncounted]
         if any(one.language == COROSYNC for one in kept):
             # Without their own corosync.conf, they must not get that of another file.
             others = [one._replace(example=subject.input.path) for one in others]
@@ -147,7 +147,7 @@ def counted(subjects: Iterable[Subject | Input], aside: list[Subject]) -> Iterat
 
 def _as_one(parts: list[Subject], remarks: tuple[Remark, ...]) -> list[Subject]:
     """Some parts of a file as one subject, if there are any."""
-    others = tuple(one._replace(remarks=()) for one in parts[1:])
+    others = tuple(part._replace(remarks=()) for part in parts[1:])
     return [first._replace(parts=others, remarks=remarks) for first in parts[:1]]
 
 

@@ -123,7 +123,7 @@ def _word(words: tuple[str, ...]) -> Check:
 
 def _nodes(questions: Questions, known: Known, most: int) -> list[Data]:
     nodes: list[Data] = []
-    own = [str(one.literal) for one in known.addresses[:most]]
+    own = [str(address.literal) for address in known.addresses[:most]]
     while True:
         number = len(nodes) + 1
         default = known.name if number == 1 else "" if number > 2 else f"node{number}"
@@ -272,7 +272,7 @@ _MANAGERS = {
     "ufw": "ufw",
     "firewalld": "firewalld",
     "nftables": "nftables",
-    **{one.unit: "iptables" for one in BOOT_FILES if one.tool == "iptables"},
+    **{boot_file.unit: "iptables" for boot_file in BOOT_FILES if boot_file.tool == "iptables"},
 }
 
 
@@ -301,11 +301,11 @@ def _known_addresses(world: World) -> tuple[Local, ...]:
     if isinstance(found, Unknown):
         return ()
     first: dict[str, Local] = {}
-    for one in found.interfaces:
-        for local in one.addresses:
+    for interface in found.interfaces:
+        for local in interface.addresses:
             link_local = local.literal.family == 6 and local.literal.value >> 118 == 0xFE80 >> 6
-            if one.up and not local.literal.loopback and not link_local:
-                first.setdefault(one.name, local)
+            if interface.up and not local.literal.loopback and not link_local:
+                first.setdefault(interface.name, local)
     return tuple(first.values())
 
 

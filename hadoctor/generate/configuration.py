@@ -77,14 +77,14 @@ def elements(cluster: Description) -> Iterator[Element]:
     fenced = [node.name for node in cluster.nodes] if cluster.fenced else []
     yield from (_fence_device(cluster, node) for node in fenced)
     groups: dict[str, list[str]] = {}
-    for one in cluster.addresses:
-        resources = address_resources(cluster, one)
-        groups.setdefault(one.group, []).extend(resource.id for resource in resources)
+    for address in cluster.addresses:
+        resources = address_resources(cluster, address)
+        groups.setdefault(address.group, []).extend(resource.id for resource in resources)
         yield from resources
-        for name, agent, parameters in one.services:
+        for name, agent, parameters in address.services:
             yield Primitive(name, agent, dict(parameters), _operations(agent))
-    for one in cluster.addresses:
-        groups[one.group] += [service.name for service in one.services]
+    for address in cluster.addresses:
+        groups[address.group] += [service.name for service in address.services]
     yield from (Group(name, tuple(members)) for name, members in groups.items() if len(members) > 1)
     if cluster.workload:
         yield from cluster.workload.elements
@@ -125,7 +125,7 @@ def _fenced_by_priority(cluster: Description) -> bool:
     parts = cluster.workload.elements if cluster.workload else ()
     given = (key for node in cluster.nodes for key, _ in cluster.fencing.of(node.name))
     return (
-        any(isinstance(one, Primitive) and "priority" in one.meta for one in parts)
+        any(isinstance(part, Primitive) and "priority" in part.meta for part in parts)
         and _can_fence_each_other(cluster)
         and cluster.targets.pacemaker.since("2.0.4")
         and not any(key.startswith("pcmk_delay") for key in given)
@@ -283,8 +283,8 @@ def choices(cluster: Description) -> Iterator[Choice]:
             "timeouts and addresses are not adapted to the provider: a pause of a machine can get it"
             " fenced, and a takeover can fail",
         )
-    served = {one.group for one in cluster.addresses if one.services}
-    alone = [one.name for one in cluster.addresses if one.group not in served]
+    served = {address.group for address in cluster.addresses if address.services}
+    alone = [address.name for address in cluster.addresses if address.group not in served]
     if alone:
         yield _choice(
             f"no services for {', '.join(alone)}",

@@ -173,7 +173,9 @@ COROSYNC_FORMS: dict[str, Callable[[Document, Target], str]] = {
 def configuration(source: Source, targets: Targets) -> Configuration:
     def convert(to: str) -> Converted:
         document = parse(source, targets.corosync)
-        refusals = ((p.at, p.kind.value) for p in document.problems if p.refused)
+        refusals = (
+            (problem.at, problem.kind.value) for problem in document.problems if problem.refused
+        )
         return Converted(COROSYNC_FORMS[to](document, targets.corosync), tuple(refusals))
 
     return Configuration(source.span(0, 0), COROSYNC_FORMS, convert)
@@ -204,7 +206,7 @@ def with_confs(source: Source, kind: str, targets: Targets) -> Iterator[Configur
         converted = PACEMAKER_FORMS[to](pacemaker.configuration, targets, schema)
         return converted._replace(refusals=(*missing, *converted.refusals))
 
-    filled = pacemaker and any(one.children for one in pacemaker.configuration.children)
+    filled = pacemaker and any(child.children for child in pacemaker.configuration.children)
     if filled or missing or not file.confs:
         yield Configuration(at, PACEMAKER_FORMS, convert)
     for conf, corosync_2 in file.confs:
@@ -212,7 +214,7 @@ def with_confs(source: Source, kind: str, targets: Targets) -> Iterator[Configur
 
 
 def _missing(file: PacemakerFile) -> Iterator[tuple[Span, str]]:
-    yield from ((one.at, one.text) for one in file.refusals if one.refused)
+    yield from ((refusal.at, refusal.text) for refusal in file.refusals if refusal.refused)
     yield from ((at, f"'{at.text}' is not defined in this file") for at in file.elsewhere)
     yield from ((at, "not converted: it contains a shell variable") for at in file.variables)
     yield from ((one.at, f"not converted: {one.why}") for one in file.not_understood)

@@ -152,7 +152,7 @@ class Description(NamedTuple):
 
     @property
     def services(self) -> tuple[Service, ...]:
-        return tuple(service for one in self.addresses for service in one.services)
+        return tuple(service for address in self.addresses for service in address.services)
 
     @property
     def all_addresses(self) -> tuple[Floating, ...]:

@@ -59,9 +59,10 @@ def generate(cluster: Description, allow: Iterable[str] = ()) -> Generated:
     first = judged(_encoded(texts), cluster.targets)
     # A file that the daemon rejects cannot be a deliberate choice.
     chosen = tuple(
-        one
-        for one in first.findings
-        if one.code in allowed or (one.code in settled and one.finding.blocks is None)
+        reported
+        for reported in first.findings
+        if reported.code in allowed
+        or (reported.code in settled and reported.finding.blocks is None)
     )
     marked = _marked(texts, chosen, made)
     marked["README.md"] = readme(
@@ -170,7 +171,11 @@ _INSTALL_TOOLS = {"nftables": ("nft",), "iptables": ("iptables", "ip6tables")}
 
 def install(cluster: Description, node: Node) -> str:
     programs = (*_PROGRAMS[cluster.firewall], *(("corosync-qdevice",) if cluster.device else ()))
-    files = [one for one in BOOT_FILES if one.tool in _INSTALL_TOOLS.get(cluster.firewall, ())]
+    files = [
+        boot_file
+        for boot_file in BOOT_FILES
+        if boot_file.tool in _INSTALL_TOOLS.get(cluster.firewall, ())
+    ]
     units = dict.fromkeys(service.unit for service in cluster.services if service.unit)
     facts = {
         "CLUSTER": cluster.name,
@@ -181,13 +186,15 @@ def install(cluster: Description, node: Node) -> str:
         "ENCRYPTED": "yes" if cluster.encrypted else "",
         "CHRONY": "yes" if cluster.time == "chrony" else "",
         "FIREWALL": cluster.firewall,
-        "BOOT_FILES": " ".join(f"{one.tool}:{one.unit}:{one.path}:{one.plugin}" for one in files),
+        "BOOT_FILES": " ".join(
+            f"{file.tool}:{file.unit}:{file.path}:{file.plugin}" for file in files
+        ),
         "BOOT_PACKAGES": _packages(files),
         "FIREWALL_UNITS": " ".join(FIREWALL_UNITS),
         "SETTINGS": " ".join(settings_files("corosync")),
         "CHRONY_FILES": " ".join(CHRONY_FILES),
         "CHRONY_UNITS": " ".join(CHRONY_UNITS),
-        "OWN_UNITS": " ".join(dict.fromkeys([cluster.firewall, *(one.unit for one in files)])),
+        "OWN_UNITS": " ".join(dict.fromkeys([cluster.firewall, *(file.unit for file in files)])),
         "OPEN": " ".join(cluster.open),
         "UNITS": " ".join(units),
         "DEVICE": cluster.device.host if cluster.device else "",
@@ -204,7 +211,12 @@ def install(cluster: Description, node: Node) -> str:
 
 def _packages(files: list[BootFile]) -> str:
     """For people: the package that loads these files, on each distribution."""
-    packages = {r.name: one.package for r in DISTRIBUTIONS for one in r.boot_files if one in files}
+    packages = {
+        distribution.name: boot_file.package
+        for distribution in DISTRIBUTIONS
+        for boot_file in distribution.boot_files
+        if boot_file in files
+    }
     return ", ".join(f"{package} on {name}" for name, package in packages.items())
 
 
@@ -280,16 +292,18 @@ def place(name: str, read: Read) -> str | None:
     if name in _PLACED_TOOLS:
         return _boot_file(_PLACED_TOOLS[name], read)
     places = _PLACES.get(name)
-    return next((p for p in places if read(p) is not None), places[-1]) if places else None
+    return (
+        next((place for place in places if read(place) is not None), places[-1]) if places else None
+    )
 
 
 def _boot_file(tool: str, read: Read) -> str:
     """The file that a service of the node loads at boot; without such a service, any existing one."""
-    files = [one for one in BOOT_FILES if one.tool == tool]
-    for one in files:
-        if any(names(text, one.path) for text in _started(one, read)):
-            return one.path[1:]
-    there = (one.path[1:] for one in files if read(one.path[1:]) is not None)
+    files = [boot_file for boot_file in BOOT_FILES if boot_file.tool == tool]
+    for file in files:
+        if any(names(text, file.path) for text in _started(file, read)):
+            return file.path[1:]
+    there = (file.path[1:] for file in files if read(file.path[1:]) is not None)
     return next(there, files[0].path[1:])
 
 

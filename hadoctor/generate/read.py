@@ -113,7 +113,9 @@ def _description(values: Values, data: dict[str, Any]) -> Description:
         _instance_ids(values, cluster)
         _unique_ids(values, cluster)
     probes = (f"tcp/{one.probe_port}" for one in cluster.all_addresses if one.probe_port)
-    return cluster._replace(open=(*cluster.open, *(p for p in probes if p not in cluster.open)))
+    return cluster._replace(
+        open=(*cluster.open, *(probe for probe in probes if probe not in cluster.open))
+    )
 
 
 def _platform(values: Values, data: dict[str, Any], fencing: Fencing) -> str:
@@ -130,7 +132,7 @@ def _platform(values: Values, data: dict[str, Any], fencing: Fencing) -> str:
 
 
 def _rings(values: Values, cluster: Description) -> None:
-    if cluster.corosync_2 and len({one.family for one in cluster.nodes[0].addresses}) > 1:
+    if cluster.corosync_2 and len({address.family for address in cluster.nodes[0].addresses}) > 1:
         values.bad(("nodes", 0, "addresses"), "corosync 2 needs the same IP version on both rings")
     if cluster.transport == "udp" and {cluster.platform, platform_of(cluster.fencing)} != {NONE}:
         values.bad(("cluster", "transport"), "udp needs multicast, which clouds lack; use udpu")
@@ -198,7 +200,9 @@ def _device(values: Values, given: object, nodes: Sequence[Node]) -> Device | No
             values.bad_key(("quorum", "algorithm"), "an algorithm without a device")
         return None
     (host,) = values.texts({"device": [table["device"]]}, ("quorum", "device"), HOST, ("",))
-    if host in {n.name for n in nodes} | {str(a) for n in nodes for a in n.addresses}:
+    if host in {node.name for node in nodes} | {
+        str(address) for node in nodes for address in node.addresses
+    }:
         values.bad(
             ("quorum", "device"),
             f"'{host}' is a node: a quorum device must be outside of the cluster",

@@ -56,7 +56,7 @@ def read_nodes(values: Values, given: object, transport: Transport) -> tuple[Nod
         if len(literals) > most:
             few = f"{transport.name} has at most {most} link{'s' * (most > 1)}"
             values.bad(at, f"{few}, but node '{name}' has {len(literals)} addresses")
-        known = tuple(one for one in literals if one is not None)
+        known = tuple(literal for literal in literals if literal is not None)
         # If one address is invalid, the next one must not take its link.
         found.append(Node(name, identity or number + 1, known if len(known) == len(listed) else ()))
     _apart(values, found)
@@ -141,7 +141,9 @@ class AddressReader:
     def __init__(self, values: Values, nodes: Sequence[Node], platform: str) -> None:
         self._values = values
         self._platform = platform
-        self._used = {a: f"the address of '{n.name}'" for n in nodes for a in n.addresses}
+        self._used = {
+            address: f"the address of '{node.name}'" for node in nodes for address in node.addresses
+        }
         self._ports: dict[int, str] = {}
 
     def read(self, table: dict[str, Any], path: Path, name: str) -> Floating | None:

@@ -80,7 +80,7 @@ def _meta(meta: Settings) -> list[str]:
 
 
 def _is_kept(value: str) -> bool:
-    """Whether the crm shell stores a parameter unchanged. It turns `ü` into the text `&#252;`, and
+    """Returns whether the crm shell stores a parameter unchanged. It turns `ü` into the text `&#252;`, and
     mistakes a first parameter that ends with a colon for a score."""
     return value.isascii() and not value.endswith(":")
 
@@ -167,7 +167,9 @@ def commands(cluster: Description) -> list[Step]:
     ).configuration
     for section in loaded.all("constraints"):
         # Only without an id is the command for a ban the same in all releases of pcs.
-        section.children = [copy(e, id=None) if e.get("node") else e for e in section.children]
+        section.children = [
+            copy(child, id=None) if child.get("node") else child for child in section.children
+        ]
     return list(steps(loaded, cluster.targets))
 
 

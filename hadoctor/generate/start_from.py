@@ -156,7 +156,7 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
     not taken over: that has to be chosen again."""
     addresses: list[Data] = []
     fencing: Data = {}
-    own = {one.id for one in pacemaker.fence_devices}
+    own = {fence_device.id for fence_device in pacemaker.fence_devices}
     for top in pacemaker.top:
         if top.kind == "primitive" and top.is_fencing:
             _fence(top, fencing, lost)
@@ -167,11 +167,11 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
                 f"resource '{top.id}': only floating IPs and resources in their groups are supported"
             )
     lost += [
-        f"constraint '{one.id}'"
-        for one in pacemaker.constraints
-        if one.element.get("rsc") not in own
+        f"constraint '{constraint.id}'"
+        for constraint in pacemaker.constraints
+        if constraint.element.get("rsc") not in own
     ]
-    anew = {name for one in _OWN_PROPERTIES for name in pacemaker.spellings(one)}
+    anew = {name for own_property in _OWN_PROPERTIES for name in pacemaker.spellings(own_property)}
     lost += [
         f"property {one.name} {one.value}" for one in pacemaker.properties if one.name not in anew
     ]
@@ -182,8 +182,8 @@ def resources(pacemaker: Pacemaker, lost: list[str]) -> Data:
 def _floating(top: Resource, lost: list[str]) -> list[Data]:
     """Empty for any other resource."""
     members = [one for one in top.walk() if one.kind == "primitive"]
-    given = [one for one in members if _is_address(one)]
-    if top.kind not in ("primitive", "group") or any(one.agent is None for one in members):
+    given = [member for member in members if _is_address(member)]
+    if top.kind not in ("primitive", "group") or any(member.agent is None for member in members):
         return []
     addresses = [_address(one, lost) for one in given]
     if top.kind == "primitive" or not addresses:
@@ -191,8 +191,8 @@ def _floating(top: Resource, lost: list[str]) -> list[Data]:
         return addresses
     if members[: len(given)] != given:
         lost.append(f"the order in group '{top.id}': addresses now come first")
-    first, *others = ({**one, "group": top.id} for one in addresses)
-    services = [_service(one, lost) for one in members if one not in given]
+    first, *others = ({**address, "group": top.id} for address in addresses)
+    services = [_service(member, lost) for member in members if member not in given]
     return [{**first, "services": services}, *others]
 
 
@@ -201,7 +201,11 @@ def _is_address(resource: Resource) -> bool:
 
 
 def _parameters(resource: Resource) -> dict[str, str]:
-    return {one.name: one.value for one in resource.own_params if one.value is not None}
+    return {
+        own_param.name: own_param.value
+        for own_param in resource.own_params
+        if own_param.value is not None
+    }
 
 
 def _meta(resource: Resource, lost: list[str]) -> None:

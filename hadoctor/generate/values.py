@@ -52,7 +52,7 @@ class DescriptionError(ValueError):
     """The errors in a description."""
 
     def __init__(self, problems: list[Problem]) -> None:
-        super().__init__("; ".join(one.message for one in problems))
+        super().__init__("; ".join(problem.message for problem in problems))
         self.problems = sorted(problems)
 
 
@@ -194,7 +194,7 @@ class Values:
 
 
 def is_secret(name: str) -> bool:
-    """Whether the value of a parameter is secret."""
+    """Returns whether the value of a parameter is secret."""
     return is_secret_name(name.encode())
 
 

@@ -66,7 +66,7 @@ def common(literals: Sequence[Literal]) -> Network | None:
 
 
 def overridden(corosync: Corosync, number: int) -> bool:
-    """Whether the nodelist has the address of a link, so that its bindnetaddr has no effect."""
+    """Returns whether the nodelist has the address of a link, so that its bindnetaddr has no effect."""
     ours = corosync.candidates if corosync.nodelist_read else ()
     return bool(ours) and all(number in node.addresses for node in ours)
 

@@ -95,7 +95,7 @@ def _shared_nodelists(files: Sequence[Corosync], hosts: Sequence[str]) -> dict[i
     return {
         number: [nodes]
         for nodes, numbers in alike.items()
-        if len({hosts[n] for n in numbers if hosts[n]}) == len(numbers)
+        if len({hosts[number] for number in numbers if hosts[number]}) == len(numbers)
         for number in numbers
     }
 
@@ -116,7 +116,9 @@ def _identity(file: Corosync, from_nodes: bool) -> Iterator[Hashable]:
         for group in groups(file) if not name else ():
             yield name, group.what, group.ports
         return
-    common = name in COMMON_NAMES or all(re.fullmatch(_COMMON_NODE, _node(n)) for n in file.nodes)
+    common = name in COMMON_NAMES or all(
+        re.fullmatch(_COMMON_NODE, _node(node)) for node in file.nodes
+    )
     if from_nodes or not common or not any(node_addresses(file)):
         yield _members(file)
     for node in file.nodes:
@@ -255,8 +257,8 @@ _NOT_UNIQUE = (
 
 
 def unique(literal: address.Literal) -> bool:
-    """Whether the address is globally unique: not private, not link-local, not reserved for documentation or
-    tests."""
+    """Returns whether the address is globally unique: not private, not link-local, not reserved for
+    documentation or tests."""
     bits = 32 if literal.family == 4 else 128
     return not any(
         family == literal.family and literal.value >> bits - length == network >> bits - length
@@ -324,7 +326,7 @@ def differences(cluster: Cluster) -> Iterator[Difference]:
         counts = Counter(answer.value for answer in answers)
         if len(counts) > 1:
             most = counts.most_common(1)[0][0]
-            other = next(a for a in answers if a.value == most)
+            other = next(answer for answer in answers if answer.value == most)
             for mine in answers:
                 if mine.value != most and not _maybe_equal(mine, other):
                     yield Difference(*key, mine, other, places(key, mine), places(key, other))

@@ -349,5 +349,5 @@ _KEY_FAULTS = (FaultKind.FOREIGN_IN_UIDGID, FaultKind.FOREIGN_IN_MEMBER)
 
 
 def storable(path: str) -> bool:
-    """Whether corosync can store a key of this name."""
+    """Returns whether corosync can store a key of this name."""
     return 3 <= len(path) <= PATH_MAX and _NAME.issuperset(path)

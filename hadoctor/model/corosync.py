@@ -53,7 +53,8 @@ class CorosyncFile:
         return self.cmap.number(path)
 
     def absent(self, schema_path: str) -> bool:
-        """Whether the key is certainly missing: the file does not even have it with an invalid value."""
+        """Returns whether the key is certainly missing: the file does not even have it with an invalid
+        value."""
         if schema_path in self.cmap.entries or schema_path in self.cmap.spoiled:
             return False
         return schema_path.rpartition(".")[2] not in self._junk_words
@@ -145,8 +146,8 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def nodelist_read(self) -> bool:
-        """Whether corosync reads the nodes at all. That requires a name or a ring0_addr in the first node
-        (2.x: a ring0_addr)."""
+        """Returns whether corosync reads the nodes at all. That requires a name or a ring0_addr in the
+        first node (2.x: a ring0_addr)."""
         first = next((node for node in self.nodes if node.position == 0), None)
         if first is None:
             return False
@@ -163,8 +164,8 @@ class Corosync(CorosyncFile):
         return known.get(word or default, known[default])
 
     def usable(self, text: str) -> bool | None:
-        """Whether corosync can use an address. False if it is invalid or of a family that ip_version
-        excludes; None if only the node can tell."""
+        """Returns whether corosync can use an address. False if it is invalid or of a family that
+        ip_version excludes; None if only the node can tell."""
         parsed = address.parse(text)
         if parsed is None:
             return False
@@ -178,7 +179,7 @@ class Corosync(CorosyncFile):
     @cached_property
     def members(self) -> tuple[Member, ...]:
         """Every address of every node, by link."""
-        return tuple(m for link in self.links for m in link.members)
+        return tuple(member for link in self.links for member in link.members)
 
     @cached_property
     def interfaces(self) -> dict[int, dict[str, Entry]]:
@@ -196,12 +197,12 @@ class Corosync(CorosyncFile):
         if link is None:
             return 0
         if self.target.before("3.0"):
-            return sum(self.usable(m.entry.text) is not False for m in link.members)
+            return sum(self.usable(member.entry.text) is not False for member in link.members)
         doubled = 0
         if self.target.since("3.1") and self.transport in ("udp", "udpu"):
             # 3.1 writes the generated node id back while it walks the nodelist. A node with nothing
             # but an address is then counted twice, as the walk meets it again after the new key.
-            doubled = sum(len(m.node.keys) == 1 for m in link.members)
+            doubled = sum(len(member.node.keys) == 1 for member in link.members)
         return len(link.members) + doubled
 
     @cached_property
@@ -220,7 +221,7 @@ class Crypto(NamedTuple):
 
     @property
     def on(self) -> bool:
-        """Whether the traffic is encrypted or authenticated; corosync then needs its key."""
+        """Returns whether the traffic is encrypted or authenticated; corosync then needs its key."""
         return self.cipher != "none" or self.hash != "none"
 
     @property
@@ -394,5 +395,5 @@ _OFF = ("off", "no", "0")
 
 
 def off(text: str) -> bool:
-    """Whether a switch of corosync-qdevice is off."""
+    """Returns whether a switch of corosync-qdevice is off."""
     return text.lower() in _OFF

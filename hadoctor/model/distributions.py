@@ -189,7 +189,7 @@ def settings_files(*services: str) -> tuple[str, ...]:
 
 
 BOOT_FILES = anywhere(lambda row: row.boot_files)
-FIREWALL_UNITS = ("ufw", "firewalld", *dict.fromkeys(one.unit for one in BOOT_FILES))
+FIREWALL_UNITS = ("ufw", "firewalld", *dict.fromkeys(boot_file.unit for boot_file in BOOT_FILES))
 """The services that set firewall rules at boot."""
 CHRONY_UNITS = anywhere(lambda row: [row.chrony.unit])
 CHRONY_FILES = anywhere(lambda row: [row.chrony.conf])
@@ -250,5 +250,9 @@ PLATFORMS = {
 
 def detect(fence_agents: Collection[str]) -> Platform | None:
     """The platform of these agents, if there is exactly one."""
-    found = [one for one in PLATFORMS.values() if any(a in fence_agents for a in one.fence_agents)]
+    found = [
+        one
+        for one in PLATFORMS.values()
+        if any(fence_agent in fence_agents for fence_agent in one.fence_agents)
+    ]
     return found[0] if len(found) == 1 else None

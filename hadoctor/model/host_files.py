@@ -80,7 +80,7 @@ def same_directory(one: str, other: str) -> bool:
 
 
 def same_device(one: str, other: str) -> bool:
-    """Whether two names refer to the same device. False if only the host can tell."""
+    """Returns whether two names refer to the same device. False if only the host can tell."""
     return bool(one) and _device(one) == _device(other)
 
 
@@ -143,7 +143,7 @@ def _line(line: str, gone: set[Entry], tag: str) -> str:
     if len(words) < 2:
         return line
     address, names = words[0][0], words[1:]
-    out = [w for w in names if (address, w[0].lower()) in gone]
+    out = [name for name in names if (address, name[0].lower()) in gone]
     if not out:
         return line
     if len(out) == len(names):

@@ -47,7 +47,7 @@ def quoted(value: str) -> str | None:
 
 
 def swallowed_brace(value: str) -> bool:
-    """Whether the value ends with a closing brace that was meant to close the section."""
+    """Returns whether the value ends with a closing brace that was meant to close the section."""
     return value == "}" or value.endswith((" }", "\t}"))
 
 
@@ -63,7 +63,7 @@ def illegal(name: str) -> str:
 
 
 def odd(text: str) -> bool:
-    """Whether a text has anything except printable ASCII, blanks, tabs and line ends."""
+    """Returns whether a text has anything except printable ASCII, blanks, tabs and line ends."""
     return not text.isascii() or _ODD.search(text) is not None
 
 
@@ -116,19 +116,19 @@ def plain(text: str) -> str:
 
 
 def only_odd(name: str) -> bool:
-    """Whether only look-alikes make a name invalid, or hide a comment."""
+    """Returns whether only look-alikes make a name invalid, or hide a comment."""
     meant = plain(name).strip()
     return odd(name) and (meant.startswith("#") or not illegal(meant))
 
 
 def is_junk(text: str) -> bool:
-    """Whether the line would be invalid even with ASCII characters instead of look-alikes."""
+    """Returns whether the line would be invalid even with ASCII characters instead of look-alikes."""
     bare = plain(text).strip()
     return bool(bare) and not bare.startswith("#") and not any(sign in bare for sign in "{:}")
 
 
 def secret(key: str) -> bool:
-    """Whether the value of a key is secret: that of totem.key."""
+    """Returns whether the value of a key is secret: that of totem.key."""
     return key.rpartition(".")[2].lower() == "key"
 
 
@@ -157,7 +157,7 @@ class BadName(NamedTuple):
 
 def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
     """One result for each invalid key, and one for each section whose name makes all its keys invalid."""
-    faults = [f for f in corosync.cmap.faults if f.kind is FaultKind.BAD_NAME]
+    faults = [fault for fault in corosync.cmap.faults if fault.kind is FaultKind.BAD_NAME]
     if not faults:
         return
     around: dict[int, tuple[Section, str]] = {}
@@ -234,13 +234,13 @@ class Word(NamedTuple):
 
     @property
     def blemished(self) -> bool:
-        """Whether the word is valid without its comment, quotes or unusual characters."""
+        """Returns whether the word is valid without its comment, quotes or unusual characters."""
         meant = bare(self.entry.text)
         return meant != self.entry.text and takes(self.option, meant)
 
     @property
     def switch(self) -> bool:
-        """Whether the option is a switch."""
+        """Returns whether the option is a switch."""
         return _SWITCHES.issuperset(self.option.words) and not self.option.path.startswith(
             "system."
         )
@@ -288,7 +288,8 @@ def _wrong(option: Option, entry: Entry, corosync: Corosync) -> bool:
 
 
 def _no_priority(text: str) -> bool:
-    """Whether system.priority is invalid: it must be max, min or a 32-bit number; an empty text means 0."""
+    """Returns whether system.priority is invalid: it must be max, min or a 32-bit number; an empty text
+    means 0."""
     number = strtol(text) if text else 0
     return text not in ("max", "min") and (number is None or not -(2**31) <= number < 2**31)
 
@@ -325,7 +326,8 @@ def refusals(corosync: Corosync) -> dict[int, Blocks]:
 
 
 def takes(option: Option, text: str) -> bool:
-    """Whether the option accepts the text as a word or number; any text if it has no restriction."""
+    """Returns whether the option accepts the text as a word or number; any text if it has no
+    restriction."""
     if option.path == "system.priority":
         return not _no_priority(text)
     if option.kind is Kind.WORD:

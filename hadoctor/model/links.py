@@ -79,7 +79,7 @@ class Node:
 
     @property
     def candidate(self) -> bool:
-        """Whether a host can recognize itself in this node by one of its addresses."""
+        """Returns whether a host can recognize itself in this node by one of its addresses."""
         for key in ("name", "ring0_addr"):
             entry = self.keys.get(key)
             if entry and isinstance(address.parse(entry.text), address.Literal):
@@ -88,7 +88,7 @@ class Node:
 
     @property
     def nameable(self) -> bool:
-        """Whether a host can recognize itself in this node at all, even by its host name."""
+        """Returns whether a host can recognize itself in this node at all, even by its host name."""
         return "name" in self.keys or "ring0_addr" in self.keys
 
 
@@ -180,7 +180,11 @@ def links(
     sections = interface_keys(cmap)
     old = target.before("3.0")
     own = dict(candidates[0].addresses) if len(candidates) == 1 else {}
-    common = set.intersection(*(set(n.addresses) for n in candidates)) if candidates else set()
+    common = (
+        set.intersection(*(set(candidate.addresses) for candidate in candidates))
+        if candidates
+        else set()
+    )
     bound = set(common)
     if old or transport == "udp":
         # Only links with a bindnetaddr count: given in the file, or taken from the local node.

@@ -76,7 +76,7 @@ class Option(NamedTuple):
         return self.path.rpartition(".")[0]
 
     def works_with(self, transport: str) -> bool:
-        """Whether corosync uses the option with this transport."""
+        """Returns whether corosync uses the option with this transport."""
         return not self.dead and (not self.transports or transport in self.transports.split())
 
     @property

@@ -73,7 +73,7 @@ def junk(document: Document) -> Iterator[tuple[Place, Junk]]:
 
 
 def is_section(schema: Schema, path: str) -> bool:
-    """Whether the release reads anything in a section with this path."""
+    """Returns whether the release reads anything in a section with this path."""
     return path in schema.sections or path.startswith(RESOURCE)
 
 
@@ -81,7 +81,7 @@ def broken_heads(document: Document) -> frozenset[int]:
     """The lines that only look like the head of a section: with text after the brace, or without a name
     before it."""
     kinds = (Kind.TEXT_AFTER_OPEN, Kind.NO_SECTION_NAME)
-    return frozenset(p.at.line for p in document.problems if p.kind in kinds)
+    return frozenset(problem.at.line for problem in document.problems if problem.kind in kinds)
 
 
 NOTES_MAX = 8

@@ -32,7 +32,7 @@ def discreet(finding: Finding) -> Finding:
 
 
 def reveals(fix: Fix) -> bool:
-    """Whether the new text of a fix repeats a secret. It cannot be masked there, because a program
+    """Returns whether the new text of a fix repeats a secret. It cannot be masked there, because a program
     that applies the edits would overwrite the secret with stars."""
     for edit in fix.edits:
         text = shown(edit.text.encode("latin-1"))

@@ -82,8 +82,8 @@ class Refusal(NamedTuple):
 
     @property
     def elsewhere(self) -> bool:
-        """Whether the missing name may well exist in a cluster. Names such as vip1 and vip2, or fs_a
-        and fs_b, are siblings rather than misspellings."""
+        """Returns whether the missing name may well exist in a cluster. Names such as vip1 and vip2, or
+        fs_a and fs_b, are siblings rather than misspellings."""
         if not self.missing or not self.near:
             return self.missing
         one, other = (name.lower().replace("_", "-") for name in (self.at.text, self.near))

@@ -62,8 +62,8 @@ class Edit(NamedTuple):
 
     @property
     def by_name(self) -> bool:
-        """Whether it changes an address from or to a host name. If both resolve to the same address,
-        it needs nothing."""
+        """Returns whether it changes an address from or to a host name. If both resolve to the same
+        address, it needs nothing."""
         if not (self.old and self.new and self.key.endswith("addr")):
             return False
         return any(isinstance(_value(one), str) for one in (self.old, self.new))
@@ -123,19 +123,21 @@ class _Comparison:
         self.old, self.new = old, new
         self.pairs = paired(old, new)
         self.knet = old.transport == new.transport == "knet"
-        self.links = {one.number for one in old.links} & {one.number for one in new.links}
+        self.links = {link.number for link in old.links} & {link.number for link in new.links}
 
     @cached_property
     def intact(self) -> set[int]:
         """The links on which nodes with the old and the new file reach each other."""
 
         def ends(file: Corosync, number: int, nodes: list[Node]) -> object:
-            link = next(one for one in file.links if one.number == number)
+            link = next(link for link in file.links if link.number == number)
             protocol = _value(link.keys.get("knet_transport")) or "udp"
             return link.port, protocol, [_value(node.addresses.get(number)) for node in nodes]
 
         old, new = list(self.pairs), list(self.pairs.values())
-        return {n for n in self.links if ends(self.old, n, old) == ends(self.new, n, new)}
+        return {
+            link for link in self.links if ends(self.old, link, old) == ends(self.new, link, new)
+        }
 
     def edits(self) -> Iterator[Edit]:
         def outside_nodes(file: Corosync) -> dict[str, Entry]:
@@ -166,7 +168,7 @@ class _Comparison:
             # Since 3.1, corosync compares the links with those that it has before it applies anything.
             moved = entry.schema_path == "totem.interface.knet_transport" and self.knet
             if node and node.nodeid and old and new and _link(key) in self.links:
-                moved = node.nodeid in {one.nodeid for one in self.old.nodes}
+                moved = node.nodeid in {node.nodeid for node in self.old.nodes}
             fails = moved and needs > Needs.RELOAD and self.old.target.since("3.1")
             yield Edit(key, node.label if node else "", old, new, entry.span, needs, why, fails)
 
@@ -205,7 +207,7 @@ class _Comparison:
         return "" if old.on or new.on else "no key is used without a cipher or a hash"
 
     def _is_default(self, key: str, entry: Entry, old: Entry | None, new: Entry | None) -> bool:
-        """Whether a key is added or removed with the value that it has anyway."""
+        """Returns whether a key is added or removed with the value that it has anyway."""
         # A section for one subsystem or daemon inherits its defaults.
         if (old and new) or key.startswith(("logging.logger_subsys.", "logging.logging_daemon.")):
             return False
@@ -220,7 +222,7 @@ class _Comparison:
         return Needs.FULL_STOP, f"nodes with the old and the new file do not meet on link {link}"
 
     def _splits(self, key: str, reloadable: bool) -> str:
-        """Why nodes cannot get this edit one after the other; empty if they can."""
+        """Returns why nodes cannot get this edit one after the other; empty if they can."""
         if key == f"{NODE}.nodeid":
             return "the other nodes know this node by its ID"
         if reloadable:
@@ -228,7 +230,9 @@ class _Comparison:
         if key in (*CIPHER, *KEY):
             return "nodes with another cipher, hash or key drop each other's packets"
         if key == "totem.ip_version":
-            literal = all(isinstance(one.address, address.Literal) for one in self.new.members)
+            literal = all(
+                isinstance(member.address, address.Literal) for member in self.new.members
+            )
             return "" if literal else "the names of the nodes may resolve to other addresses"
         if key == "totem.cluster_name":
             if self.new.transport == "udp" and not all(

@@ -19,7 +19,7 @@ class Schema:
 
     def __init__(self, target: Target) -> None:
         self.target = target
-        self.options = {o.path: o for o in OPTIONS if o.known_to(target)}
+        self.options = {option.path: option for option in OPTIONS if option.known_to(target)}
         self._keys: dict[str, list[str]] = {}
         self._elsewhere: dict[str, list[str]] = {}
         for option in self.options.values():
@@ -94,7 +94,7 @@ def _by_path() -> dict[str, list[Option]]:
 def elsewhen(path: str, target: Target) -> str:
     """The releases that support this option or section, like `requires corosync 3.1 or later`; or empty."""
     rows = _by_path().get(path, [])
-    later = [o.since for o in rows if o.since and target.before(o.since)]
+    later = [row.since for row in rows if row.since and target.before(row.since)]
     if later:
         first = min(later, key=lambda text: tuple(map(int, text.split("."))))
         return (
@@ -102,7 +102,7 @@ def elsewhen(path: str, target: Target) -> str:
             if first == "3.1.11"
             else f"requires corosync {first} or later"
         )
-    earlier = [o.until for o in rows if o.until and target.since(o.until)]
+    earlier = [row.until for row in rows if row.until and target.since(row.until)]
     if earlier:
         last = max(earlier, key=lambda text: tuple(map(int, text.split("."))))
         return "works only in corosync 2" if last == "3.0" else f"works only before corosync {last}"
@@ -125,8 +125,8 @@ def near_section(schema: Schema, path: str) -> str | None:
     around, _, name = path.rpartition(".")
     prefix = f"{around}." if around else ""
     known = [
-        s.removeprefix(prefix)
-        for s in schema.sections
-        if s and s.startswith(prefix) and "." not in s.removeprefix(prefix)
+        section.removeprefix(prefix)
+        for section in schema.sections
+        if section and section.startswith(prefix) and "." not in section.removeprefix(prefix)
     ]
     return suggest(name, sorted(known))

@@ -57,12 +57,15 @@ def objects(configuration: Element) -> dict[Key, Element]:
             inside = (one for one in section.walk() if one.tag in RESOURCES)
             found |= {Key("resources", one.id): one for one in inside}
         else:
-            found |= {Key(section.tag, one.get("uname") or one.id): one for one in section.children}
+            found |= {
+                Key(section.tag, child.get("uname") or child.id): child
+                for child in section.children
+            }
     return found
 
 
 def members(element: Element) -> list[str]:
-    return [one.id for one in element.children if one.tag in RESOURCES]
+    return [child.id for child in element.children if child.tag in RESOURCES]
 
 
 def named(element: Element) -> set[str]:
@@ -139,8 +142,8 @@ def mixed(old: Objects, new: Objects, parts: Iterable[Part], like: Element) -> E
     sections = {tag: Element(tag, like.source, 0, 0) for tag in SECTIONS}
     for key, element in chosen.items():
         element.children = [
-            chosen.get(Key("resources", one.id), one) if one.tag in RESOURCES else one
-            for one in element.children
+            chosen.get(Key("resources", child.id), child) if child.tag in RESOURCES else child
+            for child in element.children
         ]
         if not key.name:
             sections[key.section] = element
@@ -159,11 +162,13 @@ def _shallow(element: Element) -> Element:
 
 def _take(into: Element, new: Element, tag: str, name: str) -> None:
     if not name:
-        into.children = [one for one in into.children if _tag_of(one) != tag] + children(new, tag)
+        into.children = [child for child in into.children if _tag_of(child) != tag] + children(
+            new, tag
+        )
         if tag == HEAD:
             into.attributes = new.attributes
         return
-    into.children = [_shallow(one) if one.tag == tag else one for one in into.children]
+    into.children = [_shallow(child) if child.tag == tag else child for child in into.children]
     for around in children(into, tag):
         around.children = [pair for pair in around.children if pair.get("name") != name]
     if pair := (pairs(new, tag) or {}).get(name):
@@ -195,11 +200,11 @@ def split(old: Objects, new: Objects) -> list[Parts]:
     """Most edits are one part. What moves a resource between groups or renames it is one edit, with the
     constraints that have to follow."""
     parts = list(changed(old, new))
-    whole = {one.key.name for one in parts if not one.tag and one.key.section == "resources"}
+    whole = {part.key.name for part in parts if not part.tag and part.key.section == "resources"}
     edits: list[tuple[set[str], list[Part]]] = []
     for part in parts:
         names, together = _ties(part, old, new, whole), [part]
-        for other in [one for one in edits if one[0] & names] if names else ():
+        for other in [edit for edit in edits if edit[0] & names] if names else ():
             edits.remove(other)
             names, together = names | other[0], other[1] + together
         edits.append((names, together))
@@ -253,7 +258,7 @@ def place(parts: Parts, old: Objects, new: Objects, places: Mapping[Part, Span])
 
 
 def _main(parts: Parts, new: Objects) -> list[Part]:
-    main = [one for one in parts if one.key.section == "resources"] or parts
+    main = [part for part in parts if part.key.section == "resources"] or parts
     return sorted(main, key=lambda one: (one.key not in new, bool(one.tag)))
 
 
@@ -298,7 +303,7 @@ def _text(part: Part, old: Objects, new: Objects) -> str:
     if tag != HEAD:
         return f"{who}: {_SETS.get(tag, 'settings')} change"
     names = dict.fromkeys((*before.attributes, *after.attributes), 0)
-    other = [n for n in names if n != "id" and before.get(n) != after.get(n)]
+    other = [name for name in names if name != "id" and before.get(name) != after.get(name)]
     changes = ", ".join(_value(n, before.get(n), after.get(n)) for n in other)
     return f"{who}: {changes}" if changes else f"{_name(key, after)} changes"
 
@@ -332,7 +337,7 @@ def _value(name: str, before: str | None, after: str | None) -> str:
 
 
 def is_masked(value: str | None) -> bool:
-    """Whether a tool has replaced a secret, as `crm configure show` and support bundles do."""
+    """Returns whether a tool has replaced a secret, as `crm configure show` and support bundles do."""
     return bool(re.fullmatch(r"\*{3,}|\*[A-Z ]+\*", value or ""))
 
 

@@ -36,24 +36,24 @@ class Votes(NamedTuple):
 
     @property
     def counted(self) -> bool:
-        """Whether votequorum runs, so that the other values matter."""
+        """Returns whether votequorum runs, so that the other values matter."""
         return self.provider == "corosync_votequorum"
 
     @property
     def tie_breaker_dropped(self) -> bool:
-        """Whether the tie breaker is configured but useless, as it needs wait_for_all with these votes.
-        Corosync then disables it, or does not start if last_man_standing is on too."""
+        """Returns whether the tie breaker is configured but useless, as it needs wait_for_all with these
+        votes. Corosync then disables it, or does not start if last_man_standing is on too."""
         return self.auto_tie_breaker and self.node_votes % 2 == 1 and not self.wait_for_all
 
     @property
     def tie_breaking(self) -> bool:
-        """Whether the tie breaker is effective."""
+        """Returns whether the tie breaker is effective."""
         return self.auto_tie_breaker and not self.tie_breaker_dropped
 
     @property
     def nodes_starved(self) -> bool:
-        """Whether the device leaves fewer than two of the expected votes to the nodes, in corosync's
-        signed arithmetic. Corosync then does not start."""
+        """Returns whether the device leaves fewer than two of the expected votes to the nodes, in
+        corosync's signed arithmetic. Corosync then does not start."""
         if not self.device or not self.device_votes or not self.expected_votes:
             return False
         left = (self.expected_votes - self.device_votes) & _UINT32
@@ -61,8 +61,8 @@ class Votes(NamedTuple):
 
     @property
     def two_node_in_force(self) -> bool:
-        """Whether two_node is effective. A tie breaker disables it, even one that is disabled itself
-        later."""
+        """Returns whether two_node is effective. A tie breaker disables it, even one that is disabled
+        itself later."""
         return self.two_node and not self.auto_tie_breaker
 
     @property
@@ -109,7 +109,7 @@ def votes(cmap: Cmap, nodes: tuple[Node, ...], target: Target = DEFAULT) -> Vote
 
 
 def tie_breaker_usable(entry: Entry | None) -> bool:
-    """Whether auto_tie_breaker_node is missing or valid: lowest, highest, or a list of ids."""
+    """Returns whether auto_tie_breaker_node is missing or valid: lowest, highest, or a list of ids."""
     if entry is None or not isinstance(entry.value, str):
         return True
     if entry.value in ("lowest", "highest"):

@@ -162,9 +162,9 @@ class Node:
 
     def _result(self, entry: Entry) -> Result:
         backups = (
-            os.path.join(self.journal.folder, entry.identity, one.before.copy)
-            for one in entry.records
-            if isinstance(one, FileRecord) and one.before
+            os.path.join(self.journal.folder, entry.identity, record.before.copy)
+            for record in entry.records
+            if isinstance(record, FileRecord) and record.before
         )
         status = _STATUS.get(entry.state, Status.STUCK)
         return Result(status, _masked(entry.why), entry.identity, next(backups, ""))

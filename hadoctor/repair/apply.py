@@ -155,7 +155,8 @@ _STARS = re.compile(r'\*{3}|value="\*+"')
 
 
 def has_stars(step: Step) -> bool:
-    """Whether a command or its undo would write stars in place of a secret, as a patch of the CIB can."""
+    """Returns whether a command or its undo would write stars in place of a secret, as a patch of the CIB
+    can."""
     return isinstance(step, Run) and any(map(_STARS.search, (*step.do, *step.undo)))
 
 
@@ -271,7 +272,7 @@ def fetched(origin: Origin) -> bytes:
     # On a line of its own, as the login shell may print a greeting.
     command = f"echo; base64 -w0 -- {shlex.quote(origin.path)}"
     alias = f"-oHostKeyAlias={origin.node}"
-    by_address = ((alias, "--", one) for one in origin.addresses if is_host(one))
+    by_address = ((alias, "--", address) for address in origin.addresses if is_host(address))
     failures = []
     for destination in (("--", origin.node), *by_address):
         ran = run((ssh, *SSH, *destination, command), FETCH_LIMIT)

@@ -217,7 +217,7 @@ def commands(patch: Argv, cib: bytes, shell: Shell) -> list[str]:
     the change, or a password would be printed as stars."""
     root, changes = ET.fromstring(cib), changes_of(patch)
     text = patch[-1].encode()
-    if len({one.get("operation") for one in changes}) > 1 or masked(text) != text:
+    if len({change.get("operation") for change in changes}) > 1 or masked(text) != text:
         return []
     found = [_shell_command(change, root, shell) for change in changes]
     return found if all(0 < len(command) <= LONGEST for command in found) else []
@@ -283,8 +283,8 @@ def _pair(root: ET.Element, path: str, name: str, value: str | None, shell: Shel
     """Sets or deletes (None) a value by name, in the set at `path`. Empty if the tools could choose
     another set."""
     (pairs,), (owner,) = root.findall(path), root.findall(f"{path}/..")
-    same = [one for one in pairs if one.get("name") == name]
-    plain = all(one.tag == "nvpair" for one in pairs) and len(same) <= 1
+    same = [pair for pair in pairs if pair.get("name") == name]
+    plain = all(pair.tag == "nvpair" for pair in pairs) and len(same) <= 1
     if not plain or len(owner.findall(pairs.tag)) > 1 or value == "":
         return ""
     if pairs.get("id") == "cib-bootstrap-options":
@@ -344,7 +344,7 @@ def outlook(before: bytes, after: bytes, world: World | None = None) -> Outlook 
     return Outlook(
         tuple(dict.fromkeys(map(str, transition.actions))),
         max(map(_disruption, transition.actions), default=Disruption.NONE),
-        frozenset(one.resource for one in transition.actions),
+        frozenset(action.resource for action in transition.actions),
     )
 
 

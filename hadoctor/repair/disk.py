@@ -262,7 +262,7 @@ def find_links(folders: Iterable[str]) -> dict[str, str]:
 def _folders(folder: str) -> list[str]:
     try:
         with os.scandir(folder) as entries:
-            return [one.path for one in entries if one.is_dir(follow_symlinks=False)]
+            return [entry.path for entry in entries if entry.is_dir(follow_symlinks=False)]
     except OSError:
         return []
 
@@ -270,7 +270,7 @@ def _folders(folder: str) -> list[str]:
 def link_changes(before: Mapping[str, str], after: Mapping[str, str]) -> tuple[LinkRecord, ...]:
     paths = sorted({*before, *after})
     records = (LinkRecord(path, before.get(path), after.get(path)) for path in paths)
-    return tuple(one for one in records if one.before != one.after)
+    return tuple(record for record in records if record.before != record.after)
 
 
 def link_target(path: str) -> str | None:
@@ -288,7 +288,7 @@ def restore_links(
 ) -> bool:
     """Restores links after the undo command: those in the records as they were before the repair, all
     others as they were before that command (`there`). Returns whether anything was left to do."""
-    wanted = {one.link: one.before for one in records}
+    wanted = {record.link: record.before for record in records}
     for one in link_changes(there, find_links(folders)):
         wanted.setdefault(one.link, one.before)
     left = [path for path, target in wanted.items() if put_link(path, temporary, target)]

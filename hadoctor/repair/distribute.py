@@ -68,19 +68,19 @@ class Undecided(NamedTuple):
 def choose(versions: Sequence[Version], unseen: int, *, proven: bool) -> Chosen | Undecided:
     """`unseen`: the number of nodes whose file is unknown. `proven`: whether corosync itself has
     reported what it runs with. Only then can that decide without a majority."""
-    usable = [one for one in versions if not one.defect]
+    usable = [version for version in versions if not version.defect]
     if not usable:
         return Undecided("no node has a usable version")
     best = max(usable, key=lambda one: (len(one.nodes), bool(one.running)))
     rivals = [one for one in usable if one is not best]
-    running = [one for one in rivals if one.running]
+    running = [rival for rival in rivals if rival.running]
     if running and not best.running:
         return Undecided(
             f"more nodes have the version of {best.names}, but the cluster runs with that of"
             f" {running[0].names}"
         )
     decisive = proven and best.running and not running
-    if not decisive and len(best.nodes) <= sum(len(one.nodes) for one in rivals) + unseen:
+    if not decisive and len(best.nodes) <= sum(len(rival.nodes) for rival in rivals) + unseen:
         hidden = ", and not all nodes could be compared" if unseen else ""
         return Undecided(f"no version has a majority{hidden}")
     newest = max(versions, key=lambda one: one.number)
@@ -89,10 +89,10 @@ def choose(versions: Sequence[Version], unseen: int, *, proven: bool) -> Chosen 
             f"config_version is {newest.number} on {newest.names}, but {best.number} on"
             f" {best.names}: a change may be under way"
         )
-    if not decisive and any(len(one.nodes) > len(best.nodes) for one in versions):
+    if not decisive and any(len(version.nodes) > len(best.nodes) for version in versions):
         return Undecided(f"only the version of {best.names} is usable, but it may be outdated")
     reasons = ["more nodes have it than any other"] if rivals else ["it is the only usable version"]
-    if any(len(one.nodes) == len(best.nodes) for one in rivals):
+    if any(len(rival.nodes) == len(best.nodes) for rival in rivals):
         reasons = []
     if proven and best.running:
         reasons.append(f"corosync runs with it and has quorum on {', '.join(best.running)}")
@@ -124,7 +124,7 @@ class Host(NamedTuple):
         return isinstance(state, QuorumState) and state.quorate
 
     def lacks(self, kind: type) -> bool:
-        """Whether a file certainly does not exist."""
+        """Returns whether a file certainly does not exist."""
         found: object = self.facts.get(kind)
         return isinstance(found, Unknown) and found.kind is Missing.NO_FILE
 
@@ -202,11 +202,11 @@ def encrypted(conf: CorosyncFile | None) -> bool:
 
 @lru_cache(maxsize=32)
 def rejection(text: bytes, release: Target) -> str:
-    """Why corosync rejects a file on any host; empty if it accepts it. Settings and suppressions
-    do not count."""
+    """Returns why corosync rejects a file on any host; empty if it accepts it. Settings and suppressions do
+    not count."""
     file = subject(Source(CONF, text), release)._replace(remarks=())
     report = run([file], chosen(), DEFAULTS._replace(corosync=release))
-    return next((str(one) for one in report.findings if one.finding.blocks), "")
+    return next((str(reported) for reported in report.findings if reported.finding.blocks), "")
 
 
 def _defect(conf: CorosyncFile) -> str:
@@ -310,7 +310,7 @@ def key_transfer(source: Host, target: Host) -> Transfer | Unfit:
 
 
 def may_be_masked(text: bytes) -> bool:
-    """Whether the node may have hidden a secret, so that a text is not what is on its disk."""
+    """Returns whether the node may have hidden a secret, so that a text is not what is on its disk."""
     return b"*" in text or Masks(()).text(text) != text
 
 
@@ -329,7 +329,7 @@ def _entry(source: Host, host: Host) -> Node | None:
 
 
 def _stranger(source: Host, target: Host) -> str:
-    """Why a host may belong to another cluster."""
+    """Returns why a host may belong to another cluster."""
     if _entry(source, target) is None:
         return f"it is not in the nodelist of {source.name}"
     theirs = target.conf
@@ -398,7 +398,9 @@ class Proposal(NamedTuple):
     def doubtful(self) -> frozenset[str]:
         """The nodes that may not have the correct file."""
         right = self.choice.version if isinstance(self.choice, Chosen) else None
-        return frozenset(self.missing).union(*(one.nodes for one in self.versions if one != right))
+        return frozenset(self.missing).union(
+            *(version.nodes for version in self.versions if version != right)
+        )
 
 
 def proposals(hosts: Sequence[Host], *, everywhere: bool = False) -> tuple[Proposal, ...]:
@@ -413,13 +415,13 @@ def proposals(hosts: Sequence[Host], *, everywhere: bool = False) -> tuple[Propo
 
 
 def unverified(transfer: Transfer, hosts: Sequence[Host]) -> str:
-    """Why a new look at the cluster does not confirm a transfer; empty if it does."""
+    """Returns why a new look at the cluster does not confirm a transfer; empty if it does."""
     both = (transfer.node, transfer.order.origin.node)
     for name in both:
         if all(host.name != name for host in hosts):
             return f"{name} no longer answers"
     versions = (_KEY if transfer.is_key else _CONF).versions(hosts)
-    same = any({*both} <= {*one.nodes} for one in versions)
+    same = any({*both} <= {*version.nodes} for version in versions)
     return "" if same else f"the file still differs between {' and '.join(both)}"
 
 
@@ -431,7 +433,7 @@ def _proposal(file: _File, hosts: Sequence[Host], everywhere: bool) -> Proposal 
     if any(host.facts.get(Proxmox) == Proxmox(present=True) for host in hosts):
         why = f"Proxmox VE manages the files of corosync; its original is {PROXMOX}"
         return Proposal(file.name, file.code, versions, missing, Undecided(why))
-    seen = {*missing, *(name for one in versions for name in one.nodes)}
+    seen = {*missing, *(name for version in versions for name in version.nodes)}
     listed = (len(host.conf.nodes) for host in hosts if isinstance(host.conf, Corosync))
     # corosync does not reveal its key, and the file may have changed since it was read.
     unseen = max((len(hosts), *listed)) - len(seen)
@@ -443,7 +445,7 @@ def _proposal(file: _File, hosts: Sequence[Host], everywhere: bool) -> Proposal 
     proposal = Proposal(file.name, file.code, versions, missing, choice)
     known = {host.name: host for host in hosts if host.name in seen}
     if isinstance(choice, Undecided):
-        each = (_transfers(file, one, known) for one in versions if not one.defect)
+        each = (_transfers(file, version, known) for version in versions if not version.defect)
         fitting = (tuple(one for one in some if isinstance(one, Transfer)) for some in each)
         return proposal._replace(alternatives=tuple(filter(None, fitting)))
     every = list(_transfers(file, choice.version, known))

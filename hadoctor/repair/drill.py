@@ -59,7 +59,7 @@ class Preview(NamedTuple):
     rests: bool = True
 
     def same(self, other: Preview) -> bool:
-        """Whether both make the same prediction."""
+        """Returns whether both make the same prediction."""
         return self[2:] == other[2:]
 
 
@@ -117,13 +117,13 @@ def state_objections(seen: PacemakerStatus, node: str) -> Iterator[str]:
 
 
 def _resources(cluster: ClusterState) -> Iterator[str]:
-    for one in cluster.resources:
-        if one.orphaned:
-            yield f"resource '{one.id}' is an orphan"
-        elif one.blocked or one.failed:
-            yield f"resource '{one.id}' {'is blocked' if one.blocked else 'has failed'}"
-        elif one.active and not one.managed:
-            yield f"resource '{one.id}' is not managed, so it would not move"
+    for resource in cluster.resources:
+        if resource.orphaned:
+            yield f"resource '{resource.id}' is an orphan"
+        elif resource.blocked or resource.failed:
+            yield f"resource '{resource.id}' {'is blocked' if resource.blocked else 'has failed'}"
+        elif resource.active and not resource.managed:
+            yield f"resource '{resource.id}' is not managed, so it would not move"
     for failure in cluster.failures:
         yield (
             f"the {failure.task} of '{failure.resource}' on '{failure.node}' has failed"
@@ -271,7 +271,7 @@ def lost(before: ClusterState, seen: PacemakerStatus, node: str) -> None:
     """Raises RefusedError if the drill must not continue."""
     if seen.cluster.dc and not seen.cluster.quorate:
         raise RefusedError("the cluster has lost quorum")
-    known = {one.name: one for one in before.nodes}
+    known = {node.name: node for node in before.nodes}
     for one in seen.cluster.nodes:
         old = known.get(one.name)
         why = trouble(one._replace(standby=one.standby and one.name != node))
@@ -288,12 +288,12 @@ def _waits(seen: PacemakerStatus, node: str, *, standby: bool) -> str:
 
 
 def _active(resources: tuple[ResourceState, ...]) -> Iterator[Arrival]:
-    for one in resources:
-        if one.role not in _UNDER_WAY:
-            for node in one.nodes:
-                yield Arrival(one.id, node, False)
-                if is_promoted(one.role):
-                    yield Arrival(one.id, node, True)
+    for resource in resources:
+        if resource.role not in _UNDER_WAY:
+            for node in resource.nodes:
+                yield Arrival(resource.id, node, False)
+                if is_promoted(resource.role):
+                    yield Arrival(resource.id, node, True)
 
 
 def _at_rest(world: World) -> ClusterState | str:
@@ -360,8 +360,8 @@ def drill(world: World, session: NodeSession, plan: Plan, say: Tell) -> Outcome:
     with DeferSignals() as ends, contextlib.ExitStack() as stack:
         run = _Drill(world, session, plan, before, say)
         try:
-            for one in plan.addresses:
-                run.pollers[one] = stack.enter_context(Poller(one.address))
+            for address in plan.addresses:
+                run.pollers[address] = stack.enter_context(Poller(address.address))
             time.sleep(WARM_UP if plan.addresses else 0)
             return run.whole(ends)
         except StoppedError as error:
@@ -477,7 +477,9 @@ class _Drill:
         trips = {move: settled.seconds_of(move, pacemaker) for move in seen}
         gone = stopped(self.before.cluster, settled.cluster, pacemaker)
         missing = down(gone, settled.cluster, pacemaker)
-        failures = tuple(f for f in settled.cluster.failures if f not in cluster.failures)
+        failures = tuple(
+            failure for failure in settled.cluster.failures if failure not in cluster.failures
+        )
         return Leg(settled.seconds, trips, missing, failures)
 
     def _gaps(self) -> Iterator[Gap]:
@@ -552,5 +554,9 @@ def floating(pacemaker: Pacemaker) -> tuple[Floating, ...]:
 
 def holders(addresses: Iterable[Floating], cluster: ClusterState) -> dict[str, str]:
     """The node of each address, by resource; addresses that are on no node are missing."""
-    where = {one.id: one.nodes for one in cluster.resources}
-    return {one.resource: nodes[0] for one in addresses if (nodes := where.get(one.resource))}
+    where = {resource.id: resource.nodes for resource in cluster.resources}
+    return {
+        address.resource: nodes[0]
+        for address in addresses
+        if (nodes := where.get(address.resource))
+    }

@@ -201,9 +201,9 @@ class Executor:
         elif isinstance(record, AccessRecord) and disk.access(record.path) not in _between(record):
             raise RefusedError(f"{record.path}: its owner or mode has changed since the repair")
         elif isinstance(record, RunRecord):
-            for one in record.links:
-                if disk.link_target(one.link) not in (one.before, one.after):
-                    raise RefusedError(f"{one.link}: changed since the repair")
+            for link in record.links:
+                if disk.link_target(link.link) not in (link.before, link.after):
+                    raise RefusedError(f"{link.link}: changed since the repair")
 
     def undo(self, record: Record) -> None:
         """Reverses a step, even if it was done only in part or not at all. Can be repeated."""
@@ -308,7 +308,7 @@ def _digest(path: str) -> str | None:
 
 
 def _dated(one: FileRecord) -> bool:
-    """Whether a file has its old modification time."""
+    """Returns whether a file has its old modification time."""
     return one.before is None or os.stat(one.path).st_mtime_ns == one.before.modified
 
 

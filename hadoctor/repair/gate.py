@@ -80,7 +80,9 @@ def narrowed(rollout: Rollout, reached: Collection[str]) -> Rollout:
         if not isinstance(action, (Require, Expect, Execute)):
             return rollout
         named.update(action.nodes)
-    return rollout._replace(nodes=tuple(n for n in rollout.nodes if n in reached or n in named))
+    return rollout._replace(
+        nodes=tuple(node for node in rollout.nodes if node in reached or node in named)
+    )
 
 
 def opens_links(cures: Iterable[Symptom]) -> bool:
@@ -296,7 +298,11 @@ def present_dangers(
     """Yields what the present state shows for a whole rollout. All its nodes must be in the status."""
     actions = [task.action for task in every(tasks)]
     asks = any(isinstance(action, (InMaintenance, OnStandby, SetProperty)) for action in actions)
-    if asks and status.pacemaker() is None and not any(isinstance(a, Start) for a in actions):
+    if (
+        asks
+        and status.pacemaker() is None
+        and not any(isinstance(action, Start) for action in actions)
+    ):
         yield "Pacemaker does not answer on any node"
     starts = [action for action in actions if isinstance(action, (Start, WhileStopped))]
     for name in sorted({name for action in starts for name in action.nodes}):

@@ -308,7 +308,10 @@ def added_errors(before: Report, after: Report) -> Iterable[str]:
 
 def _still_wrong(cures: Collection[Symptom], before: Report, after: Report) -> str:
     # Counted, because another file may have and keep the same finding.
-    was, now = (Counter((f.code, f.finding.about) for f in r.findings) for r in (before, after))
+    was, now = (
+        Counter((reported.code, reported.finding.about) for reported in r.findings)
+        for r in (before, after)
+    )
     cured = Counter(symptom.key for symptom in cures)
     for finding in after.findings:
         key = finding.code, finding.finding.about
@@ -328,6 +331,10 @@ def _for_target(report: Report, keys: Collection[object]) -> Report:
     if not report.upgrade:
         return report
     future = (change.reported for change in report.upgrade.changes)
-    findings = [f for f in report.findings if (f.code, f.finding.about) not in keys]
+    findings = [
+        reported
+        for reported in report.findings
+        if (reported.code, reported.finding.about) not in keys
+    ]
     findings += (f for f in future if (f.code, f.finding.about) in keys)
     return report._replace(findings=tuple(findings))

@@ -86,18 +86,19 @@ class Job(NamedTuple):
 
     @property
     def prepares(self) -> bool:
-        """Whether nodes must not restart before it is done."""
+        """Returns whether nodes must not restart before it is done."""
         return isinstance(self.work, Transfer) or opens_links(self.cures)
 
     def reveals(self, finding: Reported) -> bool:
-        """Whether a new error only became visible through this job. Packets that pass the firewall
+        """Returns whether a new error only became visible through this job. Packets that pass the firewall
         show the faults behind it, and a node that joins brings its CIB."""
         if opens_links(self.cures):
             return not finding.code.startswith("FW")
         return bool(self.prediction.joining) and when(finding) is When.SETUP
 
     def like(self, other: Job) -> bool:
-        """Whether both do the same, with the same effect. Messages may differ, as some contain numbers."""
+        """Returns whether both do the same, with the same effect. Messages may differ, as some contain
+        numbers."""
         return (self.key, _what(self), self.preview) == (other.key, _what(other), other.preview)
 
 
@@ -113,7 +114,9 @@ class RepairPlan(NamedTuple):
         cured = {symptom.key for job in self.jobs for symptom in job.cures}
 
         def left(plan: Plan) -> Plan:
-            urgent = (p for p in plan.procedures if p.turn is not Turn.LATER)
+            urgent = (
+                procedure for procedure in plan.procedures if procedure.turn is not Turn.LATER
+            )
             return Plan((), tuple(p for p in urgent if not _cured(p.cures, cured)), plan.broken)
 
         return {name: left(plan) for name, plan in self.by_node.items()}
@@ -138,7 +141,11 @@ def repair_plan(
 ) -> RepairPlan:
     """`joint`: planned with the facts of all nodes. `plans`: those of single nodes. `judge`: the gate
     for rollouts, which need all nodes."""
-    copies = [Job(copy.order.title, copy, copy.node) for p in proposals for copy in p.transfers]
+    copies = [
+        Job(copy.order.title, copy, copy.node)
+        for proposal in proposals
+        for copy in proposal.transfers
+    ]
     repairs: list[Job] = []
     left: dict[str, list[Procedure]] = {name: [] for name in plans}
     for name, plan in plans.items():
@@ -173,7 +180,11 @@ def repair_plan(
     jobs = (*copies, *harmless, *together, *(job for job in rest if not _cured(job.cures, cured)))
     by_node = {
         name: plans.get(name, Plan((), ()))._replace(
-            repairs=tuple(j.work for j in repairs if j.node == name and isinstance(j.work, Repair)),
+            repairs=tuple(
+                repair.work
+                for repair in repairs
+                if repair.node == name and isinstance(repair.work, Repair)
+            ),
             procedures=tuple(procedures),
         )
         for name, procedures in left.items()
@@ -304,7 +315,7 @@ def _plan_there(
                 planned = without_failures(planned, sessions.listing(agent), world)
         if connection.lost is not None:
             raise connection.lost
-    masked = [one for one in planned.repairs if any(map(has_stars, one.steps))]
+    masked = [repair for repair in planned.repairs if any(map(has_stars, repair.steps))]
     lines = ("Run 'hadoctor diagnose --fix' on the node itself, or make this change there.",)
     there = (Procedure(repair.title, repair.cures, IN_A_COMMAND, lines) for repair in masked)
     repairs = tuple(repair for repair in planned.repairs if repair not in masked)

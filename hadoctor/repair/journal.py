@@ -41,7 +41,7 @@ class State(Enum):
 
     @property
     def open(self) -> bool:
-        """Whether a run that ended in this state has left something half done."""
+        """Returns whether a run that ended in this state has left something half done."""
         return self in (State.APPLYING, State.APPLIED, State.UNDOING)
 
 

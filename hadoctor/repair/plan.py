@@ -79,7 +79,7 @@ def plan_node(
     files = shared(facts)
     early = report.upgrade.preparations if report.upgrade else ()
     for maker in makers():
-        every = tuple(r for r in report.findings if r.within(maker.codes))
+        every = tuple(reported for reported in report.findings if reported.within(maker.codes))
         given = (r for r in early if r.within(maker.codes)) if maker.upgrade else every
         found = tuple(r for r in given if shown(r) and not r.follows_from)
         arguments = _arguments(maker, facts)
@@ -96,18 +96,25 @@ def plan_node(
         except Exception as error:  # one broken function must not stop the others
             broken.append(f"{'/'.join(maker.codes)}: {describe(error)}")
     if facts.get(Proxmox) == Proxmox(present=True):
-        procedures = [with_ha_paused(one) for one in procedures]
-    intents = {(f.code, f.finding.about): intent_of_finding(f, facts) for f in report.findings}
+        procedures = [with_ha_paused(procedure) for procedure in procedures]
+    intents = {
+        (reported.code, reported.finding.about): intent_of_finding(reported, facts)
+        for reported in report.findings
+    }
     return Plan(tuple(repairs), _merged(procedures), tuple(broken), intents)
 
 
 def _merged(procedures: list[Procedure]) -> tuple[Procedure, ...]:
     """Several findings can lead to the same commands, e.g. each chain of firewalld's panic mode."""
     merged: dict[tuple[str, ...], Procedure] = {}
-    for one in procedures:
-        key = (one.title, one.why, *(line for line in one.lines if line.startswith(("$", " "))))
-        first = merged.setdefault(key, one)
-        more = tuple(symptom for symptom in one.cures if symptom not in first.cures)
+    for procedure in procedures:
+        key = (
+            procedure.title,
+            procedure.why,
+            *(line for line in procedure.lines if line.startswith(("$", " "))),
+        )
+        first = merged.setdefault(key, procedure)
+        more = tuple(symptom for symptom in procedure.cures if symptom not in first.cures)
         merged[key] = first._replace(cures=first.cures + more)
     return tuple(merged.values())
 
@@ -183,9 +190,13 @@ def by_urgency(planned: Plan, report: OutcomeReport, *, selected: bool = False) 
     """Repairs keep their order, because later ones may depend on earlier ones. `selected`: the user
     asked for these, so none is postponed."""
     groups = [cause.findings for cause in report.causes]
-    groups += ((one,) for one in report.findings if one.severity is Severity.INFO)
+    groups += ((reported,) for reported in report.findings if reported.severity is Severity.INFO)
     # The user has asked for an upgrade, and so no longer wants the settings that it makes obsolete.
-    outdated = {one.code for one in report.upgrade.preparations} if report.upgrade else set()
+    outdated = (
+        {preparation.code for preparation in report.upgrade.preparations}
+        if report.upgrade
+        else set()
+    )
     ranks: dict[object, _Rank] = {}
     for place, group in enumerate(groups):
         waits = group[0].severity is Severity.INFO or not current(group)
@@ -257,7 +268,8 @@ def _procedure(repair: Repair, entry: Entry) -> Procedure:
 
 
 def unchanged_since_failed_start(world: World, name: str) -> bool:
-    """Whether the last start of a service failed, no matter who started it, and nothing has changed since."""
+    """Returns whether the last start of a service failed, no matter who started it, and nothing has changed
+    since."""
     unit = f"{name}.service"
     shown = show(world, [unit], _START)
     if isinstance(shown, Unknown) or unit not in shown:

@@ -167,7 +167,7 @@ class Membership:
                 self._connect(name, other)
 
     def joined(self, name: str) -> bool:
-        """Whether a node is with all others that run, or with one that has quorum."""
+        """Returns whether a node is with all others that run, or with one that has quorum."""
         partition = self.partitions[name]
         everyone = all(other in partition for other, members in self.partitions.items() if members)
         return bool(partition) and (everyone or (len(partition) > 1 and self.nodes[name].quorate))
@@ -261,7 +261,7 @@ class Membership:
             self._loaded[name] = conf
 
     def _meet(self, name: str, other: str) -> bool:
-        """Whether a node that starts and one that runs would form a cluster."""
+        """Returns whether a node that starts and one that runs would form a cluster."""
         new, old = self._loaded[name], self._loaded.get(other)
         were_together = other in self._status.partition(name)
         if old is None:
@@ -349,7 +349,7 @@ class Prediction(NamedTuple):
 
     @property
     def interrupts(self) -> bool:
-        """Whether a service moves or stops."""
+        """Returns whether a service moves or stops."""
         return any(loss.kind not in (LossKind.LINK, LossKind.FENCING) for loss in self.losses)
 
     @property

@@ -195,13 +195,13 @@ class Context(NamedTuple):
     def procedure(
         self, title: str, why: str, *parts: Part, cures: tuple[Reported, ...] | None = None
     ) -> Procedure:
-        scripts = [Script((one,), None) if isinstance(one, str) else one for one in parts]
+        scripts = [Script((part,), None) if isinstance(part, str) else part for part in parts]
         return Procedure(
             title,
             symptoms_of(self.found if cures is None else cures),
             why,
-            tuple(line for one in scripts for line in one.lines),
-            rollouts=tuple(one.rollout for one in scripts if one.rollout),
+            tuple(line for script in scripts for line in script.lines),
+            rollouts=tuple(script.rollout for script in scripts if script.rollout),
         )
 
     def exists(self, path: str) -> bool:

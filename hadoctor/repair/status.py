@@ -83,7 +83,7 @@ class ClusterStatus(NamedTuple):
 
     @property
     def in_transition(self) -> bool:
-        """Whether Pacemaker is doing something that will end."""
+        """Returns whether Pacemaker is doing something that will end."""
         return any(
             isinstance(seen := node.pacemaker, PacemakerStatus)
             and (seen.cluster.starting or seen.controller not in ("", IDLE))
@@ -110,7 +110,9 @@ class ClusterStatus(NamedTuple):
 
         def rank(answer: tuple[str, PacemakerStatus]) -> tuple[object, ...]:
             node, cluster = self.nodes[answer[0]], answer[1].cluster
-            has_resources = any(cluster.sure.intersection(r.nodes) for r in cluster.resources)
+            has_resources = any(
+                cluster.sure.intersection(resource.nodes) for resource in cluster.resources
+            )
             size = -len(node.members)
             return not has_resources, not node.quorate, size, answer[0] in avoid, not cluster.dc
 
@@ -231,29 +233,30 @@ def refuse(objections: Iterable[str]) -> None:
 
 
 def busy(world: World, cluster: ClusterState) -> str:
-    """Why the cluster must not be changed now; empty if it may be."""
+    """Returns why the cluster must not be changed now; empty if it may be."""
     return next(unready(cluster, dc_state(world, cluster)), "")
 
 
 def unsettled(repair: Repair, facts: Facts, world: World) -> bool:
-    """Whether the cluster is still reacting to a repair."""
+    """Returns whether the cluster is still reacting to a repair."""
     if repair.cuts_off and _apart(facts):
         return True
     return repair.disruption >= Disruption.RESTART and _at_work(facts, world)
 
 
 def _apart(facts: Facts) -> bool:
-    """Whether corosync does not yet reach all nodes on all links. Reconnecting takes some seconds."""
+    """Returns whether corosync does not yet reach all nodes on all links. Reconnecting takes some
+    seconds."""
     running, knet = facts.get(RunningMap), facts.get(KnetLinks)
     if isinstance(running, Unknown):
         return False
     links = () if isinstance(knet, Unknown) else knet.links
     listed = {node.nodeid for node in running.nodes}
-    return bool(listed - running.joined) or not all(one.connected for one in links)
+    return bool(listed - running.joined) or not all(link.connected for link in links)
 
 
 def _at_work(facts: Facts, world: World) -> bool:
-    """Whether Pacemaker is still starting or busy."""
+    """Returns whether Pacemaker is still starting or busy."""
     stack, cluster = facts.get(Stack), facts.get(ClusterState)
     if isinstance(stack, Unknown) or stack.pacemaker is None:
         return False

@@ -254,21 +254,25 @@ class WayBack(NamedTuple):
 
 def of_repair(repair: Repair) -> WayBack:
     """As far as this is known in advance."""
-    steps = [one for one in repair.steps if not (isinstance(one, Run) and _traceless(one.do))]
+    steps = [step for step in repair.steps if not (isinstance(step, Run) and _traceless(step.do))]
     lasting = [
-        sh("{}", one.do)
-        for one in steps
-        if isinstance(one, Run) and _lasts(one.do, one.undo) and not one.touches
+        sh("{}", step.do)
+        for step in steps
+        if isinstance(step, Run) and _lasts(step.do, step.undo) and not step.touches
     ]
     return WayBack(tuple(lasting), not lasting or len(lasting) < len(steps))
 
 
 def of_records(records: Iterable[Record]) -> WayBack:
     """As it is now."""
-    records = [one for one in records if not (isinstance(one, RunRecord) and _traceless(one.do))]
-    ours = {one.path for one in records if isinstance(one, FileRecord)}
-    ours |= {one.folder for one in records if isinstance(one, FolderRecord)}
-    lasting = list(filter(None, (_stays(one, ours) for one in records)))
+    records = [
+        record
+        for record in records
+        if not (isinstance(record, RunRecord) and _traceless(record.do))
+    ]
+    ours = {record.path for record in records if isinstance(record, FileRecord)}
+    ours |= {record.folder for record in records if isinstance(record, FolderRecord)}
+    lasting = list(filter(None, (_stays(record, ours) for record in records)))
     return WayBack(tuple(lasting), not lasting or len(lasting) < len(records))
 
 

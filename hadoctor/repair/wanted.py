@@ -71,7 +71,7 @@ class _Wanted(NamedTuple):
 
     @property
     def full_stop(self) -> bool:
-        """Whether no member could join the others after a restart."""
+        """Returns whether no member could join the others after a restart."""
         return set(self.members.values()) == {Needs.FULL_STOP}
 
 
@@ -170,7 +170,11 @@ def _activation(
     site = wanted.site
 
     def about(codes: tuple[str, ...], nodes: Collection[str]) -> list[Reported]:
-        return [f for f in problems if f.code in codes and {*f.on}.intersection(nodes)]
+        return [
+            problem
+            for problem in problems
+            if problem.code in codes and {*problem.on}.intersection(nodes)
+        ]
 
     def asked(codes: tuple[str, ...], name: str) -> bool:
         return name in copied or any(f.code in selected for f in about(codes, [name]))
@@ -185,7 +189,7 @@ def _activation(
     )
     apart = bool(wanted.outside or wanted.down)
     if wanted.full_stop and (
-        copied or (apart and any(asked(_OUTDATED, n) for n in wanted.members))
+        copied or (apart and any(asked(_OUTDATED, member) for member in wanted.members))
     ):
         cures = about((*_OUTDATED, *_DOWN), site.nodes)
         if not blocked:
@@ -232,7 +236,7 @@ def _for_members(wanted: _Wanted, copied: set[str]) -> Iterator[Procedure]:
 
 
 def _separates(finding: Reported) -> bool:
-    """Whether a fault of a host or its files keeps corosync from starting or joining."""
+    """Returns whether a fault of a host or its files keeps corosync from starting or joining."""
     lasting = finding.severity is Severity.ERROR and not finding.code.startswith(("RUN", "CLU"))
     return lasting and bool(finding.finding.blocks or role(finding).causes & _SEPARATES)
 

@@ -107,7 +107,7 @@ def body(report: Report, node: Node, verbose: bool, columns: int) -> Lines:
     if node.recent:
         yield [HANG, ("warning", printable(node.recent))]
     yield from remainder(report, verbose, columns)
-    shown = Counter(one.severity for cause in causes for one in cause.findings)
+    shown = Counter(reported.severity for cause in causes for reported in cause.findings)
     yield from _end(report, node, shown, offered, verbose)
 
 
@@ -155,7 +155,9 @@ def _layers(report: Report, node: Node, columns: int) -> Lines:
 
 def _listed_in(causes: Sequence[Folded], name: str) -> list[Reported]:
     """The listed findings of a layer. If it has none, the listed findings that cover its own."""
-    own = [one for cause in causes for one in cause.findings if layer_of(one) == name]
+    own = [
+        reported for cause in causes for reported in cause.findings if layer_of(reported) == name
+    ]
     return own or [
         cause.shown.reported
         for cause in causes
@@ -165,12 +167,14 @@ def _listed_in(causes: Sequence[Folded], name: str) -> list[Reported]:
 
 def _noted(report: Report, node: Node) -> Iterator[Reported]:
     """For each healthy layer, the first info finding that may well be a mistake."""
-    taken = {layer_of(one) for one in report.findings if one.severity > Severity.INFO}
-    for one in report.findings:
-        name, rule = layer_of(one), rule_of(one.code)
+    taken = {
+        layer_of(reported) for reported in report.findings if reported.severity > Severity.INFO
+    }
+    for reported in report.findings:
+        name, rule = layer_of(reported), rule_of(reported.code)
         if rule and rule.noted and name not in (*taken, *node.unused) and not unknown(report, name):
             taken.add(name)
-            yield one
+            yield reported
 
 
 def _healthy(node: Node, name: str, columns: int) -> list[Piece]:
@@ -182,23 +186,24 @@ def _healthy(node: Node, name: str, columns: int) -> list[Piece]:
 
 
 def unknown(report: Report, name: str) -> str:
-    """Why a layer cannot be called healthy, or nothing: a correct file says nothing about what runs."""
+    """Returns why a layer cannot be called healthy, or nothing: a correct file says nothing about what
+    runs."""
     gaps = [s for s in report.skipped if layer(s.code) == name]
     checked = any(layer(code) == name for code in report.checked)
     unseen = next((u.why for u in report.unseen if u.part in PARTS.get(name, ())), None)
     if not checked:
-        why = reason(unseen) if unseen else next((s.why for s in gaps), "no rule was selected")
+        why = reason(unseen) if unseen else next((gap.why for gap in gaps), "no rule was selected")
         return f"not checked: {why}"
     if unseen is not None:
         return f"configuration checked, live state unavailable: {reason(unseen)}"
-    live = next((s for s in gaps if s.code.startswith(RUNNING)), None)
+    live = next((gap for gap in gaps if gap.code.startswith(RUNNING)), None)
     if live and not any(c.startswith(RUNNING) and layer(c) == name for c in report.checked):
         return f"configuration checked, live state unavailable: {live.why}"
-    for one in gaps:
-        rule = rule_of(one.code)
-        decisive = rule is not None and rule.within(DECISIVE) and one.gap is None
-        if decisive or one.gap is Missing.NO_ANSWER:
-            return f"not certain: {one.why}"
+    for gap in gaps:
+        rule = rule_of(gap.code)
+        decisive = rule is not None and rule.within(DECISIVE) and gap.gap is None
+        if decisive or gap.gap is Missing.NO_ANSWER:
+            return f"not certain: {gap.why}"
     return ""
 
 
@@ -214,7 +219,9 @@ def _problems(causes: Sequence[Folded], verbose: bool, columns: int) -> Lines:
     yield from in_full(problems, columns, verbose=verbose)
     for time, title in SECTIONS.items():
         brief = False
-        for number, cause in enumerate(one for one in causes if section(one.findings) is time):
+        for number, cause in enumerate(
+            cause for cause in causes if section(cause.findings) is time
+        ):
             if not number:
                 yield [("plain", title)]
             urgent = not problems and cause.shown.reported.severity is Severity.ERROR
@@ -259,15 +266,17 @@ class Folded(NamedTuple):
 def folded(causes: Sequence[Cause]) -> list[Folded]:
     """A cause that another one covers becomes a part of it."""
     by_finding = {id(cause.finding): cause for cause in causes}
-    return [_with_consequences(shown, by_finding) for shown in fold(one.finding for one in causes)]
+    return [
+        _with_consequences(shown, by_finding) for shown in fold(cause.finding for cause in causes)
+    ]
 
 
 def _with_consequences(shown: Shown, by_finding: dict[int, Cause]) -> Folded:
     heads = [by_finding[id(r)] for r in (shown.reported, *shown.covered) if id(r) in by_finding]
-    found = [one for head in heads for one in head.follows]
+    found = [follow for head in heads for follow in head.follows]
     same = tuple(one for one in found if covers(shown.reported, one))
     left = tuple(one for one in found if one not in same)
-    hints = tuple(dict.fromkeys(one for head in heads for one in head.leads))
+    hints = tuple(dict.fromkeys(lead for head in heads for lead in head.leads))
     return Folded(shown._replace(covered=(*shown.covered, *same)), left, hints)
 
 
@@ -337,7 +346,7 @@ def _end(
     if more:
         yield [HANG, ("dim", f"more: {', '.join(more)}")]
     # A node that has lost its corosync.conf is still a cluster node.
-    lost = any(one.code == "RUN027" for one in report.findings)
+    lost = any(reported.code == "RUN027" for reported in report.findings)
     unseen = list(
         sentences(u for u in report.unseen if not lost or u.part is not Part.CONFIGURATION)
     )
@@ -371,7 +380,7 @@ PROMINENT, COMPACT = (3, 6), (1, 2)
 
 
 def unexplained(cause: Reported) -> bool:
-    """Whether it is only a symptom, so that the leads are the best that there is."""
+    """Returns whether it is only a symptom, so that the leads are the best that there is."""
     meaning = role(cause)
     return bool(meaning.shows) and not meaning.causes
 
@@ -400,11 +409,11 @@ def detail(line: str) -> Piece:
 
 def lines(cause: Reported, leads: Sequence[Lead], *, verbose: bool) -> Iterator[list[Piece]]:
     """Each kind under a title of its own for a symptom; otherwise as short as a `why`."""
-    for kind in dict.fromkeys(one.kind for one in leads):
+    for kind in dict.fromkeys(lead.kind for lead in leads):
         prominent = unexplained(cause) and kind is not Kind.ORIGIN
         many = prominent or kind is Kind.ORIGIN
         most, most_lines = (None, None) if verbose else PROMINENT if many else COMPACT
-        some = [discreet(one) for one in leads if one.kind is kind]
+        some = [discreet(lead) for lead in leads if lead.kind is kind]
         label: list[Piece] = [("gutter", "  = "), ("plain", f"{WORDS[kind]}: ")]
         if prominent:
             yield [("plain", "  "), ("path", TITLES[kind])]
@@ -437,10 +446,12 @@ def offer(plan: Plan, first: Iterable[Reported]) -> str:
 
     cause = tuple(first)
     repairs = plural(len(plan.repairs), "repair") if plan.repairs else ""
-    if any(_cures(one, cause) for one in plan.repairs):
+    if any(_cures(repair, cause) for repair in plan.repairs):
         return f"{COMMAND} has {repairs} for this"
-    codes = ", ".join(dict.fromkeys(one.cures[0].code for one in plan.repairs if one.cures))
-    told = any(one.turn is not Turn.LATER for one in plan.procedures)
+    codes = ", ".join(
+        dict.fromkeys(repair.cures[0].code for repair in plan.repairs if repair.cures)
+    )
+    told = any(procedure.turn is not Turn.LATER for procedure in plan.procedures)
     parts = ("shows what to do" if told else "", f"has {repairs} for {codes}" if repairs else "")
     said = " and ".join(part for part in parts if part)
     return f"{COMMAND} {said}" if said else ""

@@ -216,8 +216,11 @@ def document(report: Report) -> dict[str, Any]:
                     }
                 ],
                 "results": [
-                    *(_result(r, codes) for r in report.findings),
-                    *(_uncounted(r, codes) for r in report.uncounted_findings),
+                    *(_result(reported, codes) for reported in report.findings),
+                    *(
+                        _uncounted(uncounted_finding, codes)
+                        for uncounted_finding in report.uncounted_findings
+                    ),
                 ],
             }
         ],

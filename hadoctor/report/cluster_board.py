@@ -52,7 +52,7 @@ def document(
     """`selected`: whether only some rules were asked."""
     report, snapshots = diagnosis.report, diagnosis.snapshots
     members, unreachable = snapshots.members, snapshots.unreachable
-    names = [*(one.name for one in members), *(one.name for one in unreachable)]
+    names = [*(member.name for member in members), *(one.name for one in unreachable)]
     count = (f"{len(members)} of " if unreachable else "") + plural(len(names), "node")
     gaps = [*_unseen(diagnosis, names), *_unreachable(diagnosis)]
     when, background = f"checked in {snapshots.seconds:.1f} s", []
@@ -65,8 +65,8 @@ def document(
     yield []
     yield from background
     shown = report._replace(
-        findings=tuple(_with_nodes(one, names) for one in report.findings),
-        causes=tuple(with_nodes(one, names, repeats=verbose) for one in report.causes),
+        findings=tuple(_with_nodes(reported, names) for reported in report.findings),
+        causes=tuple(with_nodes(cause, names, repeats=verbose) for cause in report.causes),
         inputs=tuple(one for one in report.inputs if one.path not in names),
         unseen=(),
     )
@@ -103,14 +103,14 @@ def with_nodes(cause: Cause, names: Sequence[str], *, repeats: bool) -> Cause:
 
 def _layers(diagnosis: Diagnosis, names: list[str], columns: int) -> Lines:
     report, members = diagnosis.report, diagnosis.snapshots.members
-    own = {one.name: _of_node(report, one) for one in members}
+    own = {member.name: _of_node(report, member) for member in members}
     rows = {}
     for name in LAYERS:
-        signs = [_sign(own[one.name], one.name, name) for one in members]
+        signs = [_sign(own[member.name], member.name, name) for member in members]
         gone = [
             _worst(report, one.name, name) or UNREACHABLE for one in diagnosis.snapshots.unreachable
         ]
-        used = [name not in unused(one.facts) for one in members]
+        used = [name not in unused(member.facts) for member in members]
         signs = [
             s if u or s != BOARD_SIGNS[None] else UNKNOWN for s, u in zip(signs, used, strict=True)
         ]
@@ -134,7 +134,11 @@ def _of_node(report: Report, member: Member) -> Report:
 
 
 def _sign(report: Report, name: str, of: str) -> Piece:
-    found = [r for r in report.findings if layer_of(r) == of and r.severity > Severity.INFO]
+    found = [
+        reported
+        for reported in report.findings
+        if layer_of(reported) == of and reported.severity > Severity.INFO
+    ]
     if worst := _worst(report, name, of):
         return worst
     if any(name in one.on or (name in one.affects and one.code.startswith("RUN")) for one in found):
@@ -183,9 +187,9 @@ def _nodes(some: Sequence[str], names: Sequence[str]) -> str:
 
 def _unseen(diagnosis: Diagnosis, names: Sequence[str]) -> Lines:
     nodes: dict[str, list[str]] = {}
-    for one in diagnosis.snapshots.members:
-        for sentence in sentences(_of_node(diagnosis.report, one).unseen):
-            nodes.setdefault(sentence, []).append(one.name)
+    for member in diagnosis.snapshots.members:
+        for sentence in sentences(_of_node(diagnosis.report, member).unseen):
+            nodes.setdefault(sentence, []).append(member.name)
     for sentence, some in nodes.items():
         yield [HANG, ("warning", f"{printable(_nodes(some, names))}: {sentence}")]
 
@@ -202,7 +206,7 @@ def _unreachable(diagnosis: Diagnosis) -> Lines:
 
 def _first_cause(causes: Sequence[Cause], names: Sequence[str]) -> Lines:
     """By now the first finding may have scrolled off the screen."""
-    for shown in fold(one.finding for one in causes)[:1]:
+    for shown in fold(cause.finding for cause in causes)[:1]:
         first = shown.reported
         if first.affects or current((first,)):
             affects = f"; it affects {_nodes(first.affects, names)}" if first.affects else ""
@@ -267,7 +271,7 @@ def state(facts: Facts) -> str:
     if isinstance(quorum, QuorumState) and quorum.quorate:
         words.append("quorate")
     if isinstance(cluster, ClusterState):
-        active = sum(one.active for one in cluster.resources)
+        active = sum(resource.active for resource in cluster.resources)
         none = "no resources configured"
         words.append(f"{plural(active, 'resource')} running" if cluster.resources else none)
         if stopped := sum(not copies.nodes for copies in by_resource(cluster)):
@@ -288,7 +292,7 @@ UNEXPLAINED = Condition.NODE_ABSENT | Condition.LINK_DOWN
 
 
 def used(found: Diagnosis) -> list[Origin]:
-    return [one for one in found.snapshots.origins if one.used]
+    return [origin for origin in found.snapshots.origins if origin.used]
 
 
 def collected(found: Diagnosis) -> str:
@@ -298,9 +302,12 @@ def collected(found: Diagnosis) -> str:
 def bundles_background(found: Diagnosis, *, verbose: bool) -> Lines:
     zone = used(found)[0].zone
     bundles: dict[str, list[Origin]] = {}
-    for one in found.snapshots.origins:
-        label, tool = "from" if one.used else "not used:", "cleaned " * one.cleaned + one.tool
-        bundles.setdefault(f"{label} {one.path}: {tool}", []).append(one)
+    for origin in found.snapshots.origins:
+        label, tool = (
+            "from" if origin.used else "not used:",
+            "cleaned " * origin.cleaned + origin.tool,
+        )
+        bundles.setdefault(f"{label} {origin.path}: {tool}", []).append(origin)
     for bundle, some in bundles.items():
         names, when = listed(one.node for one in some), date(some[0].taken, zone)
         yield [HANG, ("dim", printable(f"{bundle} of {names}, {when}"))]
@@ -318,8 +325,10 @@ def caveats(found: Diagnosis) -> Iterator[str]:
     snapshots = found.snapshots
     if snapshots.absent:
         yield f"{', '.join(snapshots.absent)}: not checked: no bundle has its data"
-    blind = [one.name for one in snapshots.members if one.facts.get(Firewall) is NOT_COLLECTED]
-    if blind and any(role(one.finding).shows & UNEXPLAINED for one in found.report.causes):
+    blind = [
+        member.name for member in snapshots.members if member.facts.get(Firewall) is NOT_COLLECTED
+    ]
+    if blind and any(role(cause.finding).shows & UNEXPLAINED for cause in found.report.causes):
         yield (
             f"{listed(blind)}: not checked: the firewall, which may be the cause;"
             " 'hadoctor show facts' on the node saves its rules"
@@ -327,7 +336,7 @@ def caveats(found: Diagnosis) -> Iterator[str]:
     times = [one.taken for one in used(found)]
     if times and max(times) - min(times) > TOGETHER:
         yield "the nodes were collected at different times, so they may show different states"
-    if any(one.cleaned and not one.used for one in snapshots.origins):
+    if any(origin.cleaned and not origin.used for origin in snapshots.origins):
         yield "reports that were cleaned separately have unrelated names: diagnose each alone"
 
 

@@ -76,23 +76,23 @@ def wanted(pasted: Pasted) -> Iterator[str]:
 def pasted_document(
     found: Diagnosis, pasted: Pasted, columns: int, *, verbose: bool, selected: bool
 ) -> Lines:
-    report, names = found.report, [one.name for one in found.snapshots.members]
+    report, names = found.report, [member.name for member in found.snapshots.members]
     yield [HANG, ("path", printable(recognised(pasted)))]
     yield []
-    causes = folded([with_nodes(one, names, repeats=verbose) for one in report.causes])
+    causes = folded([with_nodes(cause, names, repeats=verbose) for cause in report.causes])
     full = [
         one
         for number, one in enumerate(causes)
         if verbose or not number or one.shown.reported.severity is Severity.ERROR or one.follows
     ]
     yield from in_full(full, columns, verbose=verbose)
-    if rest := [one for one in causes if one not in full]:
+    if rest := [cause for cause in causes if cause not in full]:
         if len(full) == 1:
             yield [("plain", "also found:")]
         yield from (line for one in rest for line in short(one.shown))
         yield []
-    infos = (one for one in report.findings if one.severity is Severity.INFO)
-    stopped = [one for one in infos if isinstance(one.finding.data, KeptFromRunning)]
+    infos = (reported for reported in report.findings if reported.severity is Severity.INFO)
+    stopped = [info for info in infos if isinstance(info.finding.data, KeptFromRunning)]
     if stopped and not verbose:
         yield from on_a_line(list(fold(stopped)), columns)
         yield []
@@ -101,7 +101,7 @@ def pasted_document(
 
         yield from lines(found.history, found.snapshots, verbose=verbose)
     yield from remainder(report, verbose, columns)
-    shown = [one.severity for cause in causes for one in cause.findings]
+    shown = [reported.severity for cause in causes for reported in cause.findings]
     if shown:
         yield [("dim", f"more: hadoctor rule {report.findings[0].code}")]
         counts = (plural(shown.count(one), one.word) for one in sorted(set(shown), reverse=True))
@@ -133,16 +133,16 @@ def render_comparison(
 
 
 def _lines(comparisons: Sequence[Comparison], verbose: bool) -> Iterator[list[Piece]]:
-    for one in comparisons:
+    for comparison in comparisons:
         yield []
-        yield [("path", printable(_head(one)))]
-        settings = [found.text for found in one.differences if not found.state]
+        yield [("path", printable(_head(comparison)))]
+        settings = [found.text for found in comparison.differences if not found.state]
         yield from _list(settings, verbose)
-        if states := [found.text for found in one.differences if found.state]:
+        if states := [found.text for found in comparison.differences if found.state]:
             yield [("dim", "  in the state of the cluster:")]
             yield from _list(states, verbose)
-        if one.not_compared:
-            parts = listed(one.not_compared, len(one.not_compared) if verbose else 4)
+        if comparison.not_compared:
+            parts = listed(comparison.not_compared, len(comparison.not_compared) if verbose else 4)
             yield [
                 ("dim", "  not compared, as only one side has them: "),
                 HANG,
@@ -172,11 +172,11 @@ def _list(texts: Sequence[str], verbose: bool) -> Iterator[list[Piece]]:
 def objects(comparisons: Sequence[Comparison]) -> list[dict[str, Any]]:
     return [
         {
-            "node": one.node,
-            "path": one.path or None,
-            "saved": taken.isoformat(timespec="seconds") if (taken := _taken(one)) else None,
-            "differences": [found._asdict() for found in one.differences],
-            "not_compared": list(one.not_compared),
+            "node": comparison.node,
+            "path": comparison.path or None,
+            "saved": taken.isoformat(timespec="seconds") if (taken := _taken(comparison)) else None,
+            "differences": [found._asdict() for found in comparison.differences],
+            "not_compared": list(comparison.not_compared),
         }
-        for one in comparisons
+        for comparison in comparisons
     ]

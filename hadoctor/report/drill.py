@@ -28,8 +28,8 @@ def preview_lines(
         yield [("plain", "    nothing moves, nothing stays down")]
     elif not expected.down:
         yield [("plain", "    nothing stays down")]
-    for one in addresses:
-        yield [("dim", f"  measured: {one.address} ({printable(one.resource)})")]
+    for address in addresses:
+        yield [("dim", f"  measured: {address.address} ({printable(address.resource)})")]
     for note in notes:
         yield [("dim", "  note: "), HANG, ("dim", printable(note))]
 
@@ -108,7 +108,7 @@ def _down(down: Down) -> str:
 def preview_object(expected: Preview) -> dict[str, Any]:
     return {
         "scheduler": expected.program,
-        "moves": [one._asdict() for one in expected.moves],
+        "moves": [move._asdict() for move in expected.moves],
         "down": [one._asdict() for one in expected.down],
     }
 
@@ -118,7 +118,7 @@ def outcome_object(outcome: Outcome) -> dict[str, Any]:
         "passed": None if outcome.refused else outcome.passed,
         "away": _leg_object(outcome.away),
         "back": _leg_object(outcome.back),
-        "addresses": [_gap_object(one) for one in outcome.gaps],
+        "addresses": [_gap_object(gap) for gap in outcome.gaps],
         "elsewhere": [one._asdict() for one in outcome.elsewhere],
         "aborted": outcome.aborted or None,
         "refused": [outcome.refused] if outcome.refused else [],
@@ -138,7 +138,7 @@ def _leg_object(leg: Leg | None) -> dict[str, Any] | None:
         "seconds": round(leg.seconds, 2),
         "moves": trips,
         "down": [one._asdict() for one in leg.down],
-        "failures": [one._asdict() for one in leg.failures],
+        "failures": [failure._asdict() for failure in leg.failures],
     }
 
 

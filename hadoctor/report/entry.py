@@ -92,7 +92,8 @@ def line_numbers(numbers: Iterable[int]) -> str:
 
 
 def has_lines(at: Span) -> bool:
-    """Whether it is a place in a text file, not in the output of a command or in a file that is not shown."""
+    """Returns whether it is a place in a text file, not in the output of a command or in a file that is not
+    shown."""
     return bool(at.source.data) and not isinstance(at.source, Evidence)
 
 
@@ -173,8 +174,10 @@ def corrected(fix: Fix) -> str:
     if end - start > NEAR:
         return ""
     moved = [
-        e._replace(span=e.span._replace(start=e.span.start - start, end=e.span.end - start))
-        for e in fix.edits
+        edit._replace(
+            span=edit.span._replace(start=edit.span.start - start, end=edit.span.end - start)
+        )
+        for edit in fix.edits
     ]
     before, after = data[start:end].split(b"\n"), apply(data[start:end], moved).split(b"\n")
     first = _alike(before, after)
@@ -194,7 +197,7 @@ def _alike(one: Sequence[bytes], other: Sequence[bytes]) -> int:
 
 
 def _says_all(line: str, title: str) -> bool:
-    """Whether a corrected line shows all that a title says, such as `change to 5000`."""
+    """Returns whether a corrected line shows all that a title says, such as `change to 5000`."""
     words = title.split()
     return bool(line) and len(words) <= SIMPLE and words[-1] in line.replace('"', "")
 

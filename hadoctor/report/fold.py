@@ -114,7 +114,7 @@ def _upgrades(findings: Iterable[Reported]) -> Iterator[Shown]:
 
 
 def covers(cover: Reported, one: Reported) -> bool:
-    """Whether the first finding says all that the second one does."""
+    """Returns whether the first finding says all that the second one does."""
     rule = rule_of(cover.code)
     said = rule is not None and one.within(rule.covers) and _no_worse(one, cover)
     return said and _says_no_more(one.finding, cover.finding)
@@ -204,7 +204,7 @@ def _with_obsolete_together(findings: Iterable[Shown]) -> Iterator[Shown]:
 def _together(group: Sequence[Shown]) -> Shown:
     found = [one.reported for one in group]
     settings = [one.finding.data for one in found if isinstance(one.finding.data, Obsolete)]
-    program, since = settings[0].program, max((s.since for s in settings), key=release)
+    program, since = settings[0].program, max((setting.since for setting in settings), key=release)
     names = ", ".join(
         f"{setting.setting} (line {one.finding.at.line})"
         for setting, one in zip(settings, found, strict=True)
@@ -213,7 +213,7 @@ def _together(group: Sequence[Shown]) -> Shown:
     text = first.finding.at.source.text
     old = (
         program == "corosync"
-        and sum(release(s.since) >= (3,) for s in settings) > 1
+        and sum(release(setting.since) >= (3,) for setting in settings) > 1
         and not any(word in text for word in NEW_WORDS)
     )
     finding = Finding(

@@ -88,21 +88,24 @@ def marked(one: Reported) -> str:
 
 def as_infos(report: Report) -> Iterator[Reported]:
     """These findings for formats that have only a severity and a message."""
-    for one in report.uncounted_findings:
-        finding = one.finding._replace(message=marked(one), blocks=None)
-        yield one._replace(severity=Severity.INFO, finding=finding)
+    for uncounted_finding in report.uncounted_findings:
+        finding = uncounted_finding.finding._replace(message=marked(uncounted_finding), blocks=None)
+        yield uncounted_finding._replace(severity=Severity.INFO, finding=finding)
 
 
 def lines(report: Report) -> Iterator[str]:
-    for one in report.uncounted_findings:
-        at = one.finding.at
-        if one.severity > Severity.INFO:
-            yield f"{at.source.name}:{at.line}: {one.code} {marked(one)}"
+    for uncounted_finding in report.uncounted_findings:
+        at = uncounted_finding.finding.at
+        if uncounted_finding.severity > Severity.INFO:
+            yield f"{at.source.name}:{at.line}: {uncounted_finding.code} {marked(uncounted_finding)}"
 
 
 def total(report: Report) -> str:
     """Empty if there are no errors or warnings among them."""
-    number = sum(one.severity > Severity.INFO for one in report.uncounted_findings)
+    number = sum(
+        uncounted_finding.severity > Severity.INFO
+        for uncounted_finding in report.uncounted_findings
+    )
     return f"{plural(number, 'finding')} not counted" if number else ""
 
 

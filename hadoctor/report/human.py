@@ -153,10 +153,10 @@ def _current_causes(report: Report, view: View) -> tuple[list[Folded], list[Repo
     from hadoctor.report.board import folded
     from hadoctor.report.cluster_board import with_nodes
 
-    now = [one for one in report.causes if current(one.findings)]
-    told = {id(one) for cause in now for one in cause.findings}
+    now = [cause for cause in report.causes if current(cause.findings)]
+    told = {id(reported) for cause in now for reported in cause.findings}
     causes = folded([with_nodes(one, (), repeats=view.verbose) for one in now])
-    return causes, [one for one in report.findings if id(one) not in told]
+    return causes, [reported for reported in report.findings if id(reported) not in told]
 
 
 def _line(unused: Unused) -> tuple[str, int]:
@@ -349,7 +349,7 @@ _STOP = "corosync 2 and 3 cannot form one cluster: stop it on all nodes for the 
 def verdict(upgrade: Upgrade) -> str:
     if upgrade.blockers:
         said = f"not ready, {plural(len(upgrade.blockers), 'blocker')}"
-        said += f" ({', '.join(dict.fromkeys(one.code for one in upgrade.blockers))})"
+        said += f" ({', '.join(dict.fromkeys(blocker.code for blocker in upgrade.blockers))})"
     elif upgrade.missing:
         said = f"cannot tell, because {upgrade.missing[0]}"
     elif upgrade.other_errors:
@@ -365,7 +365,7 @@ def upgrade_lines(upgrade: Upgrade, *, brief: bool, selected: bool) -> Iterator[
 
     yield []
     for before, heading in _WHEN.items():
-        here = [one.reported for one in upgrade.changes if one.before is before]
+        here = [change.reported for change in upgrade.changes if change.before is before]
         if here:
             yield [HANG, ("path", heading)]
         for one in fold(here):

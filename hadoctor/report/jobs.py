@@ -56,7 +56,7 @@ def postponed(planned: RepairPlan) -> str:
     """Returns the codes for --select, as procedures that can wait are only planned on request."""
     procedures = (procedure for node in planned.by_node.values() for procedure in node.procedures)
     later = (procedure for procedure in procedures if procedure.turn is Turn.LATER)
-    return ",".join(dict.fromkeys(s.code for procedure in later for s in procedure.cures))
+    return ",".join(dict.fromkeys(cure.code for procedure in later for cure in procedure.cures))
 
 
 def nothing_planned(planned: RepairPlan) -> str:
@@ -67,7 +67,7 @@ def nothing_planned(planned: RepairPlan) -> str:
 
 
 def _rollout(job: Job, work: Rollout) -> Lines:
-    codes = ", ".join(dict.fromkeys(one.code for one in job.cures))
+    codes = ", ".join(dict.fromkeys(cure.code for cure in job.cures))
     yield _jobs_line("dim", f"for {codes}; " * bool(codes) + f"disruption: {job.disruption.word}")
     yield from repairs.rollout_document(work)
     if job.preview:
@@ -86,7 +86,7 @@ def jobs_machine(job: Job) -> dict[str, Any]:
     return {
         "title": job.title,
         "node": job.node or None,
-        "cures": [{"code": one.code, "message": one.message} for one in job.cures],
+        "cures": [{"code": cure.code, "message": cure.message} for cure in job.cures],
         "disruption": job.disruption.word,
         "stops_cluster": job.stops_cluster,
         "intent": job.intent or None,
@@ -155,7 +155,9 @@ def elsewhere(plans: Mapping[str, Plan]) -> Lines:
     """The plans of single nodes. What several nodes have in common is shown once."""
     nodes: dict[tuple[tuple[Piece, ...], ...], list[str]] = {}
     for name, plan in plans.items():
-        urgent = tuple(one for one in plan.procedures if one.turn is not Turn.LATER)
+        urgent = tuple(
+            procedure for procedure in plan.procedures if procedure.turn is not Turn.LATER
+        )
         if lines := tuple(map(tuple, repairs.plan_document(plan._replace(procedures=urgent)))):
             nodes.setdefault(lines, []).append(name)
     for lines, names in nodes.items():
@@ -245,13 +247,17 @@ def distribution_machine(proposal: Proposal) -> dict[str, Any]:
     return {
         "file": proposal.file,
         "versions": [
-            {"nodes": one.nodes, "config_version": one.number or None, "defect": one.defect or None}
-            for one in proposal.versions
+            {
+                "nodes": version.nodes,
+                "config_version": version.number or None,
+                "defect": version.defect or None,
+            }
+            for version in proposal.versions
         ],
         "missing": proposal.missing,
         "chosen": choice.version.nodes if isinstance(choice, Chosen) else None,
         "why": choice.why,
-        "transfers": [_transfer_object(one) for one in proposal.transfers],
+        "transfers": [_transfer_object(transfer) for transfer in proposal.transfers],
         "by_hand": [{**_transfer_object(one), "why": why} for one, why in proposal.manual],
         "left_out": [one._asdict() for one in proposal.unfit],
         "alternatives": [[*map(_transfer_object, some)] for some in proposal.alternatives],

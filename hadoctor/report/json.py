@@ -31,7 +31,9 @@ def render_json(report: Report, stream: TextIO, diagnosis: Diagnosis | None = No
 
 
 def document(report: Report, diagnosis: Diagnosis | None = None) -> dict[str, Any]:
-    fixes = [r.finding.fix.applicability for r in report.findings if r.finding.fix]
+    fixes = [
+        reported.finding.fix.applicability for reported in report.findings if reported.finding.fix
+    ]
     return {
         "schema": SCHEMA,
         "tool": {
@@ -117,13 +119,13 @@ def _bundles(diagnosis: Diagnosis | None) -> dict[str, Any]:
     return {
         "bundles": [
             {
-                "path": one.path,
-                "tool": one.tool,
-                "node": one.node,
-                "collected": stamp(one.taken, one.zone),
-                "used": one.used,
+                "path": origin.path,
+                "tool": origin.tool,
+                "node": origin.node,
+                "collected": stamp(origin.taken, origin.zone),
+                "used": origin.used,
             }
-            for one in diagnosis.snapshots.origins
+            for origin in diagnosis.snapshots.origins
         ],
         "not_collected": list(diagnosis.snapshots.absent),
         "timeline": timeline(diagnosis.history) if diagnosis.history else [],
@@ -158,7 +160,7 @@ def _uncounted(report: Report) -> dict[str, Any]:
     if report.uncounted is None:
         return {}
     inputs = [{"path": one.path, "kind": one.kind} for one in report.uncounted.inputs]
-    findings = [finding_object(one) for one in report.uncounted.findings]
+    findings = [finding_object(reported) for reported in report.uncounted.findings]
     return {"uncounted": {"inputs": inputs, "findings": findings}}
 
 
@@ -181,14 +183,18 @@ def _clusters(report: Report) -> dict[str, Any]:
     """Only where there are several files to compare."""
     if not report.clusters:
         return {}
-    return {"clusters": [{"name": c.name, "files": list(c.files)} for c in report.clusters]}
+    return {
+        "clusters": [
+            {"name": cluster.name, "files": list(cluster.files)} for cluster in report.clusters
+        ]
+    }
 
 
 def _verdict(report: Report) -> dict[str, Any]:
     """Only where it was asked for."""
     if report.verdicts is None:
         return {}
-    return {"verdict": {"clusters": [_cluster_verdict(one) for one in report.verdicts]}}
+    return {"verdict": {"clusters": [_cluster_verdict(verdict) for verdict in report.verdicts]}}
 
 
 def _placement(placement: tuple[Placement, ...]) -> list[dict[str, Any]]:
@@ -236,7 +242,7 @@ def _cluster_verdict(verdict: Verdict) -> dict[str, Any]:
 def finding_objects(
     findings: Iterable[Reported], causes: Iterable[Cause] = ()
 ) -> Iterator[dict[str, Any]]:
-    leads = {id(one.finding): one.leads for one in causes}
+    leads = {id(cause.finding): cause.leads for cause in causes}
     for one in findings:
         own = [lead_object(lead) for lead in leads.get(id(one), ())]
         yield {**finding_object(one), **({"leads": own} if own else {})}

@@ -51,7 +51,9 @@ def _text(report: Report, found: State) -> str:
     if found is State.UNKNOWN:
         return _gaps(report)[0]
     levels = (Severity.ERROR, Severity.WARNING)
-    counts = ", ".join(plural(report.count(one), one.word) for one in levels if report.count(one))
+    counts = ", ".join(
+        plural(report.count(level), level.word) for level in levels if report.count(level)
+    )
     worst = max(report.findings, key=lambda one: (one.severity, one.finding.blocks is not None))
     return f"{counts}: {worst}"
 
@@ -71,8 +73,8 @@ def render_prometheus(report: Report, stream: TextIO) -> None:
     # No label comes from the input, so there is nothing to escape and the number of series is limited.
     by_severity = {f'{{severity="{one.word}"}}': report.count(one) for one in Severity}
     by_rule = Counter(
-        f'{{code="{one.code}",rule="{one.name}",severity="{one.severity.word}"}}'
-        for one in report.findings
+        f'{{code="{reported.code}",rule="{reported.name}",severity="{reported.severity.word}"}}'
+        for reported in report.findings
     )
     complete = not (any(gaps(report)) or report.unseen)
     gauge("findings", "Findings by severity.", by_severity)

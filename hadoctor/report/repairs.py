@@ -69,7 +69,7 @@ def plan_document(plan: Plan) -> Lines:
         if protocol.turn is Turn.AFTER:
             yield from _protocol(protocol)
             yield []
-    later = [one for one in plan.procedures if one.turn is Turn.LATER]
+    later = [procedure for procedure in plan.procedures if procedure.turn is Turn.LATER]
     for protocol in later:
         codes = dict.fromkeys(symptom.code for symptom in protocol.cures)
         pages = "; ".join(f"hadoctor rule {code}" for code in codes)
@@ -181,16 +181,16 @@ def _safe(text: str) -> str:
 def machine(plan: Plan) -> dict[str, Any]:
     """The same for machines."""
     return {
-        "repairs": [repair_object(one) for one in plan.repairs],
+        "repairs": [repair_object(repair) for repair in plan.repairs],
         "protocols": [
             {
-                "title": one.title,
-                "cures": _symptoms(one.cures),
-                "why": one.why,
-                "lines": [_safe(line) for line in one.lines],
-                "fix_cluster": bool(one.rollouts),
+                "title": procedure.title,
+                "cures": _symptoms(procedure.cures),
+                "why": procedure.why,
+                "lines": [_safe(line) for line in procedure.lines],
+                "fix_cluster": bool(procedure.rollouts),
             }
-            for one in plan.procedures
+            for procedure in plan.procedures
         ],
     }
 

@@ -91,7 +91,7 @@ def _read(report: Report) -> str:
 def _uncounted(report: Report, shown: Sequence[Shown], *, dated: bool) -> list[Piece]:
     if dated and not shown:
         return [("plain", f"not counted: no other errors or warnings in {_checked(report)}")]
-    hidden = sum(one.severity is Severity.INFO for one in report.findings)
+    hidden = sum(reported.severity is Severity.INFO for reported in report.findings)
     *counts, _target = _counts(report._replace(clusters=()), shown, hidden)
     how = "; to make them count, name the file or use --count all" if shown else ""
     return [("plain", "not counted: "), *counts, ("plain", how)]
@@ -211,6 +211,6 @@ def skipped(report: Report) -> Iterator[list[Piece]]:
 
 
 def statistics(report: Report) -> Iterator[str]:
-    counts = Counter((one.code, one.name) for one in report.findings)
+    counts = Counter((reported.code, reported.name) for reported in report.findings)
     for (code, name), number in counts.most_common():
         yield f"{number:6}  {code} {name}\n"

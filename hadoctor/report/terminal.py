@@ -69,8 +69,8 @@ def speaks_unicode(stream: TextIO) -> bool:
 
 
 def _plain_locale() -> bool:
-    """Whether the user has chosen a locale without UTF-8. Python writes UTF-8 there all the same, and sets
-    LC_CTYPE to C.UTF-8 for that."""
+    """Returns whether the user has chosen a locale without UTF-8. Python writes UTF-8 there all the same,
+    and sets LC_CTYPE to C.UTF-8 for that."""
     kind = os.environ.get("LC_CTYPE", "")
     kinds = (os.environ.get("LC_ALL"), kind.replace("C.UTF-8", ""), os.environ.get("LANG"))
     return next(filter(None, kinds), "") in ("C", "POSIX")
@@ -181,7 +181,7 @@ def _units(text: str, room: int) -> Iterator[tuple[Place, bool]]:
         if width(text[start:done]) <= room:
             yield (start, done), False
         else:
-            yield from ((one, one[1] < done) for one in words)
+            yield from ((word, word[1] < done) for word in words)
 
 
 def _command(text: str, start: int, program: int) -> list[Place]:

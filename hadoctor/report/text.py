@@ -89,7 +89,7 @@ def frame(marks: Sequence[Mark], columns: int = 0, fixed: str = "") -> Iterator[
     wide = gutter(marks)
     room = max(SHORTEST, columns - wide - len(" │ ")) if columns else LONGEST
     for number, source in enumerate(sources):
-        here = [m for m in marks if m.at.source is source]
+        here = [mark for mark in marks if mark.at.source is source]
         if number or not any(mark.main for mark in here):
             yield [("gutter", " " * wide + " ┆ "), HANG, ("path", printable(source.name))]
         yield from _part(here, wide, room)
@@ -118,7 +118,7 @@ def _line(line: int, marks: list[Mark], wide: int, room: int) -> Iterator[list[P
     source = marks[0].at.source
     start = source.line_starts[line - 1]
     data = source.masked(start, start + len(source.line_bytes(line)))
-    places = [(m.at.start - start, min(m.at.end - start, len(data))) for m in marks]
+    places = [(mark.at.start - start, min(mark.at.end - start, len(data))) for mark in marks]
     begin, end = _part_shown(data, min(places)[0], max(end for _, end in places), room)
     left_out, data, right_out = data[:begin], data[begin:end], data[end:]
     text = (CUT if left_out else "") + _flat(data) + (CUT if right_out else "")
@@ -147,14 +147,14 @@ def _line(line: int, marks: list[Mark], wide: int, room: int) -> Iterator[list[P
 
 
 def _superfluous(mark: Mark, before: Sequence[Mark], marks: Sequence[Mark]) -> bool:
-    """Whether the other marks of the line show all that this one does."""
+    """Returns whether the other marks of the line show all that this one does."""
     if any(m.at == mark.at and mark.text in ("", m.text) for m in before):
         return True
     return not mark.text and any(m.main and _inside(mark.at, m.at) for m in marks)
 
 
 def _inside(one: Span, other: Span) -> bool:
-    """Whether a place is a part of a larger one."""
+    """Returns whether a place is a part of a larger one."""
     return one != other and other.start <= one.start and one.end <= other.end
 
 

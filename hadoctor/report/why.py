@@ -40,7 +40,7 @@ def lines(answer: Answer) -> Iterator[Line]:
         yield from [[]] * bool(number or not said)
         yield from _topic(topic, "code" if answer.well else style, answer.scheduler)
     yield from [[]] * bool(answer.notes)
-    yield from (_line(0, one) for one in answer.notes)
+    yield from (_line(0, note) for note in answer.notes)
 
 
 def past_lines(past: Past, *, alone: bool) -> Iterator[Line]:
@@ -82,18 +82,18 @@ def _topic(topic: Topic, style: str, scheduler: str) -> Iterator[Line]:
 def _reason(
     lead: str, summary: str, facts: tuple[Fact, ...], style: str, indent: int
 ) -> Iterator[Line]:
-    alone = [one.text for one in facts] == [summary]
+    alone = [fact.text for fact in facts] == [summary]
     subject = lead.partition(" ")[0]
     if summary.startswith(f"{subject} "):
         summary = "it" + summary.removeprefix(subject)
     if alone:
         yield _line(0, lead + summary, style, facts[0].at)
-        yield from (_line(indent, one) for one in facts[0].details)
+        yield from (_line(indent, detail) for detail in facts[0].details)
         return
     yield _line(0, lead + summary, style)
     for fact in facts:
         yield _line(indent, fact.text, at=fact.at)
-        yield from (_line(indent + 4, one) for one in fact.details)
+        yield from (_line(indent + 4, detail) for detail in fact.details)
 
 
 def _remedies(found: Explanation, scheduler: str) -> Iterator[Line]:
@@ -106,7 +106,7 @@ def _remedies(found: Explanation, scheduler: str) -> Iterator[Line]:
         yield _line(0, title, "note")
         for step in remedy.steps:
             yield _line(2, step.text)
-            yield from ([("fixed", f"    $ {printable(one)}")] for one in step.commands)
+            yield from ([("fixed", f"    $ {printable(command)}")] for command in step.commands)
         yield _line(2, _result(remedy), "dim" if not remedy.effects else "warning")
 
 
@@ -144,10 +144,12 @@ def _topic_data(topic: Topic) -> dict[str, Any]:
         "claim": topic.claim,
         "goal": {**goal._asdict(), "aim": goal.aim.value},
         "reasons": [
-            {"summary": one.summary, "facts": [*map(_fact_data, one.facts)]} for one in reasons
+            {"summary": reason.summary, "facts": [*map(_fact_data, reason.facts)]}
+            for reason in reasons
         ],
         "remedies": [
-            {**one._asdict(), "steps": [step._asdict() for step in one.steps]} for one in remedies
+            {**remedy._asdict(), "steps": [step._asdict() for step in remedy.steps]}
+            for remedy in remedies
         ],
         "limit": limit,
     }

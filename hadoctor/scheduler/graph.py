@@ -81,7 +81,7 @@ def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
     instances = _instances(state)
     now = _by_resource(instances, state)
     instances = {key: promoted for key, promoted in instances.items() if key[1] not in fenced}
-    known = {one.id for one in state.resources}
+    known = {resource.id for resource in state.resources}
     for phase, name, node in sorted(steps):
         # In an old status, the instances of an anonymous clone have numbers.
         id_ = name if name in known else plain(name)
@@ -91,7 +91,7 @@ def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
             instances[id_, node] = _PHASES[phase] == "promote"
     stopping = frozenset(plain(id_) for phase, id_, _ in steps if _PHASES[phase] == "stop")
     after = _by_resource(instances, state)
-    size = sum(one.tag != "pseudo_event" for one in actions)
+    size = sum(action.tag != "pseudo_event" for action in actions)
     return Outcome(state, now, after, stopping, fenced, tuple(_planned(root)), size)
 
 
@@ -105,16 +105,16 @@ def _instances(state: ClusterState) -> _Instances:
     """A node that is fenced because of a failure runs its other resources until then."""
     online = {node.name for node in state.nodes if node.online}
     return {
-        (one.id, node): is_promoted(one.role)
-        for one in state.resources
-        if one.role != "Starting" and (one.ignored or not one.failed)
-        for node in one.nodes
+        (resource.id, node): is_promoted(resource.role)
+        for resource in state.resources
+        if resource.role != "Starting" and (resource.ignored or not resource.failed)
+        for node in resource.nodes
         if node in online
     }
 
 
 def _by_resource(instances: _Instances, state: ClusterState) -> Places:
-    bundled = {one.id for one in state.resources if one.around == "bundle"}
+    bundled = {resource.id for resource in state.resources if resource.around == "bundle"}
     found: dict[str, dict[str, bool]] = {}
     hosts = {}
     for id_, node in instances:
@@ -128,7 +128,7 @@ def _by_resource(instances: _Instances, state: ClusterState) -> Places:
 
 
 def _planned(root: SyntaxElementElement) -> Iterator[Planned]:
-    for one in (one for part in root.all("actions") for one in part.children):
+    for one in (child for part in root.all("actions") for child in part.children):
         task = (one.get("action") or one.get("task") or "").lower()
         task = "unfence" if task == "fence (on)" else task.partition(" ")[0]
         node = (one.get("source") or one.get("node") or "").partition(" ")[0]

@@ -48,12 +48,12 @@ def placed(state: ClusterState, pacemaker: Pacemaker, *, apart: bool = False) ->
     own, such as `p:0` or `web-docker-1`. What is still listed as active on a lost node does not run."""
     online = {node.name for node in state.nodes if node.online and not node.pending}
     found: dict[str, Placed] = {}
-    for one in state.resources:
-        name = one.parents[0] if replica(one) else plain(one.id)
-        if name in pacemaker.resources and not one.orphaned:
-            name = one.id if apart else name
-            nodes = tuple(node for node in one.nodes if node in online)
-            promoted = nodes if is_promoted(one.role) else ()
+    for resource in state.resources:
+        name = resource.parents[0] if replica(resource) else plain(resource.id)
+        if name in pacemaker.resources and not resource.orphaned:
+            name = resource.id if apart else name
+            nodes = tuple(node for node in resource.nodes if node in online)
+            promoted = nodes if is_promoted(resource.role) else ()
             before = found.get(name, Placed())
             found[name] = Placed(before.nodes + nodes, before.promoted + promoted)
     return found
@@ -78,12 +78,15 @@ def moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> tu
 
 
 def _moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> Iterator[Move]:
-    now, devices = placed(after, pacemaker, apart=True), {one.id for one in pacemaker.fence_devices}
+    now, devices = (
+        placed(after, pacemaker, apart=True),
+        {fence_device.id for fence_device in pacemaker.fence_devices},
+    )
     for id_, old in placed(before, pacemaker, apart=True).items():
         new = Placed() if plain(id_) in devices else now.get(id_, Placed())
         gained = tuple(node for node in new.nodes if node not in old.nodes)
         if gained and old.nodes:
-            yield Move(id_, tuple(n for n in old.nodes if n not in new.nodes), gained)
+            yield Move(id_, tuple(node for node in old.nodes if node not in new.nodes), gained)
         promoted = tuple(node for node in new.promoted if node not in old.promoted)
         if promoted and old.promoted and promoted != gained:
             yield Move(id_, (), promoted, promoted=True)
@@ -146,5 +149,7 @@ def without(state: ClusterState, lost: str, pacemaker: Pacemaker) -> ClusterStat
             if guest and guest != one.id:  # A remote node outlives its connection.
                 gone.add(guest)
     return state._replace(
-        nodes=tuple(n._replace(online=n.online and n.name not in gone) for n in state.nodes)
+        nodes=tuple(
+            node._replace(online=node.online and node.name not in gone) for node in state.nodes
+        )
     )

@@ -30,7 +30,7 @@ def reasons(
     for question in questions:
         goal = Goal(Aim.PROMOTED if question.promoted else Aim.RUNS, question.resource)
         found = search.explain(goal, remedies=False)
-        lines = tuple(_line(one.summary, one.facts, gone) for one in found.reasons)
+        lines = tuple(_line(reason.summary, reason.facts, gone) for reason in found.reasons)
         answers[question] = Answer(lines, found.met, found.limit)
         if found.limit:
             return Reasons(answers, found.limit)
@@ -39,11 +39,11 @@ def reasons(
 
 def _line(summary: str, facts: Sequence[Fact], gone: str) -> Reason:
     known = (Kind.ABSENT, Kind.STANDBY)
-    news = [one for one in facts if not (one.kind in known and one.node == gone)] or facts
+    news = [fact for fact in facts if not (fact.kind in known and fact.node == gone)] or facts
     texts = list(map(_detailed, news))
     if len(texts) > FACTS_MAX:  # A chain ends with its cause.
         texts[2 : 3 - FACTS_MAX] = [f"{len(texts) - FACTS_MAX + 1} more facts"]
-    return Reason(summary, "; ".join(texts), frozenset(one.id for one in facts if one.id))
+    return Reason(summary, "; ".join(texts), frozenset(fact.id for fact in facts if fact.id))
 
 
 def _detailed(fact: Fact) -> str:

@@ -70,13 +70,19 @@ def start(
     members = tuple(_members(pacemaker, corosync))
     now = _attributes(cib)
     known = {name for attributes in now.values() for name in attributes}
-    online = tuple(m.name for m in members if m.online)
+    online = tuple(member.name for member in members if member.online)
     taken = _taken(pacemaker, known)
-    states = [_state(m, {**taken, **now.get(m.id, {})}) for m in members]
+    states = [_state(member, {**taken, **now.get(member.id, {})}) for member in members]
     # The scheduler refers to remote nodes by name.
     for name in _others(pacemaker):
         states.append(_remote_state(name, {**taken, **now.get(name, {})}))
-    tickets = sorted({c.ticket for c in pacemaker.constraints if isinstance(c, Ticket)})
+    tickets = sorted(
+        {
+            constraint.ticket
+            for constraint in pacemaker.constraints
+            if isinstance(constraint, Ticket)
+        }
+    )
     status = "<status>\n" + "".join(states) + _tickets(tickets) + "</status>\n"
     body = _configuration(configuration or pacemaker.configuration, members) + status
     said = _assumed(pacemaker, taken, tickets, members, known)
@@ -132,9 +138,11 @@ def _taken(pacemaker: Pacemaker, known: set[str]) -> Attributes:
 
 
 def _is_unfencing(resource: Resource) -> bool:
-    """Whether a fence device has to unfence nodes, or a resource waits for that."""
+    """Returns whether a fence device has to unfence nodes, or a resource waits for that."""
     settings = (resource.own_meta.get(name) for name in ("provides", "requires"))
-    return any((s.value or "").lower() == "unfencing" for s in settings if s is not None)
+    return any(
+        (setting.value or "").lower() == "unfencing" for setting in settings if setting is not None
+    )
 
 
 def _numbered(resource: Resource) -> Iterator[str]:
@@ -175,7 +183,7 @@ def _replicas(bundle: Resource) -> int:
 
 
 def _configuration(configuration: Element, members: Iterable[_Member]) -> str:
-    added = [_tag("node", id=m.id, uname=m.name) for m in members if m.added]
+    added = [_tag("node", id=member.id, uname=member.name) for member in members if member.added]
     if not added:
         return render(configuration, 0)
     parts = ["<configuration>\n"]
@@ -251,13 +259,13 @@ def _assumed(
     members: tuple[_Member, ...],
     known: set[str],
 ) -> Iterator[str]:
-    away = [m.name for m in members if not m.online]
+    away = [member.name for member in members if not member.online]
     if away:
         yield f"{_names(away)} is offline: corosync.conf has no such node"
     promoted = [
-        r.clone.id
-        for r in pacemaker.primitives
-        if f"master-{r.id}" in taken and r.clone is not None
+        primitive.clone.id
+        for primitive in pacemaker.primitives
+        if f"master-{primitive.id}" in taken and primitive.clone is not None
     ]
     if promoted:
         yield f"every copy of {_names(list(dict.fromkeys(promoted)))} can be promoted"
@@ -310,7 +318,9 @@ def lean(configuration: Element, target: Target) -> Element:
             ]
     for section in copy.all("crm_config"):
         for pairs in section.children:
-            pairs.children = [p for p in pairs.children if p.get("name") != PROBES or p.id in used]
+            pairs.children = [
+                child for child in pairs.children if child.get("name") != PROBES or child.id in used
+            ]
         section.children.append(_no_probes(section))
     return copy
 

@@ -67,7 +67,7 @@ def initial(out: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
 
 
 def _runnable(root: SyntaxElementElement) -> Iterator[Action]:
-    planned = (one for part in root.all("actions") for one in part.children)
+    planned = (child for part in root.all("actions") for child in part.children)
     return (_transition_action(one) for one in planned if one.get("blocked") != "true")
 
 

@@ -398,7 +398,7 @@ class _Closer:
             self.end(line, at)
 
     def deeper_than(self, indent: int) -> bool:
-        """Whether the innermost section is indented deeper, and its indentation is consistent."""
+        """Returns whether the innermost section is indented deeper, and its indentation is consistent."""
         if not self.left_open or not self.stack:
             return False
         innermost = self.stack[-1]

@@ -42,13 +42,14 @@ class Derived(Source):
 
     def __init__(self, base: Source, pieces: Iterable[Piece]) -> None:
         self.base = base
-        self._pieces = [one for one in pieces if one.text] or [added("", 0)]
-        self._starts = [0, *accumulate(len(one.text) for one in self._pieces[:-1])]
+        self._pieces = [piece for piece in pieces if piece.text] or [added("", 0)]
+        self._starts = [0, *accumulate(len(piece.text) for piece in self._pieces[:-1])]
         self._copied = [
-            len(one.text) == one.end - one.start and one == copy(base, one.start, one.end)
-            for one in self._pieces
+            len(piece.text) == piece.end - piece.start
+            and piece == copy(base, piece.start, piece.end)
+            for piece in self._pieces
         ]
-        super().__init__(base.name, "".join(one.text for one in self._pieces).encode("latin-1"))
+        super().__init__(base.name, "".join(piece.text for piece in self._pieces).encode("latin-1"))
 
     @property
     def file(self) -> Source:

@@ -217,7 +217,7 @@ def _joined(tree: Any, parts: Mapping[int, Word], level: int) -> Expression:
     operators = [parts[token.start_pos] for token in tree.children[1::2]]
     if level > DEEPEST:
         raise RuleError("the rule is nested too deeply", operators[0].at)
-    first, *rest = (_joined(one, parts, level + 1) for one in tree.children[::2])
+    first, *rest = (_joined(child, parts, level + 1) for child in tree.children[::2])
     operands, last = [first], operators[0]
     for operator, operand in zip(operators, rest, strict=True):
         if operator.text.lower() != last.text.lower():
@@ -227,7 +227,7 @@ def _joined(tree: Any, parts: Mapping[int, Word], level: int) -> Expression:
 
 
 def _rule(operator: Word, operands: Sequence[Expression]) -> Expression:
-    depth = 1 + max(one.depth for one in operands)
+    depth = 1 + max(operand.depth for operand in operands)
     if depth > DEEPEST:
         raise RuleError("the rule is nested too deeply", operator.at)
     at = operands[0].at._replace(end=operands[-1].at.end)
@@ -346,7 +346,7 @@ def lines(source: Source) -> Iterator[Line | Typed]:
             yield Typed(first.type == "PROMPT", at)
         else:
             label = tokens.pop(0).rstrip(": -") if first.type == "LABEL" else ""
-            yield Line(indent, str(label), tuple(_item(source, one) for one in tokens), at)
+            yield Line(indent, str(label), tuple(_item(source, token) for token in tokens), at)
 
 
 def _width(indentation: str) -> int:

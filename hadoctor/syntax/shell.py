@@ -183,7 +183,9 @@ class Parser:
         while self._take(_BLANKS) and self.at < self.end:
             if self.fresh and (line := self._begin_line()):
                 found.append(Step(line, ""))
-            elif (word := self._peek(_KEYWORD)) and any(word[0] in one for one in self.closers):
+            elif (word := self._peek(_KEYWORD)) and any(
+                word[0] in closer for closer in self.closers
+            ):
                 break
             elif self.session and closers == (")",) and self._ends_line():
                 break  # A parenthesis in prose may never be closed.
@@ -296,7 +298,7 @@ class Parser:
         return Compound(keyword, start, self.at, bodies, name, words)
 
     def _continues(self) -> bool:
-        """Whether a line that begins with "if" or "for" is not a sentence."""
+        """Returns whether a line that begins with "if" or "for" is not a sentence."""
         ahead = self.text[self.at : min(self.at + 400, self.end)]
         return bool(re.match(r".*(?:;|\n>?)\s*(?:then|do)\s", ahead))
 
@@ -362,7 +364,8 @@ class Parser:
         return [Bit(Kind.MARK, start, start + 1), *inside, Bit(Kind.MARK, end, self.at)]
 
     def _runs_on(self, closed: re.Match[str]) -> bool:
-        """Whether a quote is an apostrophe or was not closed, and only finds one on a later line."""
+        """Returns whether a quote is an apostrophe or was not closed, and only finds one on a later
+        line."""
         if not re.search(r"[^\\\s][ \t]*\r?\n", closed[0]):
             return False
         start, end = closed.span()

@@ -96,7 +96,7 @@ def put(path: str, data: bytes) -> None:
 
 
 def _is_output(path: str) -> bool:
-    """Whether this file is the program's standard output."""
+    """Returns whether this file is the program's standard output."""
     for handle in (1, 2):
         with contextlib.suppress(OSError):
             if os.path.samestat(os.fstat(handle), os.stat(path)):
@@ -156,8 +156,8 @@ LINKS = 40
 
 
 def exposure(path: str, *, with_content: bool = False) -> str:
-    """Why a path is open to users other than this one and root; empty if it is not. Every folder and
-    link on the way counts. `with_content`: so does everything in the folder."""
+    """Returns why a path is open to users other than this one and root; empty if it is not. Every folder
+    and link on the way counts. `with_content`: so does everything in the folder."""
     try:
         return _on_the_way(path) or (_inside(path) if with_content else "")
     except OSError as error:

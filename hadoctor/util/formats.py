@@ -26,7 +26,8 @@ class Format(NamedTuple):
         return f"# format: {self.mark}\n"
 
     def refusal(self, mark: object) -> str:
-        """Why a file with this mark cannot be read, if it is of a newer version; otherwise empty."""
+        """Returns why a file with this mark cannot be read, if it is of a newer version; otherwise
+        empty."""
         found = re.fullmatch(rf"hadoctor-{self.name}-([0-9]{{1,9}})", str(mark))
         if not found or int(found[1]) <= self.version:
             return ""

@@ -87,7 +87,7 @@ class Sandbox:
         for option, data in job.reads.items():
             with open(paths[option], "wb") as stream:
                 stream.write(data)
-        argv = [job.program, *(f"{one}={paths[one]}" for one in paths), *job.arguments]
+        argv = [job.program, *(f"{path}={paths[path]}" for path in paths), *job.arguments]
         # Output goes to files, so that neither a pipe nor memory can fill up.
         with open(f"{folder}/stdout", "w+b") as out, open(f"{folder}/stderr", "w+b") as err:
             process = subprocess.Popen(
@@ -111,7 +111,9 @@ class Sandbox:
             _content(f"{folder}/{one}").replace(os.fsencode(folder + "/"), b"")
             for one in ("stdout", "stderr")
         )
-        written = {one: _content(paths[one]) for one in job.writes if os.path.exists(paths[one])}
+        written = {
+            write: _content(paths[write]) for write in job.writes if os.path.exists(paths[write])
+        }
         return Result(code, printed, said, written)
 
 

@@ -49,7 +49,7 @@ _ATTRIBUTE = rb"\s+([\w:-]+)\s*=\s*(\"[^\"<]*\"|'[^'<]*')"
 
 @lru_cache(maxsize=4096)
 def is_secret_name(name: bytes) -> bool:
-    """Whether a parameter with this name holds a secret, even if the name is misspelt."""
+    """Returns whether a parameter with this name holds a secret, even if the name is misspelt."""
     name = name[-100:].lower()
     parts = name.replace(b".", b"_").replace(b"-", b"_").split(b"_")
     secret = re.search(_NAME, name) or any(map(_is_misspelt, {parts[-1], b"".join(parts[-2:])}))
@@ -78,12 +78,12 @@ def _resembles(one: bytes, other: bytes, typos: int) -> bool:
 
 
 def is_secret(name: str, value: str) -> bool:
-    """Whether a parameter has a secret in plain text."""
+    """Returns whether a parameter has a secret in plain text."""
     return is_secret_name(name.encode()) and value != "" and not re.fullmatch(_PLACEHOLDER, value)
 
 
 def mentioned(text: bytes) -> bool:
-    """Whether a text has a word that may be the name of a secret."""
+    """Returns whether a text has a word that may be the name of a secret."""
     return any(_names(text))
 
 
@@ -124,7 +124,7 @@ def _by_position(text: bytes) -> Iterator[tuple[int, int]]:
 def _of_variables(text: bytes, places: list[tuple[int, int]]) -> Iterator[tuple[int, int]]:
     """The values of the variables that these secrets come from, in a script or a playbook."""
     # `token` is usually corosync's timeout, and a variable for an API's token is named after it.
-    waiting = [one for one in places if b"token" not in text[max(0, one[0] - 8) : one[0]]]
+    waiting = [place for place in places if b"token" not in text[max(0, place[0] - 8) : place[0]]]
     if not waiting or (b"$" not in text and b"{{" not in text):
         return
     use = re.compile(rb"(?:\$\{?|\{\{ ?(?:item\.)?)([A-Za-z_]\w*)")
@@ -280,12 +280,12 @@ def _statement(name: re.Match[bytes]) -> bytes:
 
 
 def _in_parameters(name: re.Match[bytes]) -> bool:
-    """Whether a name is among the parameters of a resource, in crm text, or a command or the output of
-    pcs."""
+    """Returns whether a name is among the parameters of a resource, in crm text, or a command or the output
+    of pcs."""
     before = _statement(name)
     created = rb"(?:primitive|(?:stonith|resource) (?:create|update)) +\S{1,99} +\S"
     signs = (rb"params\s", b"stonith:", created, rb"(?:Attributes|Options): ")
-    return any(re.search(one, before) for one in signs)
+    return any(re.search(sign, before) for sign in signs)
 
 
 def _damaged_value(name: re.Match[bytes]) -> tuple[int, int]:
@@ -411,7 +411,7 @@ class Masks:
         """The same for a line that is already decoded, and may have been cut within a password."""
         data = self.messages(text.encode("utf-8", "replace"))
         if len(data) >= CUT_MIN and data.endswith(self._beginnings):
-            cut = max(len(one) for one in self._beginnings if data.endswith(one))
+            cut = max(len(beginning) for beginning in self._beginnings if data.endswith(beginning))
             data = data[:-cut] + b"*" * cut
         return data.decode("utf-8", "replace")
 
@@ -470,8 +470,8 @@ def _with(match: re.Match[bytes], last_group: int, new: bytes) -> bytes:
 def _any_of(texts: set[bytes]) -> re.Pattern[bytes] | None:
     """Short values only count as whole words; longer ones also in `-Psecret`."""
     forms = [
-        re.escape(one) if len(one) > 7 else rb"(?<!\w)" + re.escape(one) + rb"(?!\w)"
-        for one in sorted(texts, key=len, reverse=True)
+        re.escape(text) if len(text) > 7 else rb"(?<!\w)" + re.escape(text) + rb"(?!\w)"
+        for text in sorted(texts, key=len, reverse=True)
     ]
     return re.compile(b"|".join(forms)) if forms else None
 

@@ -75,8 +75,9 @@ def standby_left_on(pacemaker: Pacemaker) -> Findings:
 
 
 def _more_nodes(pacemaker: Pacemaker) -> bool:
-    """Whether resources make nodes that need not be listed: remote nodes, guests, bundles."""
+    """Returns whether resources make nodes that need not be listed: remote nodes, guests, bundles."""
     return any(r.kind == "bundle" for r in pacemaker.top) or any(
-        r.meta("remote-node") or (r.agent and r.agent.name == "ocf:pacemaker:remote")
-        for r in pacemaker.primitives
+        primitive.meta("remote-node")
+        or (primitive.agent and primitive.agent.name == "ocf:pacemaker:remote")
+        for primitive in pacemaker.primitives
     )

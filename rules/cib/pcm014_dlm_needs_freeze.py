@@ -51,10 +51,17 @@ def dlm_needs_freeze(pacemaker: Pacemaker) -> Findings:
     if (policy is None and not pacemaker.whole) or pacemaker.properties.depends("no-quorum-policy"):
         return
     value = "stop" if policy is None else (policy.value or "").lower()
-    dlm = next((r for r in pacemaker.primitives if r.agent and r.agent.name in CONTROLD), None)
+    dlm = next(
+        (
+            primitive
+            for primitive in pacemaker.primitives
+            if primitive.agent and primitive.agent.name in CONTROLD
+        ),
+        None,
+    )
     if dlm is None or value == "freeze":
         return
-    types = [(r, r.param("fstype")) for r in pacemaker.primitives]
+    types = [(primitive, primitive.param("fstype")) for primitive in pacemaker.primitives]
     shared = next((r for r, type in types if type and type.value == "gfs2"), None)
     note = Note(dlm.id_at, "the lock manager") if policy else None
     sets = pacemaker.properties.sets

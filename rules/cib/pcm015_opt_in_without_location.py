@@ -100,12 +100,14 @@ def _unplaced(pacemaker: Pacemaker) -> Iterator[Resource]:
         return
     for resource in pacemaker.top:
         ids = {one.id for one in resource.walk()}
-        if not ids & allowed and not any(_fits(p, id_) for p in patterns for id_ in ids):
+        if not ids & allowed and not any(
+            _fits(pattern, id_) for pattern in patterns for id_ in ids
+        ):
             yield resource
 
 
 def _allows(location: Location) -> bool:
-    """Whether a location gives a score of 0 or more, or one that depends on the node."""
+    """Returns whether a location gives a score of 0 or more, or one that depends on the node."""
     scores = [rule.get("score") for rule in location.rules]
     scores += [one.element.get("score") for one in location.sets]
     scores.append(location.score_text)
@@ -116,7 +118,7 @@ def _allows(location: Location) -> bool:
 
 
 def _fits(pattern: str, id_: str) -> bool:
-    """Whether a pattern matches a resource. A complex pattern counts as a match."""
+    """Returns whether a pattern matches a resource. A complex pattern counts as a match."""
     plain = re.escape(pattern) == pattern or re.fullmatch(r"[\w.*^$+-]*", pattern, re.ASCII)
     # The time for several stars can grow exponentially.
     if not plain or pattern.count("*") + pattern.count("+") > 3 or len(id_) > 200:

@@ -53,7 +53,7 @@ def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             found.setdefault(setting.name, []).append(setting)
     for name, settings in found.items():
         counts = pacemaker.properties.get(name)
-        others = [s for s in settings if s != counts]
+        others = [setting for setting in settings if setting != counts]
         if counts is None or not others:
             continue
         same = all((s.value or "").lower() == (counts.value or "").lower() for s in others)

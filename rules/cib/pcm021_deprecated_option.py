@@ -92,7 +92,8 @@ def _too_new(pacemaker: Pacemaker, new: list[tuple[Setting, Option]]) -> Finding
 
 
 def _matters(setting: Setting) -> bool:
-    """Whether dropping the property would change anything: as Pacemaker it speaks of `false` only."""
+    """Returns whether dropping the property would change anything: as Pacemaker it speaks of `false`
+    only."""
     value = boolean(setting.value or "")
     return value is False or value is None
 

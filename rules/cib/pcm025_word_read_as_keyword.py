@@ -52,7 +52,7 @@ def word_read_as_keyword(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         lower = word.lower()
         if lower in keywords or not lower.startswith(keywords):
             continue
-        keyword = next(k for k in keywords if lower.startswith(k))
+        keyword = next(keyword for keyword in keywords if lower.startswith(keyword))
         inside = any(child.start == element.start for child in element.children)
         if not inside:
             rest = word[len(keyword) :]

@@ -50,15 +50,15 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
     if file.old_forms and pcs.origin == "file":
         yield _written_for(pcs, file.old_forms)
         return
-    for one in file.old_forms:
-        title = f"write '{one.instead}'"
-        edit = Edit(one.at, one.replacement.encode().decode("latin-1"))
+    for old_form in file.old_forms:
+        title = f"write '{old_form.instead}'"
+        edit = Edit(old_form.at, old_form.replacement.encode().decode("latin-1"))
         yield Finding(
-            f"pcs {pcs.name} does not accept {one.what}; write '{one.instead}'",
-            at=one.at,
-            why=f"it was removed in pcs {one.gone}",
+            f"pcs {pcs.name} does not accept {old_form.what}; write '{old_form.instead}'",
+            at=old_form.at,
+            why=f"it was removed in pcs {old_form.gone}",
             blocks=Blocks.LOAD,
-            fix=Fix(title, (edit,)) if one.replacement else None,
+            fix=Fix(title, (edit,)) if old_form.replacement else None,
         )
 
 

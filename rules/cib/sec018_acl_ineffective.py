@@ -48,7 +48,7 @@ ALWAYS = ("root", "hacluster")
 
 @rule("SEC018", severity=Severity.WARNING)
 def acl_ineffective(pacemaker: Pacemaker) -> Findings:
-    lists = [one for section in pacemaker.configuration.all("acls") for one in section.children]
+    lists = [child for section in pacemaker.configuration.all("acls") for child in section.children]
     users = [one for one in lists if one.tag in ("acl_target", "acl_user", "acl_group")]
     for user in users:
         if user.tag != "acl_group" and user.id in ALWAYS:

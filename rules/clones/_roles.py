@@ -9,7 +9,7 @@ from hadoctor.model.pacemaker.resources import Resource
 def tied_to_role(
     pacemaker: Pacemaker, resource: Resource, clone: Resource, roles: tuple[str, ...]
 ) -> bool:
-    """Whether the resource, or one that it runs with, has a colocation with one of these roles."""
+    """Returns whether the resource, or one that it runs with, has a colocation with one of these roles."""
     bunch, tied = pacemaker.once(_colocations)
     return any((bunch.get(resource.top, resource.top), clone, role) in tied for role in roles)
 

@@ -115,14 +115,14 @@ def _without_order(pacemaker: Pacemaker) -> Iterator[Finding]:
 def _needs_order(resource: Resource, clone: Resource) -> bool:
     """DRBD does not serve the clients of an address; the service that does has its own order."""
     agents = list(clone.primitives())
-    if any(one.traits.unordered or one.traits.generated for one in agents):
+    if any(agent.traits.unordered or agent.traits.generated for agent in agents):
         return False
     only_addresses = all(map(is_address, resource.primitives()))
-    return not (only_addresses and all(is_agent(one, DRBD) for one in agents))
+    return not (only_addresses and all(is_agent(agent, DRBD) for agent in agents))
 
 
 def _unordered(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
-    """Whether it starts neither after the promotion nor, on purpose, before it."""
+    """Returns whether it starts neither after the promotion nor, on purpose, before it."""
     graph = pacemaker.once(Graphs).in_time
     promotion = [(one.id, "promote.") for one in clone.walk()]
     start = [(one.id, "start>") for one in resource.walk()]

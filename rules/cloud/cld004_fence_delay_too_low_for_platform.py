@@ -65,7 +65,9 @@ def fence_delay_too_low_for_platform(
     if not devices or priority_delay(pacemaker) or (known and known.votes.device):
         return
     sizes = [
-        values.interval(plain(one.delay), pacemaker.target) or 0 for one in devices if one.may_delay
+        values.interval(plain(device.delay), pacemaker.target) or 0
+        for device in devices
+        if device.may_delay
     ]
     longest = max(sizes, default=0)
     # 0 is a delay that differs by node or depends on a rule.
@@ -73,7 +75,9 @@ def fence_delay_too_low_for_platform(
         has = f"a fence delay of {seconds(longest)}" if sizes else "no fence delay"
         yield Finding(
             f"two nodes with {has}, but {platform.title} needs {platform.fence_delay}s",
-            next((one.delay.at for one in devices if one.delay), devices[0].resource.id_at),
+            next(
+                (device.delay.at for device in devices if device.delay), devices[0].resource.id_at
+            ),
             why="after a network split the nodes can fence each other",
             severity=Severity.INFO if sizes else None,
             fix=fix(f"set pcmk_delay_max={platform.fence_delay} on one device"),

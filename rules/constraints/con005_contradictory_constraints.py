@@ -68,12 +68,12 @@ def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
             selves.add(constraint.id)
             yield found
     for cycle in pacemaker.once(Graphs).in_time.cycles():
-        if not selves & {one.id for one in cycle.constraints}:
+        if not selves & {constraint.id for constraint in cycle.constraints}:
             text = " before ".join(_names(cycle))
             why = "if all of them have to start, none of them does"
             yield _cycle(cycle, f"circular order: {text}", why)
     for cycle in pacemaker.once(Graphs).together.cycles():
-        if not selves & {one.id for one in cycle.constraints}:
+        if not selves & {constraint.id for constraint in cycle.constraints}:
             text = " with ".join(_names(cycle))
             why = "Pacemaker ignores one of the constraints, so one resource can run without the others"
             yield _cycle(cycle, f"circular colocation: {text}", why, Severity.WARNING)
@@ -173,8 +173,8 @@ def _key(one: Member, other: Member) -> tuple[str, str, str, str]:
 
 
 def _is_later(pacemaker: Pacemaker, one: Member, other: Member) -> bool | None:
-    """Whether the first comes after the second in a group that keeps its members together; None where
-    they are not in such a group. The later member of a group depends on the earlier."""
+    """Returns whether the first comes after the second in a group that keeps its members together; None
+    where they are not in such a group. The later member of a group depends on the earlier."""
     first, second = pacemaker.resources.get(one.name), pacemaker.resources.get(other.name)
     if first is None or second is None or first is second:
         return None

@@ -77,7 +77,7 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
 
 
 def _in_other_group(constraint: Constraint, resource: Resource, pacemaker: Pacemaker) -> bool:
-    """Whether it is in a group, and the constraint is not about that group alone."""
+    """Returns whether it is in a group, and the constraint is not about that group alone."""
     group = resource.parent
     if group is None or group.kind != "group":
         return False

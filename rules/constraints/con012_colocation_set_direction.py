@@ -50,7 +50,11 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON012", severity=Severity.WARNING)
 def colocation_set_direction(pacemaker: Pacemaker) -> Findings:
-    sets = [c for c in pacemaker.colocations if c.sets and c.score == INFINITY]
+    sets = [
+        colocation
+        for colocation in pacemaker.colocations
+        if colocation.sets and colocation.score == INFINITY
+    ]
     if not sets or not pacemaker.orders:
         return
     in_time, tied = pacemaker.once(Graphs).mandatory, pacemaker.once(Graphs).together

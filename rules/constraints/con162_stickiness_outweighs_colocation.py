@@ -50,7 +50,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON162", severity=Severity.WARNING)
 def stickiness_outweighs_colocation(pacemaker: Pacemaker) -> Findings:
-    if all(abs(one.score or 0) in (0, INFINITY) for one in pacemaker.colocations):
+    if all(abs(colocation.score or 0) in (0, INFINITY) for colocation in pacemaker.colocations):
         return
     ties = pacemaker.once(colocated)
     sums = {top: min(sum(stickiness(top)), INFINITY) for top in pacemaker.top}

@@ -66,15 +66,15 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
     used = dict(_used(pacemaker)) if pacemaker.whole and pacemaker.nodes else {}
     if not used:
         return
-    patterns = {pattern for one in pacemaker.services for pattern in _patterns(one)}
+    patterns = {pattern for service in pacemaker.services for pattern in _patterns(service)}
     known = transient(file) | {name for node in pacemaker.nodes for name in node.attributes.names()}
-    named = {name for one in pacemaker.services for name in _named(one)}
+    named = {name for service in pacemaker.services for name in _named(service)}
     foreign = next(filter(_is_unknown, pacemaker.services), None)
     for name, (around, expression) in used.items():
         if (
             name in known
             or name in named
-            or any(fnmatchcase(name.lower(), p.lower()) for p in patterns)
+            or any(fnmatchcase(name.lower(), pattern.lower()) for pattern in patterns)
         ):
             continue
         at = expression.place("attribute")
@@ -84,7 +84,9 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
         if foreign is not None:
             yield Unchecked(f"the agent of '{foreign.id}' may set the node attribute '{name}'", at)
             continue
-        meant = suggest(name, sorted(known | named | {p for p in patterns if "*" not in p}))
+        meant = suggest(
+            name, sorted(known | named | {pattern for pattern in patterns if "*" not in pattern})
+        )
         switch = (around.get("score") or "").startswith("-") and expression.get("operation") in (
             "eq",
             "defined",
@@ -108,7 +110,7 @@ def _used(pacemaker: Pacemaker) -> Iterator[tuple[str, tuple[Element, Element]]]
 
 def _patterns(resource: Resource) -> Iterator[str]:
     for pattern in resource.traits.sets:
-        given = {one.name: plain(one) for one in resource.own_params}
+        given = {own_param.name: plain(own_param) for own_param in resource.own_params}
         yield pattern.format_map(defaultdict(lambda: "*", given, id=resource.id))
 
 

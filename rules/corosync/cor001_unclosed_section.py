@@ -62,7 +62,7 @@ from hadoctor.syntax.tree import Kind, Pair, Problem, Section
 
 @rule("COR001", severity=Severity.ERROR)
 def unclosed_section(corosync: CorosyncFile) -> Findings:
-    problems = [p for p in corosync.document.problems if p.kind is Kind.UNCLOSED]
+    problems = [problem for problem in corosync.document.problems if problem.kind is Kind.UNCLOSED]
     if not problems:
         return
     heads = {
@@ -72,7 +72,7 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
     }
     # A name of characters that cannot be seen is one to the daemon.
     kind = Kind.NO_SECTION_NAME
-    nameless = {p.at.line for p in corosync.document.problems if p.kind is kind}
+    nameless = {problem.at.line for problem in corosync.document.problems if problem.kind is kind}
     if template(corosync.source.text):
         del problems[1:]  # one is enough for the tags of a template: COR002
     for problem in problems:
@@ -115,11 +115,11 @@ def _shows(line: Span) -> Note:
 
 def _swallowed(section: Section | None) -> list[Span]:
     """The closing braces that stand on the line of a value in this section."""
-    pairs = [c for c in section.children if isinstance(c, Pair)] if section else []
+    pairs = [child for child in section.children if isinstance(child, Pair)] if section else []
     return [
-        Span(p.source, p.value_end - 1, p.value_end)
-        for p in pairs
-        if p.value.endswith("}") and "{" not in p.value
+        Span(pair.source, pair.value_end - 1, pair.value_end)
+        for pair in pairs
+        if pair.value.endswith("}") and "{" not in pair.value
     ]
 
 

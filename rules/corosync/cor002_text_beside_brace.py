@@ -70,11 +70,11 @@ def text_beside_brace(corosync: CorosyncFile | Unknown, altered: AlteredConf | U
     if isinstance(corosync, Unknown):
         return
     kinds = (Kind.TEXT_AFTER_OPEN, Kind.TEXT_AROUND_CLOSE)
-    problems = [p for p in corosync.document.problems if p.kind in kinds]
+    problems = [problem for problem in corosync.document.problems if problem.kind in kinds]
     tagged: list[Problem] = []
     others: list[Problem] = []
-    for one in problems:
-        (tagged if template(_line(one.at)) else others).append(one)
+    for problem in problems:
+        (tagged if template(_line(problem.at)) else others).append(problem)
     if tagged:
         tags = [_tag(p.at) for p in tagged]
         first = "" if _hidden(tagged[0].at) else f": '{tags[0].text}'"
@@ -126,7 +126,7 @@ def _beside(problem: Problem) -> Iterator[Finding]:
 
 
 def _hidden(at: Span) -> bool:
-    """Whether the value of the key stands on the line."""
+    """Returns whether the value of the key stands on the line."""
     return secret(_line(at).partition(":")[0].rpartition("{")[2].strip())
 
 

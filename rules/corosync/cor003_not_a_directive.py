@@ -72,7 +72,11 @@ def not_a_directive(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> F
 
 
 def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
-    starts = {p.at.start for p in corosync.document.problems if p.kind is Kind.NOT_A_DIRECTIVE}
+    starts = {
+        problem.at.start
+        for problem in corosync.document.problems
+        if problem.kind is Kind.NOT_A_DIRECTIVE
+    }
     strict = corosync.target.since("3.0")
     for place, line in junk(corosync.document) if starts else ():
         if line.span.start in starts and _own(line):

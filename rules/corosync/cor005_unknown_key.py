@@ -167,5 +167,5 @@ def _plausible(section: str, home: str) -> bool:
 
 
 def _decides(section: str, meant: str) -> bool:
-    """Whether a misspelt key decides on quorum or on who a node is."""
+    """Returns whether a misspelt key decides on quorum or on who a node is."""
     return section in ("quorum", "nodelist.node") or meant in ("version", "cluster_name")

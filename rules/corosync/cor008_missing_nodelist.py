@@ -50,7 +50,9 @@ from hadoctor.source import Span
 
 @rule("COR008", severity=Severity.ERROR, covers=("TOT007",))
 def missing_nodelist(corosync: Corosync) -> Findings:
-    if any(n.nameable for n in corosync.nodes) or not corosync.absent("nodelist.node.ring0_addr"):
+    if any(node.nameable for node in corosync.nodes) or not corosync.absent(
+        "nodelist.node.ring0_addr"
+    ):
         return
     interfaces = [keys for _, keys in sorted(corosync.interfaces.items())]
     bind = next((keys["bindnetaddr"] for keys in interfaces if "bindnetaddr" in keys), None)

@@ -55,7 +55,9 @@ from hadoctor.syntax.tree import Section
 @rule("COR009", severity=Severity.ERROR)
 def missing_nodeid(corosync: Corosync) -> Findings:
     knet = corosync.transport == "knet"
-    missing = [n for n in corosync.nodes if n.nodeid_entry is None and (knet or not _ipv6(n))]
+    missing = [
+        node for node in corosync.nodes if node.nodeid_entry is None and (knet or not _ipv6(node))
+    ]
     missing = sorted((n for n in missing if n.addresses), key=lambda n: n.position)
     if not missing or not corosync.absent("nodelist.node.nodeid"):
         return
@@ -71,11 +73,11 @@ def missing_nodeid(corosync: Corosync) -> Findings:
         why = "corosync derives the id from the address, so a new address means a new node"
     elif blocks:
         why = "knet requires a nodeid for every node"
-    taken = {n.nodeid for n in corosync.nodes}
+    taken = {node.nodeid for node in corosync.nodes}
     free = iter(n for n in range(1, 65536) if n not in taken)
     # A section inside ends the node, and what is put behind that belongs to the next one.
     whole = all(
-        n.section.closed and not any(isinstance(c, Section) for c in n.section.children)
+        n.section.closed and not any(isinstance(child, Section) for child in n.section.children)
         for n in missing
     )
     edits = tuple(append(n.section, f"nodeid: {next(free, 0)}") for n in missing)

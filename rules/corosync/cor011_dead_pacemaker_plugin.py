@@ -53,10 +53,11 @@ def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> 
         yield Finding(
             f"section service{_plugin(sections[0])} has no effect since corosync 2",
             at=sections[0].head_span,
-            notes=also([s.head_span for s in sections], "here too"),
+            notes=also([section.head_span for section in sections], "here too"),
             why=WHY,
             fix=Fix(
-                "remove the section, but keep its comments", tuple(delete(s) for s in sections)
+                "remove the section, but keep its comments",
+                tuple(delete(section) for section in sections),
             ),
             data=Obsolete("service", "2"),
         )
@@ -73,5 +74,7 @@ def dead_pacemaker_plugin(corosync: Corosync, files: ServiceFiles | Unknown) -> 
 
 
 def _plugin(section: Section) -> str:
-    names = [c.value for c in section.children if isinstance(c, Pair) and c.key == "name"]
+    names = [
+        child.value for child in section.children if isinstance(child, Pair) and child.key == "name"
+    ]
     return f" for '{names[-1]}'" if names and names[-1].isprintable() else ""

@@ -66,7 +66,7 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
     link_0: dict[str, str] = {}
     others: dict[str, str] = {}
     for section in sections:
-        keys = {c.key: c for c in section.children if isinstance(c, Pair)}
+        keys = {child.key: child for child in section.children if isinstance(child, Pair)}
         ring = keys.get("ringnumber")
         if ring is not None:
             pairs.append(ring)
@@ -78,14 +78,17 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
         return
     # Settings for another link that link 0 gets instead.
     misdirected = bool(others.items() - link_0.items())
-    same = all("linknumber" in _keys(s) or _keys(s).get("ringnumber", "0") == "0" for s in sections)
+    same = all(
+        "linknumber" in _keys(section) or _keys(section).get("ringnumber", "0") == "0"
+        for section in sections
+    )
     why = "a section without linknumber configures link 0"
     if misdirected and len(sections) > 1:
         why = "all these sections configure link 0, and the last one wins"
     yield Finding(
         "ringnumber is ignored since corosync 3; use linknumber",
         at=pairs[0].key_span,
-        notes=also([p.key_span for p in pairs], "here too"),
+        notes=also([pair.key_span for pair in pairs], "here too"),
         why=why,
         severity=None if misdirected else Severity.INFO,
         fix=Fix(
@@ -93,7 +96,7 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
             tuple(edits),
             Applicability.SAFE if same else Applicability.UNSAFE,
         )
-        if all(p.value.isascii() and p.value.isdigit() for p in pairs)
+        if all(pair.value.isascii() and pair.value.isdigit() for pair in pairs)
         else None,
         data=None if misdirected else Obsolete("ringnumber", "3"),
     )
@@ -104,6 +107,6 @@ def _keys(section: Section) -> dict[str, str]:
 
 
 def _works(corosync: Corosync, key: str) -> bool:
-    """Whether corosync uses this key of an interface section."""
+    """Returns whether corosync uses this key of an interface section."""
     option = corosync.schema.option("totem.interface", key)
     return option is not None and option.works_with(corosync.transport)

@@ -52,7 +52,9 @@ from hadoctor.syntax.tree import Kind
 
 @rule("COR013", severity=Severity.ERROR)
 def unexpected_closing_brace(corosync: CorosyncFile) -> Findings:
-    problems = [p for p in corosync.document.problems if p.kind is Kind.STRAY_CLOSE]
+    problems = [
+        problem for problem in corosync.document.problems if problem.kind is Kind.STRAY_CLOSE
+    ]
     if not problems:
         return
     first = problems[0]
@@ -63,7 +65,7 @@ def unexpected_closing_brace(corosync: CorosyncFile) -> Findings:
     yield Finding(
         "unmatched '}'",
         at=first.at,
-        notes=notes + also([p.at for p in problems], "here too"),
+        notes=notes + also([problem.at for problem in problems], "here too"),
         why=REJECTED,
         blocks=Blocks.LOAD,
         # Only a person can say whether this brace or one further up is wrong.

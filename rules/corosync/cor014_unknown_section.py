@@ -80,7 +80,7 @@ def unknown_section(corosync: Corosync) -> Findings:
             continue  # all of the section around it is unknown
         if not node.name or node.name_span.line in broken or place.own_path in _OLD:
             continue  # COR036, COR002, COR011 and COR025
-        if illegal(node.name) and any(isinstance(c, Pair) for c in node.children):
+        if illegal(node.name) and any(isinstance(child, Pair) for child in node.children):
             continue  # COR038, COR019
         if place.path == "nodelist.node":
             if corosync.target.before("3.1.10"):
@@ -111,9 +111,9 @@ def _unknown(corosync: Corosync, place: Place, node: Section) -> Finding:
     name = node.name_span.text
     where = f" in section {place.path}" if place.path else ""
     homes = sorted(
-        s.rpartition(".")[0] or "the top level"
-        for s in corosync.schema.sections
-        if s.rpartition(".")[2] == node.name
+        section.rpartition(".")[0] or "the top level"
+        for section in corosync.schema.sections
+        if section.rpartition(".")[2] == node.name
     )
     other = elsewhen(place.own_path, corosync.target)
     meant = near_section(corosync.schema, place.own_path)

@@ -82,8 +82,8 @@ def duplicate_key(corosync: Corosync) -> Findings:
 
 
 def _is_no_section(place: Place, split: bool) -> bool:
-    """Whether the section is not really one: it has both sides of a merge conflict (COR003), or a nested
-    section ends the node."""
+    """Returns whether the section is not really one: it has both sides of a merge conflict (COR003), or a
+    nested section ends the node."""
     inside = place.around.children
     if any(isinstance(c, Junk) and c.text.startswith("=======") for c in inside):
         return True

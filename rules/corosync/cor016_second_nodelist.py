@@ -75,4 +75,4 @@ def second_nodelist(corosync: Corosync) -> Findings:
 
 
 def _nodes(section: Section) -> int:
-    return sum(isinstance(c, Section) and c.name == "node" for c in section.children)
+    return sum(isinstance(child, Section) and child.name == "node" for child in section.children)

@@ -166,7 +166,7 @@ def _parts(corosync: CorosyncFile) -> Iterator[Part]:
         (b.at.start, b.at.end) for b in bad_names(corosync) if b.fault.refused and only_odd(b.text)
     }
     refused = refusals(corosync) if isinstance(corosync, Corosync) else {}
-    problems = {p.at.start: p for p in corosync.document.problems}
+    problems = {problem.at.start: problem for problem in corosync.document.problems}
     heads = {p.at.line for p in problems.values() if p.kind is Kind.TEXT_AFTER_OPEN and p.refused}
 
     def name(at: Span, where: str) -> Part:

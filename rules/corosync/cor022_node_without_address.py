@@ -56,7 +56,7 @@ FIX = guided("add the missing addresses")
 @rule("COR022", severity=Severity.ERROR)
 def node_without_address(corosync: Corosync) -> Findings:
     if corosync.target.before("3.0"):
-        spans = [f.at for f in corosync.cmap.faults if f.kind is FaultKind.NO_RING0]
+        spans = [fault.at for fault in corosync.cmap.faults if fault.kind is FaultKind.NO_RING0]
         if spans:
             yield Finding(
                 "node without ring0_addr",

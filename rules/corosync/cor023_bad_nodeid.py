@@ -78,9 +78,9 @@ def bad_nodeid(corosync: Corosync) -> Findings:
 def _out_of_range(corosync: Corosync) -> Iterator[Finding]:
     strict = corosync.target.since("3.1.5")
     for bad, what in (
-        ([n for n in corosync.nodes if n.nodeid == 0], "nodeid 0 is invalid"),
+        ([node for node in corosync.nodes if node.nodeid == 0], "nodeid 0 is invalid"),
         (
-            [n for n in corosync.nodes if (n.nodeid or 0) > MAX],
+            [node for node in corosync.nodes if (node.nodeid or 0) > MAX],
             f"with knet, nodeid must be at most {MAX}",
         ),
     ):
@@ -112,7 +112,7 @@ def _duplicates(corosync: Corosync) -> Iterator[Finding]:
         if len(nodes) < 2:
             continue
         *others, last = nodes
-        labels = " and ".join(f"'{n.label}'" for n in nodes[:2])
+        labels = " and ".join(f"'{node.label}'" for node in nodes[:2])
         yield Finding(
             f"nodes {labels} have the same nodeid {number}",
             at=_place(last),

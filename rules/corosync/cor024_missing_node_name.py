@@ -75,10 +75,16 @@ def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unkn
     # The daemon asks as many nodes, counted from the first, as the first link has.
     asked = len(links[0].members) if len(links) > 1 else 0
     nameless = sorted(
-        (n for n in corosync.nodes if n.name is None and (n.addresses or n.position < asked)),
+        (
+            node
+            for node in corosync.nodes
+            if node.name is None and (node.addresses or node.position < asked)
+        ),
         key=lambda n: n.position,
     )
-    refused = asked > sum(n.position < asked and n.name is not None for n in corosync.nodes)
+    refused = asked > sum(
+        node.position < asked and node.name is not None for node in corosync.nodes
+    )
     if not (nameless or refused) or not corosync.absent("nodelist.node.name"):
         return
     names = ", ".join(f"'{n.label}'" for n in nameless[:3]) + (", …" if len(nameless) > 3 else "")

@@ -72,10 +72,14 @@ def obsolete_key(corosync: Corosync) -> Findings:
         yield from _sections(
             name, corosync.sections(name), "it belongs to OpenAIS and corosync 1", "2"
         )
-    if corosync.nodelist_read and any("ring0_addr" in n.keys for n in corosync.nodes):
+    if corosync.nodelist_read and any("ring0_addr" in node.keys for node in corosync.nodes):
         members = [s for s in corosync.sections("totem.interface.member") if s.children]
         listed = {entry.text for node in corosync.nodes for entry in node.addresses.values()}
-        equal = all(isinstance(c, Pair) and c.value in listed for s in members for c in s.children)
+        equal = all(
+            isinstance(child, Pair) and child.value in listed
+            for member in members
+            for child in member.children
+        )
         why = "corosync uses the nodelist instead, and logs a warning"
         yield from _sections("member", members, why, "2" if equal else "")
 
@@ -87,12 +91,12 @@ def _sections(
         yield Finding(
             f"section {name} has no effect" + (f" since corosync {since}" if since else ""),
             at=sections[0].head_span,
-            notes=also([s.head_span for s in sections], "here too"),
+            notes=also([section.head_span for section in sections], "here too"),
             why=why,
             severity=Severity.INFO if since else None,
             data=Obsolete(name, since) if since else None,
             fix=Fix(
                 f"remove section {name}, but keep its comments",
-                tuple(delete(s) for s in sections),
+                tuple(delete(section) for section in sections),
             ),
         )

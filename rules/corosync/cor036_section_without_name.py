@@ -52,7 +52,11 @@ from hadoctor.syntax.tree import Junk, Kind, Section
 @rule("COR036", severity=Severity.ERROR)
 def section_without_name(corosync: CorosyncFile) -> Findings:
     strict = corosync.target.since("3.0")
-    tagged = {p.at.line for p in corosync.document.problems if p.kind is Kind.TEXT_AFTER_OPEN}
+    tagged = {
+        problem.at.line
+        for problem in corosync.document.problems
+        if problem.kind is Kind.TEXT_AFTER_OPEN
+    }
     for place in outline(corosync.document):
         node = place.node
         if not isinstance(node, Section) or node.name_start != node.name_end:

@@ -45,13 +45,13 @@ from hadoctor.rule import Findings, rule
 
 @rule("COR037", severity=Severity.ERROR)
 def path_too_long(corosync: CorosyncFile) -> Findings:
-    faults = [f for f in corosync.cmap.faults if f.kind is FaultKind.PATH_TOO_LONG]
+    faults = [fault for fault in corosync.cmap.faults if fault.kind is FaultKind.PATH_TOO_LONG]
     if faults:
         what = "key" if faults[0].pair else "section"
         yield Finding(
             too_long(f"{what} path", len(faults[0].path), "characters", PATH_MAX - 1),
             at=faults[0].at,
-            notes=also([f.at for f in faults], "here too"),
+            notes=also([fault.at for fault in faults], "here too"),
             why=REJECTED,
             blocks=Blocks.LOAD,
         )

@@ -79,7 +79,9 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
                     applicability=cause.applicability if refused else Applicability.UNSAFE,
                     why=REJECTED if refused else f"corosync {version} silently ignores it",
                 )
-    empty = {p.at.start for p in corosync.document.problems if p.kind is Kind.EMPTY_KEY}
+    empty = {
+        problem.at.start for problem in corosync.document.problems if problem.kind is Kind.EMPTY_KEY
+    }
     for _, pair in pairs(corosync.document):
         if not pair.key.strip(":") and (pair.start not in reported or pair.span.start in empty):
             refused = pair.span.start in empty

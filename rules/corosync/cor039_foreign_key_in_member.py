@@ -62,7 +62,7 @@ def foreign_key_in_member(corosync: CorosyncFile) -> Findings:
         yield Finding(
             f"unknown {what} '{faults[0].at.text}' in section member; only memberaddr is allowed",
             at=faults[0].at,
-            notes=also([f.at for f in faults], "here too"),
+            notes=also([fault.at for fault in faults], "here too"),
             why=REJECTED,
             blocks=Blocks.LOAD,
         )

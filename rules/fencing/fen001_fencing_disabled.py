@@ -54,7 +54,7 @@ def fencing_disabled(pacemaker: Pacemaker) -> Findings:
     switch = pacemaker.fencing_switch
     if switch is None or pacemaker.fencing is not False:
         return
-    data = next((one for one in pacemaker.services if _keeps_data(one)), None)
+    data = next((service for service in pacemaker.services if _keeps_data(service)), None)
     severity = Severity.WARNING if data is None else Severity.ERROR
     if pacemaker.whole and len(pacemaker.members) == 1:
         severity = Severity.INFO

@@ -50,7 +50,7 @@ from hadoctor.rule import Condition, Findings, rule
 def no_fence_device(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole or pacemaker.fencing is not True or pacemaker.fence_devices:
         return
-    if not pacemaker.services or any(one.agent is None for one in pacemaker.primitives):
+    if not pacemaker.services or any(primitive.agent is None for primitive in pacemaker.primitives):
         return
     if watchdog_timeout(pacemaker) is not None:
         return

@@ -87,7 +87,7 @@ def _map(device: FenceDevice) -> Findings:
         meant = text
         for start, end in reversed(commas):
             meant = meant[:start] + ";" + meant[end:]
-        read = " and ".join(f"'{e.node}'" for e in device.map.entries[:3])
+        read = " and ".join(f"'{entry.node}'" for entry in device.map.entries[:3])
         yield Finding(
             f"pcmk_host_map of '{device.id}' separates nodes with a comma: '{text}'",
             setting.at,

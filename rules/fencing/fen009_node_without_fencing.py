@@ -70,8 +70,14 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
     wanted.update(nodes.connected)
     missing = [n for key, n in wanted.items() if key not in covered and n not in misnamed]
     if missing and len(missing) < len(wanted):
-        places = {one.name: one.name_at for one in pacemaker.nodes}
-        places.update({r.id: r.id_at for r in pacemaker.primitives if r.id in missing})
+        places = {node.name: node.name_at for node in pacemaker.nodes}
+        places.update(
+            {
+                primitive.id: primitive.id_at
+                for primitive in pacemaker.primitives
+                if primitive.id in missing
+            }
+        )
         at = [places[name] for name in missing if name in places]
         yield Finding(
             f"no fence device for {quoted(missing, 6)}",
@@ -80,11 +86,11 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
                 *(Note(place, "this one, too") for place in at[1:]),
                 *(
                     Note(
-                        one.resource.id_at,
-                        f"'{one.id}' fences only {quoted(sorted(one.targets), 6)}",
+                        device.resource.id_at,
+                        f"'{device.id}' fences only {quoted(sorted(device.targets), 6)}",
                     )
-                    for one in devices[:4]
-                    if one.targets
+                    for device in devices[:4]
+                    if device.targets
                 ),
             ),
             why="a lost node that cannot be fenced keeps its resources: they are not started elsewhere",

@@ -65,7 +65,9 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
             text = setting.value or ""
             if parameter == "pcmk_host_map" and any(misjoined(text)):
                 continue  # FEN003 says what is wrong there.
-            listed = [e.node for e in device.map.entries] if "map" in parameter else device.list
+            listed = (
+                [entry.node for entry in device.map.entries] if "map" in parameter else device.list
+            )
             ghosts = [n for n in dict.fromkeys(listed) if not nodes.has(n) and n not in said]
             if not ghosts:
                 continue

@@ -79,7 +79,7 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
         if len(devices) == 2
         else f"'{devices[0].id}' has the same delay for both nodes",
         settings[0].at,
-        tuple(Note(one.at, "the same delay") for one in settings[1:]),
+        tuple(Note(setting.at, "the same delay") for setting in settings[1:]),
         why="after a network split both nodes still fence each other at the same time, only later",
         fix=fix(
             "keep only the delay of the device that fences the more important node"

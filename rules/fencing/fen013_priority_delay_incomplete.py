@@ -49,11 +49,11 @@ def priority_delay_incomplete(pacemaker: Pacemaker) -> Findings:
     setting = priority_delay(pacemaker)
     if setting is None or not pacemaker.whole or pacemaker.properties.depends(setting.name):
         return
-    if any(one.meta_depends("priority") for one in pacemaker.services):
+    if any(service.meta_depends("priority") for service in pacemaker.services):
         return
     priorities = {
-        values.score((found.value if (found := one.meta("priority")) else None) or "0") or 0
-        for one in pacemaker.services
+        values.score((found.value if (found := service.meta("priority")) else None) or "0") or 0
+        for service in pacemaker.services
     }
     if pacemaker.services and priorities == {0}:
         yield Finding(

@@ -77,9 +77,9 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
 
 
 def _open(pacemaker: Pacemaker, name: str) -> bool:
-    """Whether its operations stand elsewhere, in a part that is not here."""
+    """Returns whether its operations stand elsewhere, in a part that is not here."""
     element = pacemaker.resources[name].element
     references = [one.get("id-ref") for one in element.all("operations")]
-    if any(r is not None and pacemaker.find(r) is None for r in references):
+    if any(reference is not None and pacemaker.find(reference) is None for reference in references):
         return True
     return bool(element.get("template")) and pacemaker.resources[name].template is None

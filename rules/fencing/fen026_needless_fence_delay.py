@@ -62,7 +62,7 @@ def needless_fence_delay(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
         yield Finding(
             f"needless {settings[0].name} '{settings[0].value}': with {why}, quorum decides who fences",
             settings[0].at,
-            tuple(Note(one.at, "this one, too") for one in settings[1:]),
+            tuple(Note(setting.at, "this one, too") for setting in settings[1:]),
             why="every fencing, and so every recovery, takes that much longer",
-            fix=fix("remove the delay", *(remove_pair(one) for one in settings)),
+            fix=fix("remove the delay", *(remove_pair(setting) for setting in settings)),
         )

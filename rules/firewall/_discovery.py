@@ -41,7 +41,7 @@ def deaf(
                 continue
             packets = tuple(_messages(end))
             for way in Direction:
-                judged = [judge(ruleset, one) for one in packets if one.direction is way]
+                judged = [judge(ruleset, packet) for packet in packets if packet.direction is way]
                 rule = judged[0].verdict.rule
                 if rule and all(one.standing is Standing.SHUT for one in judged):
                     found.setdefault(way, []).append((rule, end.label))

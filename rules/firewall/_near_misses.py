@@ -76,15 +76,17 @@ def _near(ruleset: RuleSet, packet: Packet, numbers: tuple[int, ...]) -> tuple[P
 
 
 def _meant(rule: Rule | None) -> bool:
-    """Whether a rule blocks exactly this port or peer, so that no other rule was meant to accept
+    """Returns whether a rule blocks exactly this port or peer, so that no other rule was meant to accept
     it."""
     special = {Field.DPORT, Field.SADDR}
     tests = rule.tests if rule else ()
-    return any(isinstance(t, Condition) and not special.isdisjoint(t.fields) for t in tests)
+    return any(
+        isinstance(test, Condition) and not special.isdisjoint(test.fields) for test in tests
+    )
 
 
 def _names_port(rule: Rule, packet: Packet) -> bool:
-    """Whether the rule is for this port and few others."""
+    """Returns whether the rule is for this port and few others."""
     wanted = packet.destination_port.low
     for test in rule.tests:
         if not isinstance(test, Condition) or test.negated or test.fields != (Field.DPORT,):

@@ -34,11 +34,11 @@ def manager(obstacle: Obstacle, rules: RuleSet) -> Keeper | None:
     # A policy is in no chain, and both backends of iptables have a table `ip filter`.
     table = table_of(rules, rule) or next(
         (
-            one
-            for one in rules.tables
-            if f"{one.family} {one.name}" == rule.table
-            and rule.chain in one.chains
-            and one.chains[rule.chain].policy is Verb.DROP
+            table
+            for table in rules.tables
+            if f"{table.family} {table.name}" == rule.table
+            and rule.chain in table.chains
+            and table.chains[rule.chain].policy is Verb.DROP
         ),
         None,
     )

@@ -137,7 +137,7 @@ def cluster_port_blocked(
 
 
 def _unheard(one: Obstacle, running: RunningMap | Unknown, knet: KnetLinks | Unknown) -> bool:
-    """Whether exactly these packets are lost: those to a node whose own packets still arrive."""
+    """Returns whether exactly these packets are lost: those to a node whose own packets still arrive."""
     if isinstance(running, Unknown) or isinstance(knet, Unknown):
         return False
     deaf = {node.name for node in absent(running, knet) if node.one_way}
@@ -145,7 +145,7 @@ def _unheard(one: Obstacle, running: RunningMap | Unknown, knet: KnetLinks | Unk
 
 
 def _dropped(one: Obstacle, trails: Trails | Unknown) -> bool:
-    """Whether exactly these packets arrive at the interface, but none gets through the firewall."""
+    """Returns whether exactly these packets arrive at the interface, but none gets through the firewall."""
     seen = () if isinstance(trails, Unknown) else trails.trails
     ends = {(t.name, t.port) for t in seen if t.dropped >= REPEATED and not t.passed}
     incoming = (packet for packet in one.packets if packet.direction is not Direction.OUT)

@@ -50,7 +50,7 @@ KEEPERS = ("ufw", "firewalld")
 
 @rule("FW006", severity=Severity.WARNING, advice="keep one of them, and disable the other")
 def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
-    for one, other in combinations([u for u in firewall.units if u.boots], 2):
+    for one, other in combinations([unit for unit in firewall.units if unit.boots], 2):
         if f"{other.name}.service" in one.conflicts or f"{one.name}.service" in other.conflicts:
             continue
         why = _why(one, other)

@@ -92,7 +92,7 @@ def helper_port_blocked(
         corosync,
         host,
         pcsd=pcsd is not None and pcsd.active == "active",
-        dlm=any(one.agent == "ocf:pacemaker:controld" for one in resources),
+        dlm=any(resource.agent == "ocf:pacemaker:controld" for resource in resources),
     )
     for one in met(crossing.rules, packets):
         if one.standing is Standing.SHUT:

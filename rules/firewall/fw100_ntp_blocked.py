@@ -97,9 +97,10 @@ def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Fin
             )
         return
     replies = [
-        verdict(crossing.rules, reverse(one)._replace(state=State.ESTABLISHED)) for one in requests
+        verdict(crossing.rules, reverse(request)._replace(state=State.ESTABLISHED))
+        for request in requests
     ]
-    if all(isinstance(one, Blocked) for one in replies) and (decisive := replies[0].rule):
+    if all(isinstance(reply, Blocked) for reply in replies) and (decisive := replies[0].rule):
         yield Finding(
             f"the firewall blocks the replies of {listed(servers, 3)} (NTP)",
             evidence(decisive.place, decisive.text),

@@ -15,12 +15,12 @@ def dead_routes(
     if isinstance(running, Unknown):
         # Corosync hangs while its packets cannot leave. Then only the kernel can tell.
         if running.kind is Missing.NO_ANSWER:
-            yield from ((one, one.listed) for one in routes.routes if one.unanswered)
+            yield from ((route, route.listed) for route in routes.routes if route.unanswered)
         return
     states = () if isinstance(knet, Unknown) else knet.links
     # Without a token, udp and udpu keep their old list of members.
     stuck = not states and not isinstance(ring, Unknown) and ring.stuck(running)
-    down = {(one.nodeid, one.link) for one in states if not one.connected}
+    down = {(state.nodeid, state.link) for state in states if not state.connected}
     for route in routes.routes:
         node = running.owner(route.listed)
         if node and (

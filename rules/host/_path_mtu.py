@@ -51,7 +51,11 @@ def narrow(
     if running.keys.get("runtime.config.totem.knet_mtu", "0") != "0":
         return  # With a fixed size knet does not measure.
     own = own_interfaces(running, interfaces)
-    far = {(r.link, r.peer) for r in routes.routes if r.gateway} if routes is not None else set()
+    far = (
+        {(route.link, route.peer) for route in routes.routes if route.gateway}
+        if routes is not None
+        else set()
+    )
     lossy = {f.state[:2] for f in flapping(running, knet, log)} if log is not None else set()
     for state in knet.links:
         if state[:2] in lossy:

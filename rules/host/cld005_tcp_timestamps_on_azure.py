@@ -61,7 +61,7 @@ def tcp_timestamps_on_azure(
 ) -> Findings:
     cloud = "" if isinstance(identity, Unknown) else identity.cloud
     services = () if isinstance(pacemaker, Unknown) else pacemaker.services
-    probe = next((one for one in services if _answers_probes(one, cloud)), None)
+    probe = next((service for service in services if _answers_probes(service, cloud)), None)
     if probe is None:
         return
     value = None if isinstance(sysctls, Unknown) else sysctls.get(NAME)

@@ -74,7 +74,7 @@ def arp_broken(
     sysctls: Sysctls | Unknown,
     firewall: Firewall | Unknown,
 ) -> Findings:
-    by_name = {one.name: one for one in interfaces.interfaces}
+    by_name = {interface.name: interface for interface in interfaces.interfaces}
     settings = Sysctls({}) if isinstance(sysctls, Unknown) else sysctls
     by_link = {route.link: route for route, _ in dead_routes(routes, running, knet, ring)}
     for link, route in by_link.items():
@@ -123,7 +123,9 @@ def _filtered(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | N
     """The same for nft's family arp, which arptables uses too."""
     if isinstance(firewall, Unknown) or ":" in route.own or route.neighbour == "PERMANENT":
         return None
-    tables = (one for one in firewall.rules().tables if one.family == "arp" and not one.dormant)
+    tables = (
+        table for table in firewall.rules().tables if table.family == "arp" and not table.dormant
+    )
     for table in tables:
         for chain in table.chains.values():
             if chain.hook and (cause := _dropping(chain, route)):

@@ -65,7 +65,7 @@ def traffic_disturbed(
         # Corosync hangs while the queue is full.
         dead = {route.interface for route in routes.routes}
     if not isinstance(measured, Unknown):
-        broken = {one.peer for one in measured.pings.pings if measured.broken(one)}
+        broken = {ping.peer for ping in measured.pings.pings if measured.broken(ping)}
         dead |= {route.interface for route in routes.routes if route.peer in broken}
     for one in qdiscs.disturbing:
         if used := sorted({way.link for way in routes.routes if way.interface == one.interface}):

@@ -59,10 +59,10 @@ from ._measured import BREAKS, between, ends, suspects
     explains=("NET022",),
 )
 def path_loses_packets(measured: Measured) -> Findings:
-    for one in measured.pings.pings:
-        if one.limited or not one.answered:
-            what = "may be rate-limited" if one.answered else "get no answer"
-            yield Unchecked(f"pings to {one.name} on link {one.link} {what}", evidence("ping"))
+    for ping in measured.pings.pings:
+        if ping.limited or not ping.answered:
+            what = "may be rate-limited" if ping.answered else "get no answer"
+            yield Unchecked(f"pings to {ping.name} on link {ping.link} {what}", evidence("ping"))
     for bad, good in measured.by_link(lambda one: one.lossy):
         sent, received = sum(one.sent for one in bad), sum(one.received for one in bad)
         fatal = [one for one in bad if measured.too_lossy(one)]

@@ -85,21 +85,21 @@ def address_used_twice(
     if isinstance(identity, Unknown) or not identity.cloud:
         known = Routes(()) if isinstance(routes, Unknown) else routes
         failing = {route.peer for route, _ in dead_routes(known, running, knet, ring)}
-        failing |= {one.peer for one in measured.pings.pings if one.lossy}
+        failing |= {ping.peer for ping in measured.pings.pings if ping.lossy}
         yield from _own(measured.pings, failing)
         yield from _others(measured.pings, failing)
 
 
 def _own(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
     for ip, interface, mac in pings.rivals:
-        paths = [one for one in pings.pings if one.own == ip]
+        paths = [ping for ping in pings.pings if ping.own == ip]
         # A router answers for the other nodes too.
-        if not all(mac in (one.macs or ()) for one in paths):
+        if not all(mac in (path.macs or ()) for path in paths):
             yield Finding(
                 f"another host ({mac}) answers for {ip}, the address of {pings.name}",
                 evidence(sh("arping -D -I {} -- {}", interface, ip), mac),
                 why=WHY.format(pings.name),
-                severity=None if any(one.peer in failing for one in paths) else Severity.WARNING,
+                severity=None if any(path.peer in failing for path in paths) else Severity.WARNING,
                 fix=guided(f"remove {ip} from the host with {mac}"),
                 about=(*links(paths[0].link), address(ip)),
                 data=OnPath(),
@@ -107,8 +107,8 @@ def _own(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
 
 
 def _others(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
-    routers = {one.mac for one in pings.rivals}
-    for ping in (one for one in pings.pings if one.contested):
+    routers = {rival.mac for rival in pings.rivals}
+    for ping in (ping for ping in pings.pings if ping.contested):
         # If two links share a switch, both interfaces of a node answer for both of its addresses.
         links_too = (one for one in pings.pings if one.node == ping.node and one is not ping)
         harmless = routers.union(*(one.macs or () for one in links_too))

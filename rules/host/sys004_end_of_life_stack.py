@@ -75,7 +75,7 @@ def end_of_life_stack(identity: Identity) -> Findings:
 
 
 def _over(end: str, now: float) -> bool:
-    """Whether the day has passed."""
+    """Returns whether the day has passed."""
     from datetime import date, datetime
 
     try:

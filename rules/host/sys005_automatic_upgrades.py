@@ -47,7 +47,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("SYS005", severity=Severity.WARNING)
 def automatic_upgrades(upgrades: Upgrades) -> Findings:
-    open_ = [p for p in upgrades.packages if p not in upgrades.excluded]
+    open_ = [package for package in upgrades.packages if package not in upgrades.excluded]
     if not upgrades.program or not open_:
         return
     yield Finding(

@@ -149,7 +149,7 @@ def _weight(found: Alike) -> int:
 def _groups(found: Difference) -> list[str]:
     """The multicast addresses of both files, if they differ because of their names."""
     firsts = (next(groups(one.file), None) for one in (found.mine, found.other))
-    derived = [str(one.what) for one in firsts if one and one.derived]
+    derived = [str(first.what) for first in firsts if first and first.derived]
     return derived if found.option == NAME and len(set(derived)) == 2 else []
 
 

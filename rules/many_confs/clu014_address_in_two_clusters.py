@@ -93,7 +93,10 @@ MOST = 8
 )
 def address_in_two_clusters(fleet: Fleet) -> Findings:
     claims = (
-        (c, claim) for c in fleet.clusters for file in c.files for claim in node_addresses(file)
+        (cluster, claim)
+        for cluster in fleet.clusters
+        for file in cluster.files
+        for claim in node_addresses(file)
     )
     pairs: dict[tuple[Cluster, Cluster], dict[object, Clash]] = {}
     for clash in clashes(claims, by_port=False):

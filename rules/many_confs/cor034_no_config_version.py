@@ -75,7 +75,9 @@ def no_config_version(fleet: Fleet) -> Findings:
         if not without or len(cluster.files) < 2:
             continue
         newest = max(
-            (e for e in entries if e and e.number), key=lambda e: e.number or 0, default=None
+            (entry for entry in entries if entry and entry.number),
+            key=lambda e: e.number or 0,
+            default=None,
         )
         if newest is None and next(differences(cluster), None) is None:
             continue

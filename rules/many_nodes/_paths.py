@@ -80,10 +80,10 @@ def pings(peers: Peers, link: int) -> dict[Pair, Ping]:
     """By sender and receiver."""
     owners = peers.owners(link)
     return {
-        (peer, owners[one.peer]): one
+        (peer, owners[ping.peer]): ping
         for peer, sent in peers.each(Pings)
-        for one in sent.pings
-        if one.link == link and one.peer in owners
+        for ping in sent.pings
+        if ping.link == link and ping.peer in owners
     }
 
 
@@ -117,10 +117,12 @@ def connected(peers: Peers) -> set[Pair]:
 def rejections(peers: Peers) -> dict[Peer, Symptom]:
     """The nodes that currently log packets that they cannot authenticate."""
     return {
-        peer: one
+        peer: symptom
         for peer, log in peers.each(Log)
-        for one in log.symptoms
-        if one.kind == "key-differs" and one.last is not None and log.now - one.last < RECENT
+        for symptom in log.symptoms
+        if symptom.kind == "key-differs"
+        and symptom.last is not None
+        and log.now - symptom.last < RECENT
     }
 
 

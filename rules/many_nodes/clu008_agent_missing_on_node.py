@@ -55,7 +55,11 @@ def agent_missing_on_node(peers: Peers) -> Findings:
     if peers.configuration is None:
         return
     owner, configuration = peers.configuration
-    services = [r for r in configuration.services if r.agent and r.agent.class_ == "systemd"]
+    services = [
+        service
+        for service in configuration.services
+        if service.agent and service.agent.class_ == "systemd"
+    ]
     if services:
         yield from peers.silent(UnitFiles)
     known = [(peer, files.states) for peer, files in peers.each(UnitFiles) if files.states]

@@ -89,9 +89,12 @@ FIX = guided("write the same lines into the hosts file of all nodes")
 def hosts_differ(peers: Peers) -> Findings:
     yield from peers.silent(Names)
     members = [member for peer in peers.members for member in peer.corosync.members]
-    used = {m.address.text: m for m in members if isinstance(m.address, Name)}
-    named = [n.name.text for peer in peers.members for n in peer.corosync.nodes if n.name]
-    asked = [(p, {a.name.lower(): a for a in names.answers}) for p, names in peers.each(Names)]
+    used = {member.address.text: member for member in members if isinstance(member.address, Name)}
+    named = [node.name.text for peer in peers.members for node in peer.corosync.nodes if node.name]
+    asked = [
+        (p, {answer.name.lower(): answer for answer in names.answers})
+        for p, names in peers.each(Names)
+    ]
     for name in dict.fromkeys((*used, *named)):
         all_ = [(p, tuple(_addresses(known.get(name.lower())))) for p, known in asked]
         answers = [(peer, literals) for peer, literals in all_ if literals]

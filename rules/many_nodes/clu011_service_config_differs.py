@@ -56,7 +56,9 @@ def service_config_differs(peers: Peers) -> Findings:
     if peers.configuration is None:
         return
     owner, configuration = peers.configuration
-    known = {p: {f.path: f.digest for f in fs.files} for p, fs in peers.each(ServiceConfigs)}
+    known = {
+        p: {file.path: file.digest for file in fs.files} for p, fs in peers.each(ServiceConfigs)
+    }
     kept = {peer: kept_from(configuration, peer.names) for peer in known}
     told: set[str] = set()
     asked: set[tuple[frozenset[str], frozenset[Peer]]] = set()

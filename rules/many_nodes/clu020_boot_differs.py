@@ -62,7 +62,7 @@ def boot_differs(peers: Peers) -> Findings:
     differing: dict[tuple[Side, ...], list[str]] = {}
     for name in WITHOUT:
         units = (services.get(name) for _, services in known)
-        if name in OPTIONAL and not any(one and one.active == "active" for one in units):
+        if name in OPTIONAL and not any(unit and unit.active == "active" for unit in units):
             continue
         answers = ((peer, _starts(services, name)) for peer, services in known)
         if found := sides((peer, starts) for peer, starts in answers if starts is not None):
@@ -85,7 +85,7 @@ def _finding(found: tuple[Side, ...], names: list[str]) -> Finding:
 
 
 def _starts(services: Services, name: str) -> bool | None:
-    """Whether it starts at boot; Pacemaker's unit also starts corosync."""
+    """Returns whether it starts at boot; Pacemaker's unit also starts corosync."""
     service = services.get(name)
     if service is None or service.enabled is None:
         return None

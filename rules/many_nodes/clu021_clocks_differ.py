@@ -58,7 +58,10 @@ def clocks_differ(peers: Peers) -> Findings:
     clocks = dict(peers.each(ClockOffset))
     if len(clocks) < 2:
         return
-    agree = {a: [b for b in clocks if _gap(clocks[a], clocks[b]) <= TOLERATED] for a in clocks}
+    agree = {
+        clock: [b for b in clocks if _gap(clocks[clock], clocks[b]) <= TOLERATED]
+        for clock in clocks
+    }
     # A vague reading agrees with everything, so it makes a poor base.
     base = max(clocks, key=lambda peer: (clocks[peer].error <= TOLERATED, len(agree[peer])))
     majority = 2 * len(agree[base]) > len(clocks)

@@ -83,7 +83,7 @@ FIX = guided("enable an IGMP querier on the switch, or change to a unicast trans
 def multicast_lost(peers: Peers) -> Findings:
     running = dict(peers.each(RunningMap))
     files = [peer.corosync for peer in running]
-    if any(one.transport != "udp" or any(link.broadcast for link in one.links) for one in files):
+    if any(file.transport != "udp" or any(link.broadcast for link in file.links) for file in files):
         return
     # Nodes that use different addresses, or share one with strangers, have another problem.
     if len({(one.group, one.port(0)) for one in running.values()}) > 1:
@@ -97,7 +97,7 @@ def multicast_lost(peers: Peers) -> Findings:
     answered = {pair for pair, ping in pings(peers, 0).items() if ping.answered}
     if not answered.issuperset(combinations(running, 2)):
         return
-    hearing = {peer for peer, seen in trails.items() if any(_heard(one) for one in seen.trails)}
+    hearing = {peer for peer, seen in trails.items() if any(_heard(trail) for trail in seen.trails)}
     apart = separated(peers) or list(combinations(without_ring(peers), 2))
     for one in breaks([pair for pair in apart if not hearing.issuperset(pair)]):
         group = running[one.ends[0]].keys.get("totem.interface.0.mcastaddr")
@@ -112,5 +112,5 @@ def multicast_lost(peers: Peers) -> Findings:
 
 
 def _heard(one: Trail) -> bool:
-    """Whether multicast crosses the switch from a node outside the ring."""
+    """Returns whether multicast crosses the switch from a node outside the ring."""
     return one.multicast and not one.member

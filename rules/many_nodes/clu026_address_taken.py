@@ -73,7 +73,10 @@ def address_taken(peers: Peers) -> Findings:
         yield not_simultaneous(peers)
         return
     # Linux answers for its addresses on any of its interfaces.
-    macs = {peer: {one.mac for one in known.interfaces} for peer, known in peers.each(Interfaces)}
+    macs = {
+        peer: {interface.mac for interface in known.interfaces}
+        for peer, known in peers.each(Interfaces)
+    }
     for link in peers.links:
         entries = list(_neighbours(peers, link))
         if not any(route.mac in macs[owner] for _, owner, route in entries):
@@ -99,7 +102,11 @@ def address_taken(peers: Peers) -> Findings:
 def _neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, Route]]:
     """What each node has learned about its peers on Ethernet. Fixed entries are NET024."""
     owners = peers.owners(link)
-    wired = {p for p in peers.members if any(n == link and one.mac for n, one in p.interfaces())}
+    wired = {
+        member
+        for member in peers.members
+        if any(n == link and one.mac for n, one in member.interfaces())
+    }
     for peer, routes in peers.each(Routes):
         for route in routes.routes:
             learned = route.mac and not route.gateway and route.neighbour != "PERMANENT"

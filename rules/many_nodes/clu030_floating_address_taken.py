@@ -63,14 +63,14 @@ def floating_address_taken(peers: Peers) -> Findings:
         if not (vip.lvs or vip.resource.clone)
     }
     # An address on two nodes is RUN007.
-    ours = {one.mac for _, known in peers.each(Interfaces) for one in known.interfaces}
+    ours = {interface.mac for _, known in peers.each(Interfaces) for interface in known.interfaces}
     for peer in peers.members if floating else ():
         found = peer.get(ArpAnswers)
         if isinstance(found, Unknown):
             if found.kind is not Missing.NOT_GIVEN:
                 yield Unchecked(found.why, peer.evidence("arping"))
             continue
-        routers = {one.mac for one in found.answers if one.address not in floating}
+        routers = {answer.mac for answer in found.answers if answer.address not in floating}
         for ip, interface, mac in found.answers:
             if mac not in ours | routers:
                 yield Finding(

@@ -79,7 +79,10 @@ def bindnetaddr_differs(peers: Peers) -> Findings:
             if entry and isinstance(bind := parse(entry.text), Literal):
                 networks[peer], spans[peer] = str(interfaces.connected(bind) or bind), entry.span
         found = sides(networks.items())
-        shared = (set(map(str, (a.network for a in known[p].addresses))) for p in networks)
+        shared = (
+            set(map(str, (address.network for address in known[network].addresses)))
+            for network in networks
+        )
         # Nodes on different sites have no network in common.
         if not found or set.intersection(*shared).isdisjoint(networks.values()):
             continue

@@ -96,7 +96,7 @@ def _guess(bind: Literal, addresses: set[Literal | Name | None]) -> Network | No
         return None
     for length in range(24, 15, -1):
         found = network(bind, length)
-        if found.broadcast == bind and any(found.holds(a) for a in addresses):
+        if found.broadcast == bind and any(found.holds(address) for address in addresses):
             return found
     return network(bind, 24)
 

@@ -52,7 +52,7 @@ from hadoctor.rule import Findings, rule
 @rule("NET002", severity=Severity.INFO, covers=("NET001",))
 def bindnetaddr_with_nodelist(corosync: Corosync) -> Findings:
     old = corosync.target.before("3.0")
-    first = next((n for n in corosync.nodes if n.position == 0), None)
+    first = next((node for node in corosync.nodes if node.position == 0), None)
     if first is None or "ring0_addr" not in first.keys or not corosync.candidates:
         return
     for number, keys in sorted(corosync.interfaces.items()):

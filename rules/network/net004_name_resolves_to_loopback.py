@@ -108,7 +108,7 @@ def name_resolves_to_loopback(
             data=WrongHosts(tuple(e.text for e, _ in found)),
         )
         return
-    else_ = next((e for e in entries if _live(e, corosync, resolver)), None)
+    else_ = next((entry for entry in entries if _live(entry, corosync, resolver)), None)
     if else_ is not None:
         yield Finding(
             f"{else_.pair.key} '{else_.text}' resolves to a loopback address on this host",
@@ -121,7 +121,7 @@ def name_resolves_to_loopback(
             data=WrongHosts((else_.text,)),
         )
         return
-    names = _looped([n.name for n in corosync.nodes if n.name], corosync, hosts)
+    names = _looped([node.name for node in corosync.nodes if node.name], corosync, hosts)
     if names:
         entry, line = names[0]
         yield Finding(
@@ -145,7 +145,7 @@ def _looped(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> list[tupl
 
 
 def _live(entry: Entry, corosync: Corosync, resolver: Names | Unknown) -> bool | None:
-    """Whether the host's resolver gives a loopback address; None where it was not asked."""
+    """Returns whether the host's resolver gives a loopback address; None where it was not asked."""
     answer = resolver.of(entry.text) if isinstance(resolver, Names) else None
     if answer is None or not answer.addresses:
         return None

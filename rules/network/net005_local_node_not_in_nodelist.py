@@ -111,7 +111,11 @@ def _on_the_node(corosync: Corosync, here: Here) -> Findings:
     if isinstance(node, Unknown):
         yield Unchecked(f"whether this host is in the nodelist: {node.why}", place)
     elif node is None:
-        ours = [str(a) for a in here.interfaces.addresses if here.interfaces.own(a.literal)]
+        ours = [
+            str(address)
+            for address in here.interfaces.addresses
+            if here.interfaces.own(address.literal)
+        ]
         addresses = f", or one of its addresses: {', '.join(ours[:3])}" if ours else ""
         yield Finding(
             f"no node has the name of this host, '{here.identity.hostname}'{addresses}",
@@ -128,18 +132,19 @@ def _found(corosync: Corosync, interfaces: Interfaces) -> bool:
     entries = [node.keys[key] for node in corosync.nodes for key in keys if key in node.keys]
     old = corosync.target.before("3.0")
     return any(
-        interfaces.own(parse(e.text)) and (not old or corosync.usable(e.text)) for e in entries
+        interfaces.own(parse(entry.text)) and (not old or corosync.usable(entry.text))
+        for entry in entries
     )
 
 
 def _stranger(corosync: Corosync, interfaces: Interfaces) -> Finding | None:
     """Where every address is written out, and none is one of the host."""
     entries = [e for node in corosync.nodes for e in node.addresses.values()]
-    found = [parse(e.text) for e in entries]
+    found = [parse(entry.text) for entry in entries]
     ours = [
-        str(a)
-        for a in interfaces.addresses
-        if interfaces.own(a.literal) and a.literal.value >> 118 != 0xFE80 >> 6
+        str(address)
+        for address in interfaces.addresses
+        if interfaces.own(address.literal) and address.literal.value >> 118 != 0xFE80 >> 6
     ]
     if not ours or not found or interfaces.bound(corosync) != {}:
         return None  # 2.x may still have a bindnetaddr to go by
@@ -148,7 +153,7 @@ def _stranger(corosync: Corosync, interfaces: Interfaces) -> Finding | None:
     return Finding(
         f"no node has an address of this host: {', '.join(ours[:3])}",
         at=entries[0].span,
-        notes=also([e.span for e in entries], "not an address of this host either"),
+        notes=also([entry.span for entry in entries], "not an address of this host either"),
         why="corosync does not start here, or finds itself by its host name but gets no link"
         if corosync.target.since("3.0")
         else "corosync does not start here",

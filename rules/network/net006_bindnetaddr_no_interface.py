@@ -83,7 +83,9 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 fix=guided("use a network of this host"),
             )
         elif isinstance(interfaces, Interfaces) and not near and overridden(corosync, number):
-            own = (a for a in interfaces.addresses if a.literal.family == bind.family)
+            own = (
+                address for address in interfaces.addresses if address.literal.family == bind.family
+            )
             networks = listed(dict.fromkeys(str(a.network) for a in own if not a.literal.loopback))
             yield _ignored(
                 corosync,
@@ -94,13 +96,13 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 ),
             )
         elif overridden(corosync, number):
-            nodes = [n.addresses[number] for n in corosync.nodes if number in n.addresses]
-            found = [parse(e.text) for e in nodes]
+            nodes = [node.addresses[number] for node in corosync.nodes if number in node.addresses]
+            found = [parse(node.text) for node in nodes]
             # A mask that nobody knows leaves the first octet of IPv4 at least.
             masks = {a.length for a in near} or ({8} if bind.family == 4 else set())
             if any(not isinstance(a, Literal) or a.family != bind.family for a in found):
                 continue
-            if not masks or any(network(bind, m).holds(a) for a in found for m in masks):
+            if not masks or any(network(bind, mask).holds(a) for a in found for mask in masks):
                 continue
             yield _ignored(
                 corosync,

@@ -96,7 +96,7 @@ def hosts_conflict(
                 continue  # NET004's
             family = first.literal.family
             lines = [m for m in hosts.mappings(text) if m.literal.family == family]
-            other = next((m for m in lines if m.literal != first.literal), None)
+            other = next((line for line in lines if line.literal != first.literal), None)
             mine = _listed(node, interfaces, local)
             owner, place = owners.setdefault(first.literal, (node, entry))
             if other and entry is not node.name:

@@ -94,7 +94,8 @@ def hosts_missing_nodes(
 
 
 def _unknown(name: str, corosync: Corosync, resolver: Names) -> bool:
-    """Whether nothing here knows it. Names that are addresses of the nodelist, too, are NET009's."""
+    """Returns whether nothing here knows it. Names that are addresses of the nodelist, too, are
+    NET009's."""
     used = {e.text.lower() for node in corosync.nodes for e in node.addresses.values()}
     answer = resolver.of(name)
     known = answer is None or answer.timeout or bool(answer.addresses)

@@ -80,16 +80,20 @@ from hadoctor.rule import Findings, rule
 @rule("NET015", severity=Severity.ERROR)
 def link_spans_subnets(corosync: Corosync, interfaces: Interfaces) -> Findings:
     for link in corosync.links:
-        ours = [(m.entry, local) for m in link.members if (local := interfaces.own(m.address))]
+        ours = [
+            (member.entry, local)
+            for member in link.members
+            if (local := interfaces.own(member.address))
+        ]
         # With a mask of one address, as some clouds give it, everything is behind a router.
         if not ours or ours[0][1].length >= BITS[ours[0][1].literal.family] - 1:
             continue
         entry, local = ours[0]
         networks = {mine.network for _, mine in ours}
         away = [
-            m.entry
-            for m in link.members
-            if isinstance(address := m.address, Literal)
+            member.entry
+            for member in link.members
+            if isinstance(address := member.address, Literal)
             and address.family == local.literal.family
             and not address.loopback
             and not any(mine.holds(address) for mine in networks)

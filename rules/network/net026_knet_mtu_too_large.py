@@ -65,7 +65,7 @@ def knet_mtu_too_large(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
     nodes = interfaces.nodes_here(corosync)
     if len(nodes) != 1:
         return
-    here = {one.name: one for one in interfaces.interfaces}
+    here = {interface.name: interface for interface in interfaces.interfaces}
     own = (interfaces.own(parse(e.text)) for e in nodes[0].addresses.values())
     used = [here[local.interface] for local in own if local is not None and local.interface in here]
     small = min((one for one in used if one.mtu), key=lambda one: one.mtu, default=None)

@@ -50,7 +50,7 @@ SYSTEMD = ("60s", "100s")
 def no_monitor(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return  # A part that was not understood may have it.
-    found = [one for one in pacemaker.services if _unmonitored(pacemaker, one)]
+    found = [service for service in pacemaker.services if _unmonitored(pacemaker, service)]
     if found:
         first, *others = found
         times = [(one, _advised(one)) for one in found]
@@ -64,14 +64,14 @@ def no_monitor(pacemaker: EachResource) -> Findings:
             fix=fix("add the monitors that the agents recommend", *edits),
             about=(*resources(*(one.id for one in found)), option("op.monitor")),
         )
-    for one in pacemaker.services:
-        if _unmonitored_when_promoted(pacemaker, one):
+    for service in pacemaker.services:
+        if _unmonitored_when_promoted(pacemaker, service):
             yield Finding(
-                f"'{one.id}' has no monitor for the role Promoted",
-                one.id_at,
+                f"'{service.id}' has no monitor for the role Promoted",
+                service.id_at,
                 why="the cluster does not notice when the promoted instance fails",
                 fix=fix("add 'op monitor role=Promoted' with a different interval"),
-                about=(*resources(one.id), option("op.monitor.role")),
+                about=(*resources(service.id), option("op.monitor.role")),
             )
 
 
@@ -85,8 +85,8 @@ def _unmonitored(pacemaker: Pacemaker, one: Resource) -> bool:
 
 
 def _may_recur(pacemaker: Pacemaker, operation: Operation) -> bool:
-    """Whether an operation is meant as a recurring monitor. Other rules report those that are disabled
-    or have an unreadable interval."""
+    """Returns whether an operation is meant as a recurring monitor. Other rules report those that are
+    disabled or have an unreadable interval."""
     if operation.name.lower() != "monitor":
         return False
     return interval(operation.interval, pacemaker.target) != 0

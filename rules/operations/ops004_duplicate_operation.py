@@ -82,7 +82,7 @@ def _finding(
 
 def _free_interval(pacemaker: Pacemaker, resource: Resource, size: int) -> str:
     """The next longer interval that no operation of the resource has."""
-    used = {interval(o.interval, pacemaker.target) for o in resource.operations}
+    used = {interval(operation.interval, pacemaker.target) for operation in resource.operations}
     while size in used:
         size += 1000
     return f"{size // 1000}s" if size % 1000 == 0 else f"{size}ms"

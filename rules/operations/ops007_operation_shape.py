@@ -107,7 +107,7 @@ def _mistakes(pacemaker: Pacemaker, resource: Resource, operation: Operation) ->
 
 @lru_cache(maxsize=1000)
 def _is_plain(name: str, every: str, timeout: str | None, target: Target) -> bool:
-    """Whether Pacemaker reads the times of an operation as they are meant."""
+    """Returns whether Pacemaker reads the times of an operation as they are meant."""
     size = interval(every, target)
     if size is None or (size and (name in NOT_RECURRING or _looks_like_milliseconds(every))):
         return False
@@ -124,7 +124,7 @@ def _name(resource: Resource, operation: Operation) -> Iterator[Mistake]:
     if is_script and name in ("restart", "force-reload"):
         return  # Init scripts have these, and pcs adds them.
     plain = name.lower().replace("_", "-")
-    meant = next((a for a in ACTIONS if a.replace("_", "-") == plain), None)
+    meant = next((action for action in ACTIONS if action.replace("_", "-") == plain), None)
     meant = meant or suggest(name, ACTIONS)
     if meant is None and plain.startswith("monitor"):
         meant = "monitor"

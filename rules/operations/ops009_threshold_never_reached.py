@@ -38,7 +38,9 @@ from hadoctor.thing import resources
 
 @rule("OPS009", severity=Severity.WARNING)
 def threshold_never_reached(pacemaker: EachResource) -> Findings:
-    limits = {r.id: t for t in thresholds(pacemaker) for r in t.resources if t.failures > 1}
+    limits = {
+        resource.id: t for t in thresholds(pacemaker) for resource in t.resources if t.failures > 1
+    }
     for expiry in expiries(pacemaker):
         for resource in expiry.resources:
             monitors = recurring(pacemaker, resource)

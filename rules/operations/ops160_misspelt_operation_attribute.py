@@ -62,7 +62,7 @@ def misspelt_operation_attribute(pacemaker: EachResource) -> Findings:
     for (name, meant), owners in found.items():
         first, *others = owners
         ids = [*dict.fromkeys(one.id for one in owners.values())]
-        edits = (None if one in manual else rename(one, meant) for one in owners)
+        edits = (None if owner in manual else rename(owner, meant) for owner in owners)
         yield Finding(
             f"{quoted(ids)}: unknown operation attribute '{name}'{did_you_mean(meant)}",
             first.name_at,

@@ -39,13 +39,13 @@ from hadoctor.rule import Findings, rule
 
 @rule("OPS161", severity=Severity.WARNING)
 def monitor_not_allowed(pacemaker: EachResource) -> Findings:
-    for one in pacemaker.services:
-        if one.facts is None or one.traits.monitor != "forbidden":
+    for service in pacemaker.services:
+        if service.facts is None or service.traits.monitor != "forbidden":
             continue
-        for operation, _ in recurring(pacemaker, one):
+        for operation, _ in recurring(pacemaker, service):
             if operation.get("on-fail") != "ignore":
                 yield Finding(
-                    f"'{one.id}' has a recurring monitor, but {one.facts.label} must not have one",
+                    f"'{service.id}' has a recurring monitor, but {service.facts.label} must not have one",
                     operation.span,
                     why="if it fails, the cluster also restarts the resources after it in the group",
                     fix=fix(

@@ -103,8 +103,12 @@ def _grew(trails: Trails, *counters: str) -> bool:
 
 def _side(some: Affected, trails: Trails) -> tuple[str, Trail]:
     """The end that differs from the rest is at fault: in words, and as the data of the finding."""
-    one, names = some.first, {one.name for one in some.trails}
-    others = (t for t in trails.trails if t.name not in names and t.route.link == one.route.link)
+    one, names = some.first, {trail.name for trail in some.trails}
+    others = (
+        trail
+        for trail in trails.trails
+        if trail.name not in names and trail.route.link == one.route.link
+    )
     if any(t.passed and not t.rejected for t in others):
         return f"on {some.names}", one._replace(at_fault=True)
     return "on this node" if len(names) > 1 else f"here or on {one.name}", one

@@ -61,7 +61,7 @@ from hadoctor.rule import Condition, Findings, When, rule
     explains=("RUN037", "RUN010"),
 )
 def foreign_senders(running: RunningMap, trails: Trails, ring: Ring | Unknown) -> Findings:
-    flows = [one for one in trails.strangers if one.target == running.group]
+    flows = [stranger for stranger in trails.strangers if stranger.target == running.group]
     ids = {node.nodeid for node in running.nodes}
     joined = [
         member.addresses[0]
@@ -69,7 +69,7 @@ def foreign_senders(running: RunningMap, trails: Trails, ring: Ring | Unknown) -
         if running.group and ids and 0 not in ids and 0 in member.addresses
         if member.status == "joined" and member.nodeid not in ids
     ]
-    if hosts := sorted({*joined, *(one.source for one in flows)}):
+    if hosts := sorted({*joined, *(flow.source for flow in flows)}):
         stuck = isinstance(ring, Ring) and (ring.firewall_suspected or ring.stuck(running))
         harmed = bool(joined) or stuck or not running.joined >= ids - {0}
         yield Finding(
@@ -86,7 +86,11 @@ def foreign_senders(running: RunningMap, trails: Trails, ring: Ring | Unknown) -
             ),
             causes=Condition.CUT_OFF | Condition.RING_UNSTABLE if harmed else Condition.NONE,
         )
-    direct = [f for f in trails.strangers if f.source not in hosts and f.packets >= REPEATED]
+    direct = [
+        stranger
+        for stranger in trails.strangers
+        if stranger.source not in hosts and stranger.packets >= REPEATED
+    ]
     if direct:
         yield Finding(
             f"hosts outside the nodelist send to corosync's port: {listed(sorted({f.source for f in direct}))}",

@@ -68,7 +68,8 @@ def packets_not_accepted(
     trails: Trails, running: RunningMap, key: Authkey | Unknown, log: Log | Unknown
 ) -> Findings:
     logged = isinstance(log, Log) and any(
-        one.kind == "key-differs" and log.now - (one.last or 0) <= RECENT for one in log.symptoms
+        symptom.kind == "key-differs" and log.now - (symptom.last or 0) <= RECENT
+        for symptom in log.symptoms
     )
     for some in affected(trails, _transport):
         one = some.first

@@ -104,7 +104,7 @@ def _node(corosync: Corosync, node: Entry) -> Findings:
             at=node.span,
             why="it must be lowest, highest or node ids separated by spaces",
         )
-    known = {n.nodeid for n in corosync.nodes}
+    known = {node.nodeid for node in corosync.nodes}
     strangers = [str(i) for i in ids if i not in known]
     # An id of a node may also be generated, and then only the daemon knows it.
     if strangers and known and None not in known and 0 not in known:

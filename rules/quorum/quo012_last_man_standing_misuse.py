@@ -64,7 +64,7 @@ def last_man_standing_misuse(corosync: Corosync) -> Findings:
         return
     if not lms or not votes.last_man_standing:
         return
-    many = [n.keys["quorum_votes"] for n in corosync.nodes if n.votes > 1]
+    many = [node.keys["quorum_votes"] for node in corosync.nodes if node.votes > 1]
     if many:
         yield Finding(
             "last_man_standing requires exactly one vote per node",

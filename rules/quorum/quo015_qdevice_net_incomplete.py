@@ -101,7 +101,11 @@ def qdevice_net_incomplete(corosync: Corosync) -> Findings:
                 why=why,
             )
     mode = corosync.entry("quorum.device.heuristics.mode")
-    checks = [p for p in corosync.cmap.entries if p.startswith("quorum.device.heuristics.exec_")]
+    checks = [
+        entry
+        for entry in corosync.cmap.entries
+        if entry.startswith("quorum.device.heuristics.exec_")
+    ]
     if (
         mode
         and mode.option

@@ -65,7 +65,7 @@ def votes_asymmetric(corosync: Corosync) -> Findings:
     votes, nodes = corosync.votes, corosync.nodes
     if not votes.counted or not nodes or not corosync.absent("nodelist.node.quorum_votes"):
         return
-    given = [n.keys["quorum_votes"] for n in nodes if "quorum_votes" in n.keys]
+    given = [node.keys["quorum_votes"] for node in nodes if "quorum_votes" in node.keys]
     total = sum(node.votes for node in nodes)
     none = [e for e in given if e.value == 0]
     if total > 0xFFFFFFFF:

@@ -27,8 +27,12 @@ def fault(vip: Address, interfaces: Interfaces, routes: NetworkRoutes) -> Fault 
         return None
     names: dict[str, str] = {}
     if nic:
-        names = {one.name: one.name for one in interfaces.interfaces}
-        names |= {other: one.name for one in interfaces.interfaces for other in one.others}
+        names = {interface.name: interface.name for interface in interfaces.interfaces}
+        names |= {
+            other: interface.name
+            for interface in interfaces.interfaces
+            for other in interface.others
+        }
     if nic and nic not in names:
         return Fault(f"this node has no interface '{nic}'", ", ".join(names.values()))
     written = plain(vip.mask) != ""

@@ -69,11 +69,11 @@ def unknown_meta_attribute(pacemaker: EachResource) -> Findings:
             continue
         seen.add(id(setting.pair))
         places = DEFAULTS if resource is None else (PLACES[resource.kind],)
-        if any(_known(pacemaker, one, name) for one in places):
+        if any(_known(pacemaker, place, name) for place in places):
             continue
         if resource is not None and belongs_to_operations(name):
             continue  # RES012 says so.
-        near = (options.near(one, name, pacemaker.target) for one in places)
+        near = (options.near(place, name, pacemaker.target) for place in places)
         meant = next((n for n in near if n is not None), None)
         kind = "" if resource is None else resource.kind
         found.setdefault((kind, name, meant), []).append((resource, setting))
@@ -140,7 +140,7 @@ def _metas(pacemaker: Pacemaker) -> Iterator[tuple[Resource | None, Setting]]:
 
 
 def _known(pacemaker: Pacemaker, place: Place, name: str) -> bool:
-    """Whether any release reads it: other rules report what only other releases read."""
+    """Returns whether any release reads it: other rules report what only other releases read."""
     if options.option(place, name, pacemaker.target) is not None or name == "container":
         return True
     if place is Place.BUNDLE and options.rows(Place.CLONE, name):

@@ -53,18 +53,18 @@ def vip_without_service(pacemaker: Pacemaker) -> Findings:
         return
     tied = named(pacemaker, Colocation) | placed_by_rule(pacemaker)
     lone = [
-        one
-        for one in pacemaker.services
-        if is_address(one)
-        and one.clone is None
-        and one.top.id not in tied
-        and all(is_address(other) for other in companions(one))
-        and not passive(one)
-        and not Address(one).lvs
+        service
+        for service in pacemaker.services
+        if is_address(service)
+        and service.clone is None
+        and service.top.id not in tied
+        and all(is_address(other) for other in companions(service))
+        and not passive(service)
+        and not Address(service).lvs
     ]
     if not lone:
         return
-    others = any(not is_address(one) for one in pacemaker.services)
+    others = any(not is_address(service) for service in pacemaker.services)
     names = quoted([one.id for one in lone])
     verb = "is" if len(lone) == 1 else "are"
     yield Finding(

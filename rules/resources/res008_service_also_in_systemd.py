@@ -68,10 +68,12 @@ def service_also_in_systemd(pacemaker: Pacemaker, unit_files: UnitFiles) -> Find
             at=resource.agent_at,
             notes=tuple(
                 Note(
-                    evidence("systemctl list-unit-files", f"{s} {unit_files.states[s]}"),
+                    evidence(
+                        "systemctl list-unit-files", f"{starter} {unit_files.states[starter]}"
+                    ),
                     "starts it",
                 )
-                for s in starters
+                for starter in starters
             ),
             why="after a reboot it runs here, even if the cluster runs it on another node",
             severity=Severity.WARNING if resource.clone else None,

@@ -67,7 +67,9 @@ def failure_timeout_short(pacemaker: EachResource) -> Findings:
             expiry.setting.at,
             notes,
             why="a busy cluster ignores failures that expire before it can react",
-            about=resources(*(r.id for one in (expiry, *others) for r in one.resources)),
+            about=resources(
+                *(resource.id for one in (expiry, *others) for resource in one.resources)
+            ),
             severity=None if expiry.milliseconds < LEAST or own else Severity.INFO,
             fix=fix(
                 "set failure-timeout=1h" if hour else "set a longer time", *(edits if hour else ())
@@ -82,8 +84,10 @@ def _whose(pacemaker: Pacemaker, found: list[Expiry]) -> str:
 
 
 def _is_from_vendor(one: Expiry) -> bool:
-    """Whether all resources with this value have agents whose guides set it, or a shorter one. A vendor's
-    tool also sets it for the other resources of its cluster."""
+    """Returns whether all resources with this value have agents whose guides set it, or a shorter one. A
+    vendor's tool also sets it for the other resources of its cluster."""
     traits = [resource.traits for resource in one.resources]
-    times = {each.failure_timeout for each in [t for t in traits if t.generated] or traits}
+    times = {
+        each.failure_timeout for each in [trait for trait in traits if trait.generated] or traits
+    }
     return bool(times) and all(time is not None and one.milliseconds >= time for time in times)

@@ -128,7 +128,7 @@ def _check(agent: Agent, resource: Resource, setting: Setting, value: str) -> Fi
 
 
 def _looks_like_yes(value: str) -> bool:
-    """Whether a value that agents read as no is probably meant as yes."""
+    """Returns whether a value that agents read as no is probably meant as yes."""
     lower = value.lower()
     if lower in NO or value in YES:
         return False

@@ -93,7 +93,7 @@ def _depends(resource: Resource, name: str) -> bool:
 
 
 def _isolated(resource: Resource) -> bool:
-    """Whether a second copy of the address is intended: on a real server behind an LVS director, or
+    """Returns whether a second copy of the address is intended: on a real server behind an LVS director, or
     in a network namespace of its own."""
     agent = resource.agent
     if agent is None or agent.type != "IPaddr2":

@@ -99,14 +99,16 @@ def _settings(pacemaker: Pacemaker) -> Iterator[tuple[str, Place, Setting, Resou
 
 
 def _may_promote(resource: Resource) -> bool:
-    """Whether the resource, or one that contains it or that it contains, can be promoted."""
+    """Returns whether the resource, or one that contains it or that it contains, can be promoted."""
     return any(one.promotable is not False for one in resource.walk())
 
 
 def _meant(option: Option, text: str) -> str | None:
     if option.type is Type.WORD:
         plain = text.lower().replace("-", "_")
-        same = next((w for w in option.words if w.lower().replace("-", "_") == plain), None)
+        same = next(
+            (word for word in option.words if word.lower().replace("-", "_") == plain), None
+        )
         return same or suggest(text, option.words)
     if option.type is Type.BOOLEAN:
         return suggest(text, ("true", "false"))

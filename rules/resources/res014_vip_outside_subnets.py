@@ -88,7 +88,7 @@ def vip_outside_subnets(
     own = None if isinstance(running, Unknown) else running.own
     here = {identity.hostname.lower(), *(() if own is None else (own.name.lower(),))}
     kept = kept_from(pacemaker, here)
-    made = {r.agent.type for r in pacemaker.services if r.agent is not None}
+    made = {service.agent.type for service in pacemaker.services if service.agent is not None}
     if any(type_.startswith(("iface-", "VLAN", "ethmonitor-")) for type_ in made):
         return  # The cluster makes interfaces itself.
     for vip in addresses(pacemaker):

@@ -76,22 +76,25 @@ def vip_in_cloud(
         cloud = platform.name
     if cloud not in REMEDY or _updates_cloud(pacemaker.services):
         return
-    for one in pacemaker.services:
-        if is_address(one) and not passive(one) and not one.clone and _routed(one):
+    for service in pacemaker.services:
+        if is_address(service) and not passive(service) and not service.clone and _routed(service):
             yield Finding(
-                f"'{one.id}': no resource tells {PLATFORMS[cloud].title} which node has the address",
-                at=one.agent_at,
+                f"'{service.id}': no resource tells {PLATFORMS[cloud].title} which node has the address",
+                at=service.agent_at,
                 why="after a failover, traffic still goes to the old node",
                 fix=guided(REMEDY[cloud]),
             )
 
 
 def _updates_cloud(resources: Iterable[Resource]) -> bool:
-    return any(one.agent is None or CLOUD_AGENTS.search(one.agent.type) for one in resources)
+    return any(
+        resource.agent is None or CLOUD_AGENTS.search(resource.agent.type) for resource in resources
+    )
 
 
 def _routed(one: Resource) -> bool:
-    """Whether the address is in the cloud's network, not in a tunnel or on the loopback interface."""
+    """Returns whether the address is in the cloud's network, not in a tunnel or on the loopback
+    interface."""
     literal = parse(plain(one.param("ip")))
     nic = plain(one.param("nic"))
     usual = not nic or re.match(r"(?:eth|en)[\w.]*(?::|$)", nic) is not None

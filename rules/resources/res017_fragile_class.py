@@ -36,7 +36,11 @@ from hadoctor.rule import Findings, rule
 
 @rule("RES017", severity=Severity.INFO)
 def fragile_class(pacemaker: Pacemaker) -> Findings:
-    found = [r for r in pacemaker.services if r.agent and r.agent.class_ in ("lsb", "heartbeat")]
+    found = [
+        service
+        for service in pacemaker.services
+        if service.agent and service.agent.class_ in ("lsb", "heartbeat")
+    ]
     if found:
         first, *others = found
         assert first.agent is not None

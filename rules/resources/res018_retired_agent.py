@@ -51,11 +51,17 @@ def retired_agent(pacemaker: Pacemaker) -> Findings:
     for name, finding in _dropped(pacemaker) if pacemaker.target.distribution else ():
         missing.add(name)
         yield finding
-    for name in dict.fromkeys(r.agent.name for r in pacemaker.primitives if r.agent):
+    for name in dict.fromkeys(
+        primitive.agent.name for primitive in pacemaker.primitives if primitive.agent
+    ):
         retired = RETIRED.get(name)
         if retired is None or name in missing:
             continue
-        first, *others = [r for r in pacemaker.primitives if r.agent and r.agent.name == name]
+        first, *others = [
+            primitive
+            for primitive in pacemaker.primitives
+            if primitive.agent and primitive.agent.name == name
+        ]
         gone = bool(retired.gone) and pacemaker.target.since(retired.gone)
         yield Finding(
             f"'{first.id}': agent {name} no longer exists"
@@ -76,14 +82,18 @@ def _dropped(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
     distribution = pacemaker.target.distribution
     gone = dropped(distribution)
     # Of a bundle the agent is in the container.
-    used = [(r.agent.name, r) for r in pacemaker.primitives if r.agent and r.top.kind != "bundle"]
+    used = [
+        (primitive.agent.name, primitive)
+        for primitive in pacemaker.primitives
+        if primitive.agent and primitive.top.kind != "bundle"
+    ]
     for name in dict(used):
         instead = gone.instead_of(name)
         if instead is None:
             continue
         instead = instead or (RETIRED[name].instead if name in RETIRED else "")
         first, *others = users = [r for agent, r in used if agent == name]
-        edits = (_to_successor(r, RETIRED.get(name)) for r in users)
+        edits = (_to_successor(user, RETIRED.get(name)) for user in users)
         finding = Finding(
             f"'{first.id}': {DISTRIBUTIONS[distribution].title} has dropped the agent {name}",
             first.agent_at,
@@ -91,7 +101,7 @@ def _dropped(pacemaker: Pacemaker) -> Iterator[tuple[str, Finding]]:
             why="the device cannot fence" if first.is_fencing else "the resource cannot start",
             severity=Severity.ERROR,
             fix=fix(f"use {instead}" if instead else "replace or remove the resource", *edits),
-            about=resources(*(r.id for r in users)),
+            about=resources(*(user.id for user in users)),
             data=Dated("pacemaker", proof=False),
         )
         yield name, finding

@@ -81,7 +81,7 @@ def legacy_promotable_syntax(pacemaker: EachResource, file: PacemakerFile) -> Fi
 
 
 def _has_roles(file: PacemakerFile) -> bool:
-    """Whether the schema of the CIB has the roles Promoted and Unpromoted: 3.7 is the first."""
+    """Returns whether the schema of the CIB has the roles Promoted and Unpromoted: 3.7 is the first."""
     schema = None if file.cib is None else file.cib.get("validate-with")
     return schema is None or (schema in NAMES and number(schema) >= (3, 7))
 

@@ -172,7 +172,7 @@ def _switches(
 
 
 def _inherits(resource: Resource, setting: Setting) -> bool:
-    """Whether the setting has an effect on the resource. Only the roles of its members count for a
+    """Returns whether the setting has an effect on the resource. Only the roles of its members count for a
     group or clone."""
     if setting.name == "target-role" and resource.children and resource.kind != "bundle":
         return False
@@ -181,7 +181,7 @@ def _inherits(resource: Resource, setting: Setting) -> bool:
 
 
 def _is_standby(pacemaker: Pacemaker, resource: Resource) -> bool:
-    """Whether it is DRBD with its primary at another site: it has no peer here, or nothing needs it
+    """Returns whether it is DRBD with its primary at another site: it has no peer here, or nothing needs it
     promoted. Promoting it would cause a split brain."""
     clone = resource.clone
     if clone is None or not is_agent(resource, DRBD):

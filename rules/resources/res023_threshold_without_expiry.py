@@ -49,7 +49,9 @@ def threshold_without_expiry(pacemaker: EachResource) -> Findings:
         (threshold.setting, kept)
         for threshold in thresholds(pacemaker)
         if pacemaker.whole or threshold.setting in tuple(pacemaker.rsc_defaults)
-        if (kept := [r for r in threshold.resources if _for_ever(pacemaker, r)])
+        if (
+            kept := [resource for resource in threshold.resources if _for_ever(pacemaker, resource)]
+        )
     ]
     if found:
         (setting, kept), *others = found

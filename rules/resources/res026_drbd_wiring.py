@@ -63,20 +63,20 @@ DUAL_PRIMARY = {
 
 @rule("RES026", severity=Severity.ERROR)
 def drbd_wiring(pacemaker: Pacemaker) -> Findings:
-    for one in pacemaker.services:
-        if not is_agent(one, "ocf:linbit:drbd"):
+    for service in pacemaker.services:
+        if not is_agent(service, "ocf:linbit:drbd"):
             continue
-        clone = one.clone
-        if one.promotable is False and (clone is not None or pacemaker.whole):
+        clone = service.clone
+        if service.promotable is False and (clone is not None or pacemaker.whole):
             yield _finding(
-                one if clone is None else clone,
+                service if clone is None else clone,
                 None if clone is None else clone.own_meta.get("promotable"),
-                f"DRBD resource '{one.id}' is not in a promotable clone",
+                f"DRBD resource '{service.id}' is not in a promotable clone",
                 "it is never promoted, so no node can write to the device",
                 missing="promotable" if clone is not None and clone.kind == "clone" else "",
             )
         elif clone is not None and clone.kind in ("clone", "master"):
-            yield from _clone(pacemaker, one, clone)
+            yield from _clone(pacemaker, service, clone)
 
 
 def _clone(pacemaker: Pacemaker, one: Resource, clone: Resource) -> Iterator[Finding]:
@@ -116,10 +116,12 @@ def _finding(
 
 
 def _allows_two(pacemaker: Pacemaker) -> bool:
-    """Whether some resource can use a device that two nodes write to."""
-    for one in pacemaker.services:
-        if one.agent is not None and (one.agent.type in DUAL_PRIMARY or one.agent.class_ != "ocf"):
+    """Returns whether some resource can use a device that two nodes write to."""
+    for service in pacemaker.services:
+        if service.agent is not None and (
+            service.agent.type in DUAL_PRIMARY or service.agent.class_ != "ocf"
+        ):
             return True
-        if plain(one.param("fstype")).lower() in SHARED:
+        if plain(service.param("fstype")).lower() in SHARED:
             return True
     return False

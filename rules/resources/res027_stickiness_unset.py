@@ -47,7 +47,7 @@ NAME = "resource-stickiness"
 def stickiness_unset(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole or len(pacemaker.nodes) == 1:
         return
-    moving = [r for r in pacemaker.services if r.clone is None]
+    moving = [service for service in pacemaker.services if service.clone is None]
     # An upgrade moves the old property to rsc_defaults.
     old = f"default-{NAME}" in pacemaker.properties
     if not moving or old or NAME in pacemaker.rsc_defaults:

@@ -99,7 +99,7 @@ def bind_to_vip(
     unit_files: UnitFiles | Unknown,
 ) -> Findings:
     # Of several ports the first tells it all.
-    for bind in {(b.program, b.address): b for b in reversed(binds.binds)}.values():
+    for bind in {(bind.program, bind.address): bind for bind in reversed(binds.binds)}.values():
         literal = parse(bind.address)
         family = 6 if ":" in bind.address else 4
         name = f"net.ipv{family}.ip_nonlocal_bind"
@@ -121,7 +121,8 @@ def bind_to_vip(
                     about=(
                         option(name),
                         *resources(
-                            vip.resource.id, *(r.id for r in pacemaker.services if r.id_at == at)
+                            vip.resource.id,
+                            *(service.id for service in pacemaker.services if service.id_at == at),
                         ),
                     ),
                 )
@@ -130,8 +131,8 @@ def bind_to_vip(
 def _reasons(
     pacemaker: Pacemaker, vip: Resource, bind: ServiceBind, unit_files: UnitFiles | Unknown
 ) -> Iterator[Reason]:
-    """Why the service starts without the address, and the resource that starts it."""
-    own = [one for one in pacemaker.services if _program(one) == bind.program]
+    """Yields why the service starts without the address, and the resource that starts it."""
+    own = [service for service in pacemaker.services if _program(service) == bind.program]
     for one in own:
         if passive(one) or not _reads(one, bind.path):
             continue
@@ -162,7 +163,8 @@ def _program(resource: Resource) -> str:
 
 
 def _reads(resource: Resource, path: str) -> bool:
-    """Whether the resource uses the distribution's configuration. `configfile` can name another one."""
+    """Returns whether the resource uses the distribution's configuration. `configfile` can name another
+    one."""
     configured = plain(resource.param("configfile"))
     return not configured or path.startswith(f"{configured.rpartition('/')[0]}/")
 

@@ -109,14 +109,17 @@ def vip_holds_others(interfaces: Interfaces, sysctls: Sysctls, pacemaker: Pacema
 
 
 def _held(interfaces: Interfaces, first: Local) -> Iterator[Local]:
-    for one in interfaces.addresses:
-        if one.secondary and (one.interface, one.network) == (first.interface, first.network):
-            yield one
+    for address in interfaces.addresses:
+        if address.secondary and (address.interface, address.network) == (
+            first.interface,
+            first.network,
+        ):
+            yield address
 
 
 def _along(vip: Address, other: Address | None) -> bool:
-    """Whether another address of the cluster is always stopped before this one: it stands behind it in a
-    group."""
+    """Returns whether another address of the cluster is always stopped before this one: it stands behind it
+    in a group."""
     group = vip.resource.parent
     if other is None or group is None or other.resource.parent is not group:
         return False

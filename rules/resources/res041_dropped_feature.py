@@ -47,16 +47,16 @@ def dropped_feature(pacemaker: Pacemaker) -> Findings:
 
     gone = dropped(name)
     users: dict[tuple[str, str], list[tuple[Resource, Span]]] = {}
-    for one in pacemaker.primitives:
-        if one.agent is None:
+    for primitive in pacemaker.primitives:
+        if primitive.agent is None:
             continue
-        if (class_ := one.agent.class_) in gone.classes:
+        if (class_ := primitive.agent.class_) in gone.classes:
             key = f"resource class '{class_}'", gone.classes[class_]
-            users.setdefault(key, []).append((one, one.agent_at))
-        fstype = one.param("fstype") if one.agent.type == "Filesystem" else None
+            users.setdefault(key, []).append((primitive, primitive.agent_at))
+        fstype = primitive.param("fstype") if primitive.agent.type == "Filesystem" else None
         if fstype and (kind := (fstype.value or "").lower()) in gone.file_systems:
             key = f"file system '{kind}'", gone.file_systems[kind]
-            users.setdefault(key, []).append((one, fstype.at))
+            users.setdefault(key, []).append((primitive, fstype.at))
     for (what, instead), ((first, at), *others) in users.items():
         yield Finding(
             f"'{first.id}': {DISTRIBUTIONS[name].title} does not support the {what}",

@@ -23,10 +23,10 @@ LAYERS = (
 
 
 def understood(log: Log) -> Iterator[tuple[Complaint, Explanation]]:
-    for one in log.complaints:
-        meant = explanation(one.kind, one.values, log.names)
-        if meant and one.kind not in (LEAD, AGENT_LEAD):
-            yield one, meant
+    for complaint in log.complaints:
+        meant = explanation(complaint.kind, complaint.values, log.names)
+        if meant and complaint.kind not in (LEAD, AGENT_LEAD):
+            yield complaint, meant
 
 
 def finding(one: Complaint, meant: Explanation, log: Log) -> Finding:
@@ -34,7 +34,7 @@ def finding(one: Complaint, meant: Explanation, log: Log) -> Finding:
     has started since."""
     resource, target = one.values.get("resource"), one.values.get("target")
     state = meant.causes | meant.shows
-    started = (e for e in log.events if e.kind == "started" and e.time > one.last)
+    started = (event for event in log.events if event.kind == "started" and event.time > one.last)
     recovered = any(e.values.get("resource") == resource for e in started)
     return Finding(
         # Several nodes log the same failure, and the scheduler repeats it.
@@ -59,7 +59,9 @@ def quoted(one: Complaint) -> Span:
 def _own_words(resource: str | None, meant: Explanation, log: Log) -> Iterator[Note]:
     """What the program that failed said last."""
     if meant.name == "exited" and log.failed_exit:
-        yield from (Note(evidence("the log", one), "before that") for one in log.failed_exit.lines)
+        yield from (
+            Note(evidence("the log", line), "before that") for line in log.failed_exit.lines
+        )
     for said in log.complaints:
         if said.kind == AGENT_LEAD and resource and said.values.get("resource") == resource:
             yield Note(quoted(said), f"its agent's last error: {said.values.get('text')}")

@@ -86,7 +86,7 @@ class Trouble(NamedTuple):
         return Finding(
             what + (f": {told(failures[0])}" if failures else ""),
             at=shown(f'id="{self.copies.id}"'),
-            notes=tuple(Note(shown("failures"), told(one)) for one in failures[1:]),
+            notes=tuple(Note(shown("failures"), told(failure)) for failure in failures[1:]),
             why=why or cause,
             severity=severity,
             fix=guided(
@@ -117,7 +117,7 @@ class Trouble(NamedTuple):
         agent = name.split(":")
         if known := self._explained:
             return known.do
-        if lacking := [one.node for one in self.failures if lacks_agent(one)]:
+        if lacking := [failure.node for failure in self.failures if lacks_agent(failure)]:
             what = "the unit" if agent[0] == "systemd" else "the agent"
             package = PACKAGES.get(name.rpartition(":")[0])
             return (
@@ -156,9 +156,9 @@ def with_agent_error(found: Finding, failures: Sequence[Failure], log: Log | Unk
             found = found.quoting(failure.node, gist(failure.logged))
             return found._replace(notes=(note, *found.notes))
     wanted = {
-        (plain(one.resource), one.task.replace("probe", "monitor"))
-        for one in failures
-        if not one.reason
+        (plain(failure.resource), failure.task.replace("probe", "monitor"))
+        for failure in failures
+        if not failure.reason
     }
     for one in () if isinstance(log, Unknown) else log.agent_errors:
         if (one.resource, one.action) in wanted:
@@ -184,16 +184,18 @@ def _state(copies: Instances, cluster: ClusterState) -> State | None:
     quorate = cluster.quorate or cluster.no_quorum_policy in ("ignore", "")
     starts = quorate and not cluster.stopped and not cluster.maintenance
     # Pacemaker counts a resource as active where its agent cannot tell.
-    sure = cluster.sure - {one.node for one in copies.failures if result(one) in UNABLE}
+    sure = cluster.sure - {failure.node for failure in copies.failures if result(failure) in UNABLE}
     # Whether it could, nobody knows if a pasted status ends before its failed actions.
     cut = cluster.unshown and not copies.failures
-    twice = any(_twice(one, sure) for one in copies.instances if not (cut and one.failed))
+    twice = any(
+        _twice(instance, sure) for instance in copies.instances if not (cut and instance.failed)
+    )
     # multiple-active=block also blocks it.
-    if any(one.blocked for one in copies.instances) and (copies.failures or not twice):
+    if any(instance.blocked for instance in copies.instances) and (copies.failures or not twice):
         return State.BLOCKED
     if twice:
         return State.TWICE
-    if any(one.failed and not one.ignored for one in copies.instances):
+    if any(instance.failed and not instance.ignored for instance in copies.instances):
         return State.FAILED
     if copies.wanted and starts and not copies.nodes and (copies.banned or copies.failures):
         return State.STOPPED
@@ -203,7 +205,9 @@ def _state(copies: Instances, cluster: ClusterState) -> State | None:
         return State.BANNED
     # It has not recovered while no instance is promoted: RUN280 quotes that failure.
     waits = (
-        cluster.unshown and copies.unpromoted and any(f.task == "promote" for f in copies.failures)
+        cluster.unshown
+        and copies.unpromoted
+        and any(failure.task == "promote" for failure in copies.failures)
     )
     return State.RECOVERED if copies.failures and not waits else None
 

@@ -60,7 +60,7 @@ RECENT = 60.0
 )
 def foreign_packets(running: RunningMap, log: Log) -> Findings:
     missing = absent(running, None)
-    symptom = next((s for s in log.symptoms if s.kind == "key-differs"), None)
+    symptom = next((symptom for symptom in log.symptoms if symptom.kind == "key-differs"), None)
     if not missing or symptom is None:
         return
     if symptom.last is None or log.now - symptom.last > RECENT:
@@ -71,7 +71,8 @@ def foreign_packets(running: RunningMap, log: Log) -> Findings:
         return  # Another host sends them. That does not keep the node away.
     name = sender.name if sender is not None else missing[0].name
     if any(
-        running.name(one.nodeid) == name and (one.last or 0) > symptom.last + 1 for one in log.downs
+        running.name(down.nodeid) == name and (down.last or 0) > symptom.last + 1
+        for down in log.downs
     ):
         return  # A link to it has been up since, so the keys were right again.
     yield Finding(

@@ -59,7 +59,7 @@ RECENT = 120.0
     advice="look for packet loss and overloaded nodes; with corosync 3: corosync-cmapctl -m stats",
 )
 def ring_unstable(log: Log) -> Findings:
-    often = {s.kind: s for s in log.symptoms if _often(s)}
+    often = {symptom.kind: symptom for symptom in log.symptoms if _often(symptom)}
     broken, again = often.get("node-lost"), often.get("retransmits")
     late = often.get("link-flaps") or often.get("token-late")
     if broken is None or again is None or late is None:

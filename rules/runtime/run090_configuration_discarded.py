@@ -75,8 +75,12 @@ def configuration_discarded(
 ) -> Findings:
     if pacemaker.resources or not discarded.files:
         return
-    newest = next((one for one in discarded.files if one.complete), discarded.files[0])
-    logged = [] if isinstance(log, Unknown) else [s for s in log.symptoms if s.kind == LOGGED]
+    newest = next((file for file in discarded.files if file.complete), discarded.files[0])
+    logged = (
+        []
+        if isinstance(log, Unknown)
+        else [symptom for symptom in log.symptoms if symptom.kind == LOGGED]
+    )
     load = sh("cibadmin --replace --scope configuration --xml-file {}", newest.path)
     yield Finding(
         "Pacemaker discarded its configuration and continues with an empty one:"

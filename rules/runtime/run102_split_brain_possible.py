@@ -58,11 +58,14 @@ def split_brain_possible(
     membership: Membership, running: RunningMap, cluster: ClusterState, log: Log
 ) -> Findings:
     carries_on = running.keys.get("quorum.two_node") == "1" or cluster.no_quorum_policy == "ignore"
-    lost = next((one for one in log.symptoms if one.kind == "node-lost"), None)
+    lost = next((symptom for symptom in log.symptoms if symptom.kind == "node-lost"), None)
     gone = [one.name for one in membership.absent]
     if cluster.fencing or cluster.maintenance or not (carries_on and lost and gone):
         return
-    if any(one.active and not one.agent.startswith("stonith:") for one in cluster.resources):
+    if any(
+        resource.active and not resource.agent.startswith("stonith:")
+        for resource in cluster.resources
+    ):
         yield Finding(
             f"possible split brain: fencing is off, so {listed(gone)} may run the resources too",
             at=evidence(lost.origin, lost.line),

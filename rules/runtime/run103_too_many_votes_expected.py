@@ -68,10 +68,10 @@ def too_many_votes_expected(
 
 def _more_than_nodes(quorum: QuorumState, cluster: ClusterState) -> Findings:
     """Without the running nodelist, only the members tell that each node has one vote."""
-    nodes = sum(one.type == "member" for one in cluster.nodes)
-    offline = [one.name for one in cluster.nodes if one.type == "member" and not one.online]
+    nodes = sum(node.type == "member" for node in cluster.nodes)
+    offline = [node.name for node in cluster.nodes if node.type == "member" and not node.online]
     back = f"bring {', '.join(offline)} back; or " if offline else ""
-    plain = all(one.nodeid and one.votes == 1 for one in quorum.voters)
+    plain = all(voter.nodeid and voter.votes == 1 for voter in quorum.voters)
     if plain and 0 < len(quorum.voters) == quorum.total <= nodes < quorum.expected:
         decisive = not quorum.quorate and 2 * quorum.total > nodes
         yield Finding(

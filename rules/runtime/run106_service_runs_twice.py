@@ -46,18 +46,22 @@ def service_runs_twice(units: UnitFiles, cluster: ClusterState, running: Running
     own = cluster.name_of(running.own.nodeid) if running.own else None
     if own not in cluster.sure or cluster.maintenance or cluster.at_work:
         return
-    expected = {_unit(one) for one in cluster.resources if own in one.nodes}
-    for one in cluster.resources:
-        unit = _unit(one)
-        elsewhere = one.role == "Started" and one.managed and cluster.sure.intersection(one.nodes)
-        if elsewhere and not one.copied and unit in units.active and unit not in expected:
+    expected = {_unit(resource) for resource in cluster.resources if own in resource.nodes}
+    for resource in cluster.resources:
+        unit = _unit(resource)
+        elsewhere = (
+            resource.role == "Started"
+            and resource.managed
+            and cluster.sure.intersection(resource.nodes)
+        )
+        if elsewhere and not resource.copied and unit in units.active and unit not in expected:
             step = sh("if nothing here needs it: systemctl stop -- {}", unit)
             yield Finding(
-                f"{unit} is active on this node, but the cluster runs '{one.id}' on {one.nodes[0]}",
+                f"{unit} is active on this node, but the cluster runs '{resource.id}' on {resource.nodes[0]}",
                 at=evidence("systemctl list-units", f"{unit} active"),
                 why="it runs twice, and the cluster does not notice",
                 fix=guided(step),
-                about=resources(one.id),
+                about=resources(resource.id),
             )
 
 

@@ -57,7 +57,7 @@ def resource_keeps_failing(cluster: ClusterState, log: Log | Unknown) -> Finding
     for one in troubles(cluster, State.RECOVERED):
         for count in one.copies.counts:
             if count.failures >= OFTEN and count.age is not None and 0 <= count.age <= RECENT:
-                there = tuple(f for f in one.failures if f.node == count.node)
+                there = tuple(failure for failure in one.failures if failure.node == count.node)
                 copies = one.copies._replace(failures=there, counts=(count,))
                 found = one._replace(copies=copies).finding(
                     f"resource '{one.copies.id}' has failed {count.failures} times on {count.node},"

@@ -51,7 +51,7 @@ NEEDED = {
 
 @rule("RUN290", severity=Severity.WARNING, layer="host", when=When.NOW)
 def unit_failed(daemons: Daemons) -> Findings:
-    names = (*(one.name for one in daemons.units), *(one.unit for one in daemons.unreachable))
+    names = (*(unit.name for unit in daemons.units), *(one.unit for one in daemons.unreachable))
     for name in dict.fromkeys(names):
         if name not in WITH_OWN_RULE and daemons.failed(name):
             found = reported_down(name, daemons, NEEDED.get(name, "what needs it does not work"))

@@ -66,7 +66,10 @@ def address_on_dead_link(known: SomeInterfaces, pacemaker: Pacemaker | Unknown) 
     vips = () if isinstance(pacemaker, Unknown) else addresses(pacemaker)
     owners = {vip.literal: vip.resource.id for vip in vips}
     for local in (
-        a for one in known.interfaces if "NO-CARRIER" in one.flags for a in one.addresses
+        address
+        for interface in known.interfaces
+        if "NO-CARRIER" in interface.flags
+        for address in interface.addresses
     ):
         at, lost = evidence("ip addr", f"{local.interface}: NO-CARRIER"), interface(local.interface)
         if owner := owners.get(local.literal):

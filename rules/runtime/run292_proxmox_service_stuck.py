@@ -44,28 +44,30 @@ WAITS = {
 
 @rule("RUN292", severity=Severity.ERROR, layer="resources", when=When.NOW)
 def proxmox_service_stuck(status: HaStatus) -> Findings:
-    for one in status.services:
-        message = f"HA service {one.id} on {one.node} is in the state '{one.state}'"
-        at = evidence("ha-manager status", f"service {one.id} ({one.node}, {one.state})")
-        about = (*resources(one.id), node(one.node))
-        if one.state == "error":
-            disable = sh("ha-manager set {} --state disabled", one.id)
+    for service in status.services:
+        message = f"HA service {service.id} on {service.node} is in the state '{service.state}'"
+        at = evidence(
+            "ha-manager status", f"service {service.id} ({service.node}, {service.state})"
+        )
+        about = (*resources(service.id), node(service.node))
+        if service.state == "error":
+            disable = sh("ha-manager set {} --state disabled", service.id)
             yield Finding(
                 message,
                 at=at,
                 why="it could not be started or stopped, and the HA manager no longer touches it",
                 fix=guided(
-                    f"read its failed task on {one.node}; then {disable}, correct the cause, and set"
+                    f"read its failed task on {service.node}; then {disable}, correct the cause, and set"
                     " it to started"
                 ),
                 about=about,
                 shows=Condition.RESOURCE_FAULTY,
             )
-        elif one.state in WAITS:
+        elif service.state in WAITS:
             yield Finding(
                 message,
                 at=at,
-                why=WAITS[one.state],
+                why=WAITS[service.state],
                 fix=guided("if it stays so, read on the master: journalctl -u pve-ha-crm -n 50"),
                 about=about,
                 shows=Condition.RESOURCE_STOPPED,

@@ -49,8 +49,11 @@ def proxmox_manager_dead(status: HaStatus, quorate: Quorate | Unknown) -> Findin
     # Without quorum, /etc/pve is read-only, and all times get old.
     if isinstance(quorate, Quorate) and not quorate.value:
         return
-    for name, one in {one.node: one for one in status.managers if one.dead}.items():
-        waiting = any(s.node == name and s.state in ("fence", "recovery") for s in status.services)
+    for name, one in {manager.node: manager for manager in status.managers if manager.dead}.items():
+        waiting = any(
+            service.node == name and service.state in ("fence", "recovery")
+            for service in status.services
+        )
         service = "pve-ha-lrm" if one.kind == "lrm" else "pve-ha-crm"
         yield Finding(
             f"the HA manager on {name} has stopped writing its status",

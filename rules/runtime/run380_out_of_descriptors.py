@@ -39,7 +39,7 @@ from hadoctor.thing import daemon
 
 @rule("RUN380", severity=Severity.ERROR, layer="host", when=When.NOW)
 def out_of_descriptors(files: OpenFiles) -> Findings:
-    for one in (one for one in files.daemons if one.used >= one.limit):
+    for one in (daemon for daemon in files.daemons if daemon.used >= daemon.limit):
         name = Process(one.name, one.pid).full_name
         raised = sh("prlimit --pid={} --nofile={}", one.pid, max(65536, 2 * one.limit))
         yield Finding(

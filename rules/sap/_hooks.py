@@ -17,14 +17,18 @@ def on_this_node(
     pacemaker: Pacemaker, hana: HanaDatabases | Unknown
 ) -> Iterator[tuple[Resource, HanaDatabase]]:
     for sid, resource in databases(pacemaker).items():
-        known = {} if isinstance(hana, Unknown) else {one.sid: one for one in hana.databases}
+        known = (
+            {}
+            if isinstance(hana, Unknown)
+            else {database.sid: database for database in hana.databases}
+        )
         why = hana.why if isinstance(hana, Unknown) else f"the node's CIB has no database {sid}"
         yield resource, known.get(sid, HanaDatabase(sid, None, None, why, why))
 
 
 def reporting(hooks: tuple[HanaHook, ...]) -> list[HanaHook]:
     """Without those for other events, such as susChkSrv."""
-    return [one for one in hooks if one.provider.lower() in _REPORTING]
+    return [hook for hook in hooks if hook.provider.lower() in _REPORTING]
 
 
 def is_classic(resource: Resource) -> bool:

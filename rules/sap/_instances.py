@@ -25,12 +25,12 @@ class Instance(NamedTuple):
 
 def instances(pacemaker: Pacemaker) -> Iterator[Instance]:
     """Without clones, in which one resource is both ASCS and ERS."""
-    for one in pacemaker.services:
-        name = one.param("InstanceName")
-        if name and not one.clone and is_agent(one, "ocf:heartbeat:SAPInstance"):
+    for service in pacemaker.services:
+        name = service.param("InstanceName")
+        if name and not service.clone and is_agent(service, "ocf:heartbeat:SAPInstance"):
             parts = _NAME.fullmatch(plain(name))
             if parts:
-                yield Instance(one, name, parts[1], parts[2], parts[3])
+                yield Instance(service, name, parts[1], parts[2], parts[3])
 
 
 def enqueue_pairs(pacemaker: Pacemaker) -> Iterator[tuple[Resource, Resource]]:

@@ -69,7 +69,7 @@ def guest_agent_keeps_address(
     pacemaker: Pacemaker, agent: GuestAgent | Unknown, identity: Identity | Unknown
 ) -> Findings:
     pair = next(enqueue_pairs(pacemaker), None)
-    types = (one.agent.type for one in pacemaker.services if one.agent)
+    types = (service.agent.type for service in pacemaker.services if service.agent)
     if pair is None or not any(map(LISTENERS.match, types)):
         return
     if isinstance(agent, Unknown):
@@ -77,18 +77,18 @@ def guest_agent_keeps_address(
             yield Unchecked(agent.why, pair[0].id_at)
         return
     floating = {str(one.literal) for one in addresses(pacemaker)}
-    routes = [one for one in agent.routes if one.network in floating]
+    routes = [route for route in agent.routes if route.network in floating]
     steps = []
     if agent.forwards:
         steps.append(
             f"on all nodes, set {GUEST_AGENT_SETTINGS} of {GUEST_AGENT_FILE}, and restart the agent"
         )
     if routes:
-        delete = (sh("ip route del table local {} dev {} proto 66", *one) for one in routes)
+        delete = (sh("ip route del table local {} dev {} proto 66", *route) for route in routes)
         steps.append(sh("delete the routes: {}", joined("; ", delete)))
     if steps:
         yield Finding(
-            f"Google's guest agent has made {', '.join(one.network for one in routes)} local on this node"
+            f"Google's guest agent has made {', '.join(route.network for route in routes)} local on this node"
             if routes
             else "Google's guest agent makes the addresses of load balancers local on this node",
             at=evidence(GUEST_AGENT_FILE, "ip_forwarding is not false")

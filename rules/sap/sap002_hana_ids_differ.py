@@ -49,9 +49,13 @@ WHY = "the cluster cannot manage the database"
 
 @rule("SAP002", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def hana_ids_differ(pacemaker: Pacemaker) -> Findings:
-    databases = {_sid(one): one for one in pacemaker.services if is_agent(one, *DATABASES)}
+    databases = {
+        _sid(service): service for service in pacemaker.services if is_agent(service, *DATABASES)
+    }
     for agent in (TOPOLOGY, FILESYSTEM):
-        helpers = {_sid(one): one for one in pacemaker.services if is_agent(one, agent)}
+        helpers = {
+            _sid(service): service for service in pacemaker.services if is_agent(service, agent)
+        }
         spare = (one for sid, one in helpers.items() if sid not in databases)
         for sid, database in databases.items():
             helper = helpers.get(sid) or next(spare, None)

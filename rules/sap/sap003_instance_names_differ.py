@@ -50,7 +50,9 @@ def instance_names_differ(pacemaker: Pacemaker) -> Findings:
     for one in found.values():
         yield from _parameters(one)
     for group in pacemaker.top:
-        inside = {plain(found[r].name): found[r] for r in group.children if r in found}
+        inside = {
+            plain(found[child].name): found[child] for child in group.children if child in found
+        }
         for service in group.children if inside else ():
             name = service.param("InstanceName")
             if name and is_agent(service, "ocf:suse:SAPStartSrv") and name.value not in inside:

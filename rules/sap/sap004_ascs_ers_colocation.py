@@ -92,7 +92,8 @@ def ascs_ers_colocation(pacemaker: Pacemaker) -> Findings:
 
 
 def _in_other_colocation(pacemaker: Pacemaker, ers: Resource) -> bool:
-    """Whether a negative colocation names it in another way: in a larger set, by a tag, or by site."""
+    """Returns whether a negative colocation names it in another way: in a larger set, by a tag, or by
+    site."""
     return any(
         one.top is ers.top
         for colocation in pacemaker.colocations

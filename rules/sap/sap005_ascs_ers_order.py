@@ -51,9 +51,9 @@ def ascs_ers_order(pacemaker: Pacemaker) -> Findings:
     for ascs, ers in enqueue_pairs(pacemaker) if pacemaker.sure else ():
         ties = between(pacemaker.once(ordered), ascs, ers)
         right = [
-            t.constraint
-            for t in ties
-            if t.leader.top is ascs.top and t.actions == ("start", "stop")
+            ty.constraint
+            for ty in ties
+            if ty.leader.top is ascs.top and ty.actions == ("start", "stop")
         ]
         for order in right:
             if isinstance(order, Order) and order.symmetrical:

@@ -66,7 +66,7 @@ def hana_hook_missing(pacemaker: Pacemaker, hana: HanaDatabases | Unknown) -> Fi
             yield Unchecked(database.unread, resource.id_at)
             continue
         hooks = reporting(database.hooks)
-        if not all(one.missing for one in hooks):
+        if not all(hook.missing for hook in hooks):
             continue
         provider, path = _usual(resource)
         yield Finding(

@@ -77,7 +77,7 @@ def _rank(daemon: TimeDaemon) -> int:
 
 
 def _exclusive(daemons: list[TimeDaemon]) -> bool:
-    """Whether systemd lets only one of them run."""
+    """Returns whether systemd lets only one of them run."""
     return all(
         f"{one.unit}.service" in other.conflicts or f"{other.unit}.service" in one.conflicts
         for n, one in enumerate(daemons)

@@ -52,7 +52,7 @@ def deprecated_transport(corosync: Corosync) -> Findings:
         return
     gone = corosync.target.since("3.1.11")
     # knet needs what the others can do without.
-    ready = bool(corosync.nodes) and all(n.nodeid and n.name for n in corosync.nodes)
+    ready = bool(corosync.nodes) and all(node.nodeid and node.name for node in corosync.nodes)
     yield Finding(
         f"transport {entry.text} is no longer built by default"
         if gone

@@ -84,13 +84,13 @@ def _ignored(corosync: Corosync, entries: list[Entry]) -> Iterator[Finding]:
     yield Finding(
         f"{' and '.join(keys)} {'have' if len(keys) > 1 else 'has'} no effect with {transport}",
         at=entries[0].pair.span,
-        notes=also([e.pair.span for e in entries], "here too"),
+        notes=also([entry.pair.span for entry in entries], "here too"),
         why=f"{transport} does not generate node ids from addresses"
         if keys == ["clear_node_high_bit"]
         else f"{transport} sends to the address of each node",
         fix=Fix(
             f"remove {' and '.join(keys)}",
-            without(corosync, *(e.path for e in entries)),
+            without(corosync, *(entry.path for entry in entries)),
             Applicability.UNSAFE if _changes_something(corosync) else Applicability.SAFE,
         ),
         data=Obsolete(keys[0], "3") if transport == "knet" else None,

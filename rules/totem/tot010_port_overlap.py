@@ -116,7 +116,7 @@ def _group(ring: Link) -> address.Literal | None:
 
 def _links(corosync: Corosync) -> Iterator[Finding]:
     for one, two in combinations(corosync.links[:MAX], 2):
-        mine = {m.node.position: m for m in one.members}
+        mine = {member.node.position: member for member in one.members}
         for member in two.members:
             other = mine.get(member.node.position)
             same = isinstance(member.address, address.Literal) and other is not None

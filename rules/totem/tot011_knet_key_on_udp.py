@@ -73,7 +73,7 @@ def knet_key_on_udp(corosync: Corosync) -> Findings:
                 else f"{first.pair.key} has no effect with {transport}",
                 at=first.pair.span,
                 notes=also(
-                    [e.pair.span for e in entries],
+                    [entry.pair.span for entry in entries],
                     "here too",
                 ),
                 why="corosync rejects the whole file: only knet supports link priorities"
@@ -82,8 +82,8 @@ def knet_key_on_udp(corosync: Corosync) -> Findings:
                 blocks=blocks,
                 severity=Severity.ERROR if blocks else None,
                 fix=Fix(
-                    "remove " + " and ".join(dict.fromkeys(e.pair.key for e in entries)),
-                    without(corosync, *(e.path for e in entries)),
+                    "remove " + " and ".join(dict.fromkeys(entry.pair.key for entry in entries)),
+                    without(corosync, *(entry.path for entry in entries)),
                 ),
             )
 

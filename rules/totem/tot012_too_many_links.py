@@ -116,7 +116,7 @@ def _numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
             continue
         refused = number in (configured if corosync.target.since("3.1") else seen)
         ignored = number not in configured and not any(
-            number in n.addresses for n in corosync.nodes
+            number in node.addresses for node in corosync.nodes
         )
         what = "ring" if corosync.target.before("3.0") else "link"
         yield Finding(
@@ -136,13 +136,13 @@ def _numbers(corosync: Corosync, highest: int) -> Iterator[Finding]:
 
 
 def _addressed(corosync: Corosync, link: Link) -> bool:
-    """Whether there is more to the link than an interface section, which is COR027's."""
+    """Returns whether there is more to the link than an interface section, which is COR027's."""
     own = [link.number in node.addresses for node in corosync.candidates]
     return bool(link.members) or "bindnetaddr" in link.keys or (bool(own) and all(own))
 
 
 def _place(corosync: Corosync, link: Link) -> Span:
-    for node in (*corosync.candidates, *(m.node for m in link.members)):
+    for node in (*corosync.candidates, *(member.node for member in link.members)):
         if link.number in node.addresses:
             return node.addresses[link.number].pair.key_span
     return link.keys["bindnetaddr"].section.head_span

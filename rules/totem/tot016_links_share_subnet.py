@@ -106,7 +106,7 @@ def links_share_subnet(corosync: Corosync, interfaces: Interfaces | Unknown) -> 
 
 
 def _literals(link: Link) -> list[Literal]:
-    return [m.address for m in link.members if isinstance(m.address, Literal)]
+    return [member.address for member in link.members if isinstance(member.address, Literal)]
 
 
 def _known(link: Link, interfaces: Interfaces) -> Network | None:

@@ -174,11 +174,11 @@ _CONVERTED = (
 ).split()
 """The outputs that this module and `outputs` read."""
 _READS = declared("READS")
-_RECORDED = [name for one in _READS if isinstance(one, Recorded) for name in output_names(one)]
+_RECORDED = [name for read in _READS if isinstance(read, Recorded) for name in output_names(read)]
 SOS_FILES = (
     rf"sos_commands/\w+/(?:{'|'.join(_CONVERTED + _RECORDED)})[^/]*",
     r"lib|version\.txt|proc/(?:self|net|meminfo|(?:\w+/)?net/ip6?_tables_names)",
-    *(one[1:] for one in _READS if isinstance(one, str) and one.startswith("/")),
+    *(read[1:] for read in _READS if isinstance(read, str) and read.startswith("/")),
 )
 SOS_LOGS = (
     r"journalctl_--no-pager(?:_--catalog)?(?:_--boot(?:_-1)?|_--since[^/]*)?(?:\.tailed)?",

@@ -95,7 +95,7 @@ def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
                 )
             )
     # The log does not show whether earlier events have been cleaned up.
-    latest = {one.target: one for one in events}
+    latest = {event.target: event for event in events}
     return FenceHistory(tuple(reversed(latest.values()))) if events else NOT_COLLECTED
 
 
@@ -156,7 +156,7 @@ def _df(text: str | None) -> Iterator[tuple[str, tuple[int, int]]]:
     for words in map(str.split, (text or "").splitlines()):
         if len(words) >= 5 and words[-2].endswith("%"):
             matches = filter(None, map(_SIZE.fullmatch, (words[-5], words[-3])))
-            sizes = [int(float(m[1]) * 1024 ** "KMGTP".index(m[2])) for m in matches]
+            sizes = [int(float(match[1]) * 1024 ** "KMGTP".index(match[2])) for match in matches]
             if len(sizes) == 2:
                 yield words[-1], (sizes[0], sizes[1])
 
@@ -238,7 +238,7 @@ def neighbours(node: Collected) -> str:
 def networks(node: Collected, family: int) -> str | None:
     text = _table(node, family)
     routes = _routes(text or "", family)
-    found = [one for one in routes if family == 6 or one.get("scope") == "link"]
+    found = [route for route in routes if family == 6 or route.get("scope") == "link"]
     return None if text is None else json.dumps(found)
 
 
@@ -318,7 +318,7 @@ class Units:
 
     def main_pid(self, invocation: str) -> str | None:
         runs = (one for one in self._loaded.values() if one.get("InvocationID") == invocation)
-        return next((one.get("ExecMainPID") for one in runs), None)
+        return next((run.get("ExecMainPID") for run in runs), None)
 
     def _properties(self, name: str) -> dict[str, str]:
         if name in self._loaded:

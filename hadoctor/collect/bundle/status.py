@@ -76,7 +76,7 @@ class Status:
             if name in self._nodes and self._nodes[name].online
         ]
         resources = (
-            *(c for r in self._pacemaker.primitives for c in self._copies(r)),
+            *(c for primitive in self._pacemaker.primitives for c in self._copies(primitive)),
             *self._orphans(),
         )
         doomed = {
@@ -90,16 +90,16 @@ class Status:
         )
         pending = tuple(dict.fromkeys(key for key, history in histories if history.pending))
         return ClusterState(
-            next((one.name for one in nodes if one.id == self._cib.get("dc-uuid")), ""),
+            next((node.name for node in nodes if node.id == self._cib.get("dc-uuid")), ""),
             quorate=bool(boolean(self._cib.get("have-quorum") or "")),
-            mixed=len({one.feature_set for one in nodes if one.online} - {""}) > 1,
+            mixed=len({node.feature_set for node in nodes if node.online} - {""}) > 1,
             maintenance=bool(boolean(self._property("maintenance-mode"))),
             fencing=self._fencing,
             stopped=bool(boolean(self._property("stop-all-resources"))),
             no_quorum_policy=self._property("no-quorum-policy") or "stop",
             nodes=nodes,
             resources=resources,
-            failures=tuple(one for _, history in histories for one in history.failures),
+            failures=tuple(failure for _, history in histories for failure in history.failures),
             fail_counts=tuple(self._fail_counts(now)),
             bans=tuple(
                 Ban(one.id, one.get("rsc") or "", node)
@@ -108,7 +108,7 @@ class Status:
             ),
             pending=pending,
             unfit=tuple(one for _, history in histories for one in history.unfit),
-            at_work=bool(pending) and not all(one.active for one in resources),
+            at_work=bool(pending) and not all(resource.active for resource in resources),
             attributes=telling(
                 Attribute(node.name, *pair)
                 for node in nodes
@@ -123,7 +123,7 @@ class Status:
 
     def _attributes(self, name: str) -> dict[str, str]:
         owners = (*_at(self._states.get(name), "transient_attributes"), self._configured.get(name))
-        pairs = (pair for one in owners for pair in _at(one, "instance_attributes", "nvpair"))
+        pairs = (pair for owner in owners for pair in _at(owner, "instance_attributes", "nvpair"))
         return {pair.get("name") or "": pair.get("value") or "" for pair in pairs}
 
     def _offline(self, name: str, id_: str) -> NodeState:
@@ -159,21 +159,21 @@ class Status:
         return node._replace(online=in_ring, pending=pending, standby=node.standby or pending)
 
     def _gone_with_resources(self) -> Iterator[str]:
-        for one in self._pacemaker.primitives:
-            for name, _, history in self._histories.get(one.id, ()):
+        for primitive in self._pacemaker.primitives:
+            for name, _, history in self._histories.get(primitive.id, ()):
                 node = self._nodes.get(name)
                 if not node or node.online or node.maintenance or history.role == "Stopped":
                     continue
                 # The connection to a remote node may just be moving.
                 lost = node.type == "member" or any(h.failed for _, _, h in self._active(name))
                 fenced = _since(self._states[name].get("node_fenced"))
-                if lost and not fenced and self._stopped(one, []).managed:
+                if lost and not fenced and self._stopped(primitive, []).managed:
                     yield name
 
     def _remotes(self) -> Iterator[NodeState]:
-        for one in self._pacemaker.primitives:
-            remote = one.agent is not None and one.agent.name == "ocf:pacemaker:remote"
-            if name := one.id if remote else _meta(one, "remote-node"):
+        for primitive in self._pacemaker.primitives:
+            remote = primitive.agent is not None and primitive.agent.name == "ocf:pacemaker:remote"
+            if name := primitive.id if remote else _meta(primitive, "remote-node"):
                 online = any(not history.failed for _, _, history in self._active(name))
                 yield self._offline(name, name)._replace(online=online, type="remote")
 
@@ -239,7 +239,7 @@ class Status:
             wanted = number(_meta(resource.clone, "clone-max") or str(len(self._nodes)))
             return copies + [stopped] * (min(wanted, COPIES_MAX) - len(copies))
         worst = max(copies, key=lambda one: one.failed, default=stopped)
-        return [worst._replace(nodes=tuple(name for one in copies for name in one.nodes))]
+        return [worst._replace(nodes=tuple(name for copy in copies for name in copy.nodes))]
 
     def _orphans(self) -> Iterator[ResourceState]:
         implicit = tuple(f"{one.id}-" for one in self._pacemaker.top if one.kind == "bundle")

@@ -103,7 +103,9 @@ class Collected(NamedTuple):
     def output(self, *patterns: str, having: str = "") -> str | None:
         """Of the first command that matches. `having`: a text that tells an answer from an error
         message, as exit codes are rarely recorded."""
-        return next((text for one in patterns for text in self.every(one) if having in text), None)
+        return next(
+            (text for pattern in patterns for text in self.every(pattern) if having in text), None
+        )
 
     def every(self, pattern: str) -> Iterator[str]:
         return (text for name, text in self.outputs.items() if re.fullmatch(pattern, name))
@@ -204,7 +206,9 @@ def condensed(content: Iterable[bytes]) -> bytes:
     while end and size < OLDER:
         start = data.rfind(b"\n", 0, max(0, end - MIB)) + 1
         lines = filter(_RELEVANT.search, data[start:end].splitlines(keepends=True))
-        parts.append(b"".join(one for one in lines if b"info: " not in one and len(one) < LINE_MAX))
+        parts.append(
+            b"".join(line for line in lines if b"info: " not in line and len(line) < LINE_MAX)
+        )
         end, size = start, size + len(parts[-1])
     return b"".join(reversed(parts))
 

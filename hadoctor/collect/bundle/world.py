@@ -49,7 +49,7 @@ class BundleWorld(Direct):
     def __init__(self, node: Collected, events: Sequence[Event]) -> None:
         self._node = node
         self.units = Units(node)
-        starts = {one.kind: one.time for one in sorted(events, key=lambda event: event.time)}
+        starts = {event.kind: event.time for event in sorted(events, key=lambda event: event.time)}
         self._processes = sorted(
             (
                 one._replace(started=one.started or starts.get(one.name))
@@ -138,7 +138,7 @@ class BundleWorld(Direct):
         return tuple(dict.fromkeys(str(one.literal) for one in found)) or NOT_COLLECTED
 
     def processes(self, names: Collection[str]) -> tuple[ProcessInfo, ...] | Unknown:
-        found = tuple(one for one in self._processes if one.name in names)
+        found = tuple(process for process in self._processes if process.name in names)
         return found if self._processes else NOT_COLLECTED
 
     def measure(self, kind: type[T]) -> T | Unknown:

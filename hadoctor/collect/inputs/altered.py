@@ -38,7 +38,7 @@ _TITLES = {
 
 
 def rejected(source: Source, target: Target) -> bool:
-    """Whether corosync rejects a text for its form. If not, the text is judged as it is."""
+    """Returns whether corosync rejects a text for its form. If not, the text is judged as it is."""
     file = CorosyncFile(parse(source, target), target)
     return (
         any(problem.refused for problem in file.document.problems)
@@ -150,6 +150,8 @@ def _errors(data: bytes, targets: Targets) -> int:
     try:
         parts = embedded.parts_or_whole(Source("", data), CRM)
         loaded = (load(part.source, targets) for part in parts if part.kind == CRM)
-        return sum(one.refused and not one.missing for text in loaded for one in text.refusals)
+        return sum(
+            refusal.refused and not refusal.missing for text in loaded for refusal in text.refusals
+        )
     except TooLargeError:
         return len(data)

@@ -255,7 +255,7 @@ def _ignored(root: str, parts: list[str]) -> bool | None:
 
 
 def _fits(pattern: str, parts: list[str], folder: bool) -> bool | None:
-    """Whether a pattern matches this path, relative to the folder of the pattern's file."""
+    """Returns whether a pattern matches this path, relative to the folder of the pattern's file."""
     if "\\" in pattern:
         return None if _fits(pattern.replace("\\", ""), parts, folder) is not False else False
     if pattern.endswith("/"):

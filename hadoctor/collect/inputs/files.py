@@ -65,7 +65,7 @@ def subjects(
 
 
 def is_companion(path: str, paths: Sequence[str]) -> bool:
-    """Whether a file is read anyway, with a configuration next to it, as in `hadoctor check *`."""
+    """Returns whether a file is read anyway, with a configuration next to it, as in `hadoctor check *`."""
     folder, name = os.path.split(path)
     if name not in COMPANIONS or not os.path.isfile(path):
         return False
@@ -248,7 +248,7 @@ def _doubted(subject: Subject, chosen: Chosen) -> Subject:
 
 
 def _was_read(file: Chosen | Unread | Input) -> bool:
-    """Whether release 0.1 read it. The folder may then have passed, if only with a baseline."""
+    """Returns whether release 0.1 read it. The folder may then have passed, if only with a baseline."""
     if isinstance(file, Chosen):
         return bool(file.notation)
     name = os.path.basename(file.path)
@@ -273,7 +273,8 @@ def _partly(subject: Subject | Input, chosen: Chosen, search: Search) -> Iterabl
 
 
 def _quotes_conf(subject: Subject) -> bool:
-    """Whether a text file has several lines that are neither a setting nor the edge of a section."""
+    """Returns whether a text file has several lines that are neither a setting nor the edge of a
+    section."""
     name, source = os.path.basename(subject.input.path), subject.source
     if subject.input.kind != CONF or source is None or not name.endswith(".txt") or CONF in name:
         return False
@@ -281,7 +282,7 @@ def _quotes_conf(subject: Subject) -> bool:
 
 
 def _is_notes(subject: Subject) -> bool:
-    """Whether a file has several lines that are nothing like crm statements."""
+    """Returns whether a file has several lines that are nothing like crm statements."""
     from hadoctor.facts.kinds import PacemakerFile
     from hadoctor.facts.subject import Template
     from hadoctor.model.refusal import Stage
@@ -292,11 +293,11 @@ def _is_notes(subject: Subject) -> bool:
     file = subject.facts.get(PacemakerFile)
     if not isinstance(file, PacemakerFile) or file.notation != CRM:
         return False
-    return sum(one.stage is Stage.SYNTAX and not one.near for one in file.refusals) > 2
+    return sum(refusal.stage is Stage.SYNTAX and not refusal.near for refusal in file.refusals) > 2
 
 
 def _by_content(subject: Subject, chosen: Chosen) -> bool:
-    """Whether only some lines suggest that the whole file is crm text."""
+    """Returns whether only some lines suggest that the whole file is crm text."""
     if chosen.kind != folders.COUNTING_TEMPLATES:
         return chosen.kind == folders.CONFIGURATIONS
     plain = subject.source is not None and subject.source.file is subject.source

@@ -39,7 +39,7 @@ _WAS_SKIPPED = (
 
 
 def was_read(name: str, kind: str, head: bytes) -> bool:
-    """Whether release 0.1 read a file that is found by its content. This must never accept more."""
+    """Returns whether release 0.1 read a file that is found by its content. This must never accept more."""
     if kind not in ALWAYS or (name.lower().endswith(".sh") and kind != CRM):
         return False
     if kind == CRM and re.search(rb"(?m)^[ \t]*(?:totem|nodelist)[ \t:]*\{", head):
@@ -160,7 +160,7 @@ def walk(path: str) -> Iterator[str | Unread | Input]:
     errors: list[OSError] = []
     inside = os.path.join(os.path.realpath(path), "")
     for folder, folders, files in os.walk(path, onerror=errors.append):
-        folders[:] = sorted(f for f in folders if not f.startswith("."))
+        folders[:] = sorted(folder for folder in folders if not folder.startswith("."))
         yield from map(os.path.join(folder, "").__add__, sorted(files))
         for link in filter(os.path.islink, (os.path.join(folder, name) for name in folders)):
             if not os.path.join(os.path.realpath(link), "").startswith(inside):
@@ -213,7 +213,7 @@ def look_at(file: str) -> Chosen | Unread | None:
 
 
 def set_aside(file: str, root: str) -> str:
-    """Why a file is probably not a configuration in use, by its path below `root`; may be empty."""
+    """Returns why a file is probably not a configuration in use, by its path below `root`; may be empty."""
     name = os.path.basename(file)
     if _LIKELY.search(name) and COPY.search(name) and not name.endswith(".crm"):
         return _COPIED
@@ -304,8 +304,8 @@ def _by_content(file: str, name: str, head: bytes, *, usual: bool) -> Chosen | U
 
 
 def _has_tags(file: str, kind: str, head: bytes) -> bool:
-    """Whether it has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these files, so
-    they do not count. In crm text and XML, braces can also be part of a value."""
+    """Returns whether it has Jinja or ERB tags outside comments. Release 0.1 skipped exactly these files,
+    so they do not count. In crm text and XML, braces can also be part of a value."""
     if not any(tag in head for tag in (b"{{", b"{%", b"<%")):
         return False
 
@@ -343,5 +343,5 @@ def is_own_conf(path: str) -> bool:
 
 
 def is_own(path: str) -> bool:
-    """Whether it is one of these files, or a copy or an earlier state next to it."""
+    """Returns whether it is one of these files, or a copy or an earlier state next to it."""
     return os.path.realpath(path).startswith((*CONFS, _OF_PACEMAKER))

@@ -78,7 +78,7 @@ _OTHERS = (
 
 
 def is_packed(data: bytes) -> bool:
-    """Whether it is compressed or an archive."""
+    """Returns whether it is compressed or an archive."""
     magic = (b"\x1f\x8b", b"BZh", b"\xfd7zXZ\0", b"PK\x03\x04")
     return data.startswith(magic) or data[257:263] in (b"ustar\0", b"ustar ")
 
@@ -112,9 +112,9 @@ def structured(text: str) -> str:
 def printed(text: str) -> str:
     """Human-readable output of cluster tools."""
     head = text[:_HEAD]
-    for one in _OUTPUTS:
-        if one.hint in head and re.search(one.pattern, head):
-            return f"{one.what}; {one.instead}"
+    for output in _OUTPUTS:
+        if output.hint in head and re.search(output.pattern, head):
+            return f"{output.what}; {output.instead}"
     return ""
 
 

@@ -102,7 +102,7 @@ class Guesser:
         variant = chosen.notation == CONF and name != CONF and not re.search(r"\d", name)
         if chosen.kind or (variant and os.path.lexists(plain)):
             yield Guess(_TOGETHER, spans_files)
-        elif copies := {one for one in folders if COPY.search(f".{one}")}:
+        elif copies := {folder for folder in folders if COPY.search(f".{folder}")}:
             yield Guess(_TOGETHER, _leaves(copies))
 
 
@@ -158,7 +158,7 @@ def _is_wrong_in_any_script(code: str, finding: Finding) -> bool:
 
 
 def _joins_commands(finding: Finding) -> bool:
-    """Whether another command or block begins between its places."""
+    """Returns whether another command or block begins between its places."""
     starts = [at.start for at in _places(finding)]
     between = finding.at.source.text[min(starts) : max(starts) + len("pcs ")]
     return re.search(_NEXT_COMMAND, between[1:]) is not None
@@ -201,7 +201,7 @@ def spans_files(_code: str, finding: Finding) -> bool:
 
 
 def _leaves(folders: set[str]) -> Callable[[str, Finding], bool]:
-    """Whether a finding has places inside and outside the folders with these names."""
+    """Returns whether a finding has places inside and outside the folders with these names."""
 
     def leaves(_code: str, finding: Finding) -> bool:
         paths = (os.path.abspath(at.source.name).split(os.sep) for at in _places(finding))
@@ -323,7 +323,8 @@ def _has_markup(_code: str, finding: Finding) -> object:
 
 
 def _is_stand_in(_code: str, finding: Finding) -> object:
-    """Whether it is about a value such as `VIP_ADDRESS` or `yes/no`, or one that the script replaces."""
+    """Returns whether it is about a value such as `VIP_ADDRESS` or `yes/no`, or one that the script
+    replaces."""
     at, whole = finding.at, finding.at.source.text
     if re.search(r"(?i)\b(?:class|standard):provider:", _line(at)):
         return True
@@ -353,7 +354,7 @@ def _is_annotated(_code: str, finding: Finding) -> object:
 
 
 def _is_foreign(code: str, finding: Finding) -> bool:
-    """Whether a line that does not parse was never meant for the program."""
+    """Returns whether a line that does not parse was never meant for the program."""
     if code not in SYNTAX or re.search(r"\bcrm\b", line := _line(finding.at)):
         return False
     from hadoctor.model.crm.session import KEYWORDS
@@ -367,7 +368,8 @@ def _is_foreign(code: str, finding: Finding) -> bool:
 
 
 def _is_among_crm(at: Span) -> bool:
-    """Whether its paragraph has something that only the crm shell has: haproxy also knows `group`."""
+    """Returns whether its paragraph has something that only the crm shell has: haproxy also knows
+    `group`."""
     lines = [_line(at)]
     for step in (-1, 1):
         for offset in range(step, 30 * step, step):

@@ -164,15 +164,15 @@ def _may_be_altered(data: bytes) -> bool:
 
 
 def may_be_typeset(found: Recognised) -> bool:
-    """Whether look-alikes of ASCII characters may be in the syntax. In a corosync.conf, only those at
-    the beginning of a line are restored."""
+    """Returns whether look-alikes of ASCII characters may be in the syntax. In a corosync.conf, only those
+    at the beginning of a line are restored."""
     if found.data.isascii():
         return False
     return found.kind != CONF or bool(re.search(rb"(?m)^[ \t]*\w*[\xc2\xe2\xe3\xef]", found.data))
 
 
 def is_template(path: str) -> bool:
-    """Whether the name of a file says that its placeholders are filled in later."""
+    """Returns whether the name of a file says that its placeholders are filled in later."""
     *folders, name = path.split("/")
     named = name.endswith((*TEMPLATES, ".in")) or re.search(r"[._-](?:template|tmpl)", name)
     return bool(named or {"template", "templates"}.intersection(folders))
@@ -229,7 +229,7 @@ def _identify(name: str, text: str) -> Recognised:
 
 
 def _only_holds_crm(base: str, code: str) -> bool:
-    """Whether a text is in another language, with crm commands or statements as its values."""
+    """Returns whether a text is in another language, with crm commands or statements as its values."""
     quoted = not _is_crm(re.sub(r"[\"']crm ", "", code[:_ENDS])) and _runs_crm(code)
     return (quoted or base.endswith(embedded.WITH_COMMENTS)) and not _has_statements(code)
 
@@ -259,7 +259,7 @@ def _foreign(text: str, named: str) -> str:
 
 
 def misnamed(kind: str, head: bytes) -> bool:
-    """Whether a file has the name of a configuration, but nothing else of one. An empty or damaged
+    """Returns whether a file has the name of a configuration, but nothing else of one. An empty or damaged
     file is not misnamed."""
     if _language(_text(head)) or foreign.is_packed(head) or b"\0" in head:
         return False
@@ -303,7 +303,7 @@ def _is_cib(text: str) -> bool:
 
 
 def is_saved(text: str) -> bool:
-    """Whether a text contains the saved facts of a node, in any order of keys."""
+    """Returns whether a text contains the saved facts of a node, in any order of keys."""
     return text.lstrip().startswith("{") and bool(re.search(rf'"format"\s*:\s*"{SAVED}', text))
 
 
@@ -319,7 +319,7 @@ def _language(text: str) -> str:
 
 
 def _is_crm(text: str) -> bool:
-    """Whether a text contains statements or commands that exist only in the crm shell."""
+    """Returns whether a text contains statements or commands that exist only in the crm shell."""
     if text.startswith("#!"):
         # Comments in a script may mention commands that it does not run.
         text = foreign.without_comments(text)
@@ -331,12 +331,13 @@ def _is_pcs(text: str) -> bool:
 
 
 def _runs_crm(text: str) -> bool:
-    """Whether a text has `crm configure` commands outside comments."""
+    """Returns whether a text has `crm configure` commands outside comments."""
     return "crm" in text and bool(re.search(_COMMAND, foreign.without_comments(text[:_ENDS])))
 
 
 def _is_damaged_conf(text: str) -> bool:
-    """Whether a text is a corosync.conf even though none of its own sections is written correctly."""
+    """Returns whether a text is a corosync.conf even though none of its own sections is written
+    correctly."""
     if not re.search(_BRACE, text) or re.search(
         r'(?m)^[ \t]*"[^"\n]+"\s*:', text
     ):  # JSON with comments
@@ -358,7 +359,7 @@ def _is_damaged_conf(text: str) -> bool:
 
 
 def _has_statements(text: str) -> bool:
-    """Whether most lines are statements of the crm shell."""
+    """Returns whether most lines are statements of the crm shell."""
     lines = re.sub(r"\\\r?\n", " ", text[:_HEAD]).splitlines()
     lines = [line for line in lines if line.strip() and not line.lstrip().startswith("#")]
     lines = [line for line in lines if line.strip() not in ("configure", "verify", "commit")]
@@ -465,7 +466,7 @@ def reason(error: OSError) -> str:
 
 
 def too_many_bytes(data: bytes) -> str:
-    """Why more than SIZE_MAX bytes are not read."""
+    """Returns why more than SIZE_MAX bytes are not read."""
     hint = "; if it is a support bundle, run: hadoctor diagnose FILE" if is_packed(data) else ""
     return f"larger than {SIZE_MAX // 1024 // 1024} MiB{hint}"
 
@@ -489,5 +490,5 @@ def read(path: str, stdin_name: str = "<stdin>") -> tuple[Source, str, list[str]
         return "saved facts; only one configuration can be converted"
     if found.kind == BACKUP:
         return "a backup; unpack it, as only one configuration can be converted"
-    undone = [one.value for one in found.alterations if one.harms(found.kind)]
+    undone = [alteration.value for alteration in found.alterations if alteration.harms(found.kind)]
     return (Source(name, found.restored), found.kind, undone) if found.kind else found.why

@@ -109,7 +109,7 @@ def from_crm(source: Source, targets: Targets) -> Read:
 
 def fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
     """Without the errors that arise only if the text is loaded into an empty cluster."""
-    elsewhere = tuple(one.at for one in file.refusals if one.elsewhere)
+    elsewhere = tuple(refusal.at for refusal in file.refusals if refusal.elsewhere)
     if not elsewhere:
         return file
     emptied = {
@@ -119,7 +119,9 @@ def fragment(file: PacemakerFile, configuration: Element) -> PacemakerFile:
         and one.tag in ("group", "clone", "master")
         and not any(one.all("primitive", "group"))
     }
-    left = tuple(one for one in file.refusals if not one.elsewhere and one.at not in emptied)
+    left = tuple(
+        refusal for refusal in file.refusals if not refusal.elsewhere and refusal.at not in emptied
+    )
     accepted = not any(one.refused for one in left)
     return file._replace(refusals=left, accepted=accepted, elsewhere=elsewhere)
 
@@ -141,7 +143,7 @@ def as_partial(subject: Subject) -> Subject:
 
 
 def _is_partial(configuration: Element) -> bool:
-    """Whether the text is probably only a part of a configuration: a complete one has cluster
+    """Returns whether the text is probably only a part of a configuration: a complete one has cluster
     properties (Pacemaker writes some itself) and nodes or resources."""
     filled = {section.tag for section in configuration.children if section.children}
     return not has_properties(configuration) or not filled & {"nodes", "resources"}
@@ -227,9 +229,9 @@ def from_commands(source: Source, targets: Targets) -> Read:
         PCS,
         loaded.refusals,
         loaded.targets,
-        accepted=not any(one.refused for one in loaded.refusals),
+        accepted=not any(refusal.refused for refusal in loaded.refusals),
         not_understood=loaded.not_understood,
-        confs=tuple((one.text(), one.corosync_2) for one in loaded.confs),
+        confs=tuple((conf.text(), conf.corosync_2) for conf in loaded.confs),
         excerpt=loaded.excerpt.text() if loaded.excerpt else None,
         unchecked=loaded.unchecked,
         old_forms=loaded.old_forms,
@@ -250,8 +252,8 @@ def from_commands(source: Source, targets: Targets) -> Read:
 
 
 def _is_whole(file: Source, loaded: Loaded) -> bool:
-    """Whether the commands are all that a cluster gets. Like crm text, they then have properties and
-    resources. A script must also set up the cluster; documents and playbooks never count."""
+    """Returns whether the commands are all that a cluster gets. Like crm text, they then have properties
+    and resources. A script must also set up the cluster; documents and playbooks never count."""
     filled = {section.tag for section in loaded.configuration.children if section.children}
     if "resources" not in filled or not has_properties(loaded.configuration):
         return False
@@ -282,7 +284,7 @@ def among_others(subject: Subject, folder: str) -> Subject:
 
 
 def _adds(path: str, *, set_up: bool) -> bool:
-    """Whether a script defines something, but is not the configuration of another cluster."""
+    """Returns whether a script defines something, but is not the configuration of another cluster."""
     try:
         code = without_comments(head_of(path, 65536).decode("latin-1"))
     except OSError:

@@ -348,7 +348,7 @@ def plain_pieces(command: Piece) -> Iterator[Piece]:
 
 
 def invisible_in_value(text: str) -> bool:
-    """Whether a quoted value has an odd space, or a character without width."""
+    """Returns whether a quoted value has an odd space, or a character without width."""
     invisible = rf"{_SPACE}|{SOFT_HYPHEN}|\xe2\x80[\x8b-\x8d]|\xe2\x81\xa0"
     values = re.finditer(r"""(?m)^[ \t]*#.*|("[^"\n]*"|'[^'\n]*')""", text)
     return any(one[1] and re.search(invisible, one[1]) for one in values)
@@ -398,4 +398,4 @@ def is_pcs_output(text: str) -> bool:
     def has(hint: str, sign: str) -> bool:
         return hint in head and bool(re.search(rf"(?m)^[ \t]*{sign}", head))
 
-    return has(*_WHOLE) or (any(has(*one) for one in _PARTS) and not re.search(_CHANGE, head))
+    return has(*_WHOLE) or (any(has(*part) for part in _PARTS) and not re.search(_CHANGE, head))

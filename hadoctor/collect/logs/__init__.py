@@ -233,9 +233,12 @@ class _Reader:
             raise UnpackError(f"these saved facts have no log lines; give the output of '{EXPORT}'")
         # The lines are read again, as their events lack values that tell causes apart.
         lines = {
-            (Record(e.time, e.line, e.program, e.pid, e.number), e.origin): 0
-            for e in log.events
-            if e.time
+            (
+                Record(event.time, event.line, event.program, event.pid, event.number),
+                event.origin,
+            ): 0
+            for event in log.events
+            if event.time
         }
         found = (
             event
@@ -310,11 +313,11 @@ def of_nodes(nodes: Mapping[str, NodeSnapshot]) -> Logs:
         if isinstance(answer.logs, Unknown):
             failures.append(f"{name}: not read: {answer.logs.why}")
             continue
-        logs += (Log(one, name, answer.logs.zones, live=True) for one in answer.logs.scans)
-        failures += (f"{name}: {one}" for one in answer.logs.gaps)
+        logs += (Log(scan, name, answer.logs.zones, live=True) for scan in answer.logs.scans)
+        failures += (f"{name}: {gap}" for gap in answer.logs.gaps)
         if answer.logs.volatile:
             notes.append(f"{name}: the journal is not persistent, so it begins with the last boot")
-        if not any(one.text for one in answer.logs.scans):
+        if not any(scan.text for scan in answer.logs.scans):
             failures.append(f"{name}: found no log line in this period")
     found = by_node(logs, names, time.time())
     return found._replace(gaps=[*failures, *notes, *found.gaps], incomplete=bool(failures))

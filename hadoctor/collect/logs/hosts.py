@@ -77,7 +77,7 @@ def node_names(conf: bytes) -> dict[str, str]:
 
 def by_node(logs: Sequence[Log], names: Mapping[str, str], now: float) -> Logs:
     """`names`: of the nodes, by ID."""
-    every = dated([one.scan for one in logs], now)
+    every = dated([log.scan for log in logs], now)
     hosts = [_hosts(lines) for lines in every]
     members: dict[str, set[str]] = defaultdict(set)
     for log, lines, own in zip(logs, every, hosts, strict=True):
@@ -86,7 +86,7 @@ def by_node(logs: Sequence[Log], names: Mapping[str, str], now: float) -> Logs:
         }
     others = set().union(*hosts).difference(*members.values()) if any(members.values()) else set()
     if others:
-        said = " ".join(one.record.line for lines in every for one in lines if _of_cluster(one))
+        said = " ".join(line.record.line for lines in every for line in lines if _of_cluster(line))
         others -= set(said.split())
     found: dict[str, dict[str, list[Line]]] = defaultdict(lambda: defaultdict(list))
     known: dict[str, Zones] = {}
@@ -111,7 +111,7 @@ def _of_cluster(line: Line) -> bool:
 
 def _hosts(lines: Sequence[Line]) -> list[str]:
     """A line without a host has that of the line before."""
-    found = [_short(known_host(one.record.host))[:64] for one in lines]
+    found = [_short(known_host(line.record.host))[:64] for line in lines]
     host = next((one for one in found if one not in ("", "-")), "")
     for at, one in enumerate(found):
         found[at] = host = host if one in ("", "-") else one
@@ -143,16 +143,16 @@ def _nodes(
 def _node(
     node: str, logs: Mapping[str, Sequence[Line]], known: Zones, names: Mapping[str, str]
 ) -> tuple[NodeLog, list[Covered]]:
-    known = zones([one for lines in logs.values() for one in lines], known)
+    known = zones([line for lines in logs.values() for line in lines], known)
     zone = known[-1][1] if known else None
     found: list[Event] = []
     covered: list[Covered] = []
     skipped: list[Covered] = []
     for origin, lines in logs.items():
-        timed = [(one.what, one.record._replace(time=in_utc(one, known))) for one in lines]
+        timed = [(line.what, line.record._replace(time=in_utc(line, known))) for line in lines]
         records = (one for what, one in timed if what == FOUND)
         if origin == JOURNAL:
-            records = (one._replace(number=0) for one in records)
+            records = (record._replace(number=0) for record in records)
         found += events(origin, records, zone or 0, history=True)
         marks = [(what, one.time) for what, one in timed if what != FOUND]
         covered += _stretches(origin, marks)
@@ -198,7 +198,7 @@ class Line(NamedTuple):
 
 def dated(scans: Sequence[Scan], now: float) -> list[list[Line]]:
     """The lines of each log, with their years."""
-    logs = [list(_lines(one)) for one in scans]
+    logs = [list(_lines(scan)) for scan in scans]
     stated = sorted(filter(None, map(_stated, logs)))
     anchor = stated[len(stated) // 2] if stated else 0
     return [
@@ -210,12 +210,12 @@ def dated(scans: Sequence[Scan], now: float) -> list[list[Line]]:
 def zones(lines: Sequence[Line], known: Zones) -> Zones:
     """Those of the lines of one node that state none. A message that is in two logs says it best,
     as the journal can be printed in any zone. `known`: what the node itself says."""
-    stating = [one for one in lines if one.stamp.zone is not None]
+    stating = [line for line in lines if line.stamp.zone is not None]
     if len(stating) == len(lines) and known:
         return known
     messages = [one for one in stating if one.what == FOUND]
     counts = Counter(map(_key, messages))
-    times = {_key(one): one.record.time - (one.stamp.zone or 0) for one in messages}
+    times = {_key(message): message.record.time - (message.stamp.zone or 0) for message in messages}
     found = []
     for one in lines if messages else ():
         if one.stamp.zone is None and one.what == FOUND and counts[key := _key(one)] == 1:
@@ -246,12 +246,12 @@ def _lines(scan: Scan) -> Iterator[Line]:
 
 def _stated(lines: Sequence[Line]) -> float:
     """A late time in a log, if a stamp or a date inside a message has its year."""
-    if full := next((one for one in reversed(lines) if one.stamp.year), None):
+    if full := next((line for line in reversed(lines) if line.stamp.year), None):
         return full.stamp.wall(0)
-    for one in reversed(lines):
-        inside = wall_time(one.record.line) if _YEAR.search(one.record.line) else None
+    for line in reversed(lines):
+        inside = wall_time(line.record.line) if _YEAR.search(line.record.line) else None
         # Messages also mention days that are long past.
-        if inside and inside - DAY < (wall := one.stamp.wall(inside + 30 * DAY)):
+        if inside and inside - DAY < (wall := line.stamp.wall(inside + 30 * DAY)):
             return wall
     return 0
 
@@ -268,10 +268,10 @@ def _latest(lines: Sequence[Line], written: float, anchor: float, now: float) ->
 def _with_years(lines: Sequence[Line], latest: float) -> list[Line]:
     """From the end, so that each New Year inside the log is noticed."""
     found = []
-    for one in reversed(lines):
-        if wall := one.stamp.wall(latest):
-            found.append(Line(one.what, one.stamp, one.record._replace(time=wall)))
-            latest = latest if one.stamp.year else wall + _DISORDER
+    for line in reversed(lines):
+        if wall := line.stamp.wall(latest):
+            found.append(Line(line.what, line.stamp, line.record._replace(time=wall)))
+            latest = latest if line.stamp.year else wall + _DISORDER
     return found[::-1]
 
 

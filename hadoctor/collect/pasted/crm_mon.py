@@ -36,7 +36,7 @@ _CLUSTER_TIME = r"(\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4})"
 def cluster(entries: list[Entry]) -> ClusterState:
     known: list[NodeState] = []
     resources, failures, counts, attributes, bans = Resources(), [], [], [], []
-    whole = "\n".join(one.text for one in entries)
+    whole = "\n".join(entry.text for entry in entries)
     updated = re.search(f"Last updated: {_CLUSTER_TIME}", whole)
     section = node = ""
     for text, indent in entries:
@@ -73,9 +73,9 @@ def cluster(entries: list[Entry]) -> ClusterState:
         nodes=tuple(dict.fromkeys(known)),
         resources=instances,
         failures=tuple(dict.fromkeys(failures)),
-        fail_counts=tuple(one for one in counts if one.failures),
+        fail_counts=tuple(count for count in counts if count.failures),
         bans=tuple(bans),
-        pending=tuple(plain(one.id) for one in instances if one.changing),
+        pending=tuple(plain(instance.id) for instance in instances if instance.changing),
         unfit=tuple(resources.unfit),
         attributes=telling(attributes),
         lacks_fence_device=bool(re.search(NO_FENCING, whole)),
@@ -129,7 +129,7 @@ _FAILURES_TIME = r"\w{3} \w{3} \d\d? \d\d:\d\d:\d\d \d{4}"
 
 
 def failure(entry: str) -> Failure | None:
-    found = next(filter(None, (re.match(one, entry) for one in _WORDINGS)), None)
+    found = next(filter(None, (re.match(wording, entry) for wording in _WORDINGS)), None)
     if found is None:
         return None
     said, rest = found.groupdict(""), entry[found.end() :]
@@ -256,7 +256,7 @@ class Resources:
         self._empty = False
 
     def take(self, entry: str, indent: int, node: str) -> bool:
-        """Whether the entry is about resources. `node`: the one below which it is listed."""
+        """Returns whether the entry is about resources. `node`: the one below which it is listed."""
         if found := re.match(CONTAINER, entry):
             self._enter(found, indent)
         elif found := re.match(COPIES, entry):
@@ -317,7 +317,9 @@ class Resources:
         flags = _flags(rest) | marks
         agent = found["agent"].replace("::", ":").replace(" ", "")
         self._add(name, agent, role or "Started", tuple(nodes), flags)
-        self.unfit += (Failure(name, "probe", "a node", _UNFIT[f], f) for f in flags if f in _UNFIT)
+        self.unfit += (
+            Failure(name, "probe", "a node", _UNFIT[flag], flag) for flag in flags if flag in _UNFIT
+        )
 
     def _add(
         self, name: str, agent: str, role: str, nodes: tuple[str, ...], own: frozenset[str]

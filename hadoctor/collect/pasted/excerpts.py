@@ -189,7 +189,7 @@ def checked(given: Subject | Input, data: bytes, argument: str, targets: Targets
     path = given.path if isinstance(given, Input) else given.input.path
     lines = plain(data)
     parts = [Found(path, reader, part) for reader, part in split(lines)]
-    rest = listed(dict.fromkeys(one.reader.name for one in parts if not one.reader.notation))
+    rest = listed(dict.fromkeys(part.reader.name for part in parts if not part.reader.notation))
     advice = sh("hadoctor diagnose {}", f"./{argument}" if argument.startswith("--") else argument)
     note = f"{path}: not checked: {rest}; run: {advice}" if rest else ""
     if isinstance(given, Subject) and _has_commands(given, lines):
@@ -209,7 +209,7 @@ def checked(given: Subject | Input, data: bytes, argument: str, targets: Targets
 
 
 def _has_commands(given: Subject, lines: Sequence[str]) -> bool:
-    """Whether the configuration was typed, and not printed."""
+    """Returns whether the configuration was typed, and not printed."""
     if not NOTATIONS[given.input.kind].commands:
         return False
     changes = re.compile(r"\bcrm\(|\bcrm .{0,40}\bconf\w* (?!show)|<<")
@@ -217,13 +217,13 @@ def _has_commands(given: Subject, lines: Sequence[str]) -> bool:
 
 
 def _is_post(given: Subject, lines: Sequence[str], parts: Sequence[Found]) -> bool:
-    """Whether it has gaps, prose or the output of other commands. One odd line may be damage."""
+    """Returns whether it has gaps, prose or the output of other commands. One odd line may be damage."""
     if any(GAP.match(line) and not line.lstrip().startswith("#") for line in lines):
         return True
     inside = {
         number
-        for one in parts
-        for number in range(one.part.line, one.part.line + one.part.text.count("\n"))
+        for part in parts
+        for number in range(part.part.line, part.part.line + part.part.text.count("\n"))
     }
     outside = [line for number, line in enumerate(lines, 1) if line and number not in inside]
     commands = [line for line in outside if typed(line)]
@@ -232,4 +232,6 @@ def _is_post(given: Subject, lines: Sequence[str], parts: Sequence[Found]) -> bo
     sentences = [line for line in outside if PROSE.match(line)]
     if sentences and commands:
         return True
-    return given.read is None and (len(sentences) > 1 or any(s[-1] in ":?" for s in sentences))
+    return given.read is None and (
+        len(sentences) > 1 or any(sentence[-1] in ":?" for sentence in sentences)
+    )

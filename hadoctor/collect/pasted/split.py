@@ -39,7 +39,9 @@ class _Kind(NamedTuple):
 
 @cache
 def _kinds() -> tuple[_Kind, ...]:
-    return tuple(_Kind(one, re.compile(one.first), re.compile(one.further)) for one in READERS)
+    return tuple(
+        _Kind(reader, re.compile(reader.first), re.compile(reader.further)) for reader in READERS
+    )
 
 
 def split(lines: Sequence[str]) -> Iterator[tuple[Reader, Part]]:
@@ -127,7 +129,7 @@ def _part(kind: _Kind, lines: Sequence[str], start: int, *, asked: bool) -> tupl
 
 
 def _is_wrapped(before: str, line: str) -> bool:
-    """Whether the first word of a line would not have fitted into the line before it."""
+    """Returns whether the first word of a line would not have fitted into the line before it."""
     word = line.partition(" ")[0]
     ends = before.endswith(("\\", "{", "}")) or not before
     return bool(word.strip()) and not ends and len(before.expandtabs()) + 1 + len(word) > WIDTH

@@ -63,7 +63,9 @@ def agents(world: World) -> InstalledAgents | Unknown:
     for provider in providers:
         types = world.names(f"{OCF}/{provider}")
         found += [f"{provider}:{t}" for t in (() if isinstance(types, Unknown) else types)]
-    installed = InstalledAgents(tuple(found), tuple(p for p in programs if p.startswith("fence_")))
+    installed = InstalledAgents(
+        tuple(found), tuple(program for program in programs if program.startswith("fence_"))
+    )
     stored = optional(world).read(CIB_PATH)
     used = {} if isinstance(stored, Unknown) else dict(_used(stored, installed))
     broken = (_broken(optional(world), agent, path) for agent, path in used.items())
@@ -162,7 +164,10 @@ def _peer(one: dict[str, Any]) -> DrbdPeer:
     return DrbdPeer(
         _word(one.get("name")),
         # As in 8.4, which has a single state for both.
-        next((s for s in states if s.startswith("Sync")), _word(one.get("connection-state"))),
+        next(
+            (state for state in states if state.startswith("Sync")),
+            _word(one.get("connection-state")),
+        ),
         _word(one.get("peer-role")),
         tuple(_word(d.get("peer-disk-state")) for d in _objects(one.get("peer_devices"))),
     )
@@ -193,7 +198,7 @@ def hana(world: World) -> HanaDatabases | Unknown:
         return Unknown("the CIB cannot be read")
     sids = list(databases(pacemaker))[:HANA_MOST]
     return HanaDatabases(
-        tuple(_database(world, one, sites(pacemaker, one)[:HANA_MOST]) for one in sids)
+        tuple(_database(world, sid, sites(pacemaker, sid)[:HANA_MOST]) for sid in sids)
     )
 
 
@@ -276,7 +281,7 @@ def _files(world: World, program: str) -> Iterator[tuple[str, str]]:
                 for n in names[:SERVICE_BINDS_MOST]
                 if n.endswith(name[1:]) and not n.startswith(".")
             )
-            yield from _read(world, program, [f"{folder}/{one}" for one in fits])
+            yield from _read(world, program, [f"{folder}/{fit}" for fit in fits])
 
 
 def _read(world: World, program: str, paths: list[str]) -> Iterator[tuple[str, str]]:
@@ -324,7 +329,9 @@ def own_words(world: World) -> Iterator[bytes]:
         words |= {name, name.partition(b".")[0]}
     if not isinstance(interfaces, Unknown):
         words |= {
-            str(one.literal).encode() for one in interfaces.addresses if not one.literal.loopback
+            str(address.literal).encode()
+            for address in interfaces.addresses
+            if not address.literal.loopback
         }
     yield from sorted(filter(None, words), key=lambda word: (-len(word), word))
 

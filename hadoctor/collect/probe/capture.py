@@ -48,7 +48,7 @@ def listen(peers: list[str], ports: list[int], seconds: float) -> Capture | Unkn
     import socket
     from contextlib import ExitStack
 
-    packed = {socket.inet_pton(_family(":" in one), one) for one in peers}
+    packed = {socket.inet_pton(_family(":" in peer), peer) for peer in peers}
     try:
         with ExitStack() as stack:
             # They open first and are read last, so that no packet seems to be dropped in between.
@@ -100,7 +100,7 @@ def _program(peers: set[bytes], ports: list[int]) -> list[Any]:
         (0x0800, 4, (_LENGTH, 0, 0, 0), 9, 1, 12),
         (0x86DD, 16, (_SET_LENGTH, 0, 0, 40), 6, 58, 20),
     ):
-        ends = [int.from_bytes(one[-4:], "big") for one in peers if len(one) == size]
+        ends = [int.from_bytes(peer[-4:], "big") for peer in peers if len(peer) == size]
         data = _accept(_HALF_AFTER, 2, ports) + _accept(_WORD, source, ends)
         data += _accept(_WORD, source + size, ends)
         errors = _accept(_BYTE_AFTER, 0, (kind for number, kind in _ERRORS if number == icmp))
@@ -203,7 +203,9 @@ class _Tally:
 
     def refusals(self) -> tuple[Refusal, ...]:
         return tuple(
-            one._replace(meanwhile=any(0 < n < self._heard[one.sender, one.port] for n in counts))
+            one._replace(
+                meanwhile=any(0 < count < self._heard[one.sender, one.port] for count in counts)
+            )
             for one, counts in sorted(self._refusals.items())
         )
 

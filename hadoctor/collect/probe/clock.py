@@ -33,16 +33,18 @@ def clock(world: World) -> Clock | Unknown:
     processes = running(world, (*PROCESSES, *HELPERS))
     if isinstance(processes, Unknown):
         return processes
-    daemons = _daemons(world, {PROCESSES[p] for p in processes if p in PROCESSES})
-    state = _state(optional(world), [d.kind for d in daemons if d.running])
+    daemons = _daemons(world, {PROCESSES[process] for process in processes if process in PROCESSES})
+    state = _state(optional(world), [daemon.kind for daemon in daemons if daemon.running])
     kind = virtualization(world)
     starts = [one.started for name, one in processes.items() if name in PROCESSES]
     return Clock(
         daemons,
-        tuple(sorted(p for p in processes if p in HELPERS)),
+        tuple(sorted(process for process in processes if process in HELPERS)),
         state if isinstance(state, Synchronization) else None,
         state.why if isinstance(state, Unknown) else "",
-        steps(optional(world), [d.kind for d in daemons if d.running or d.enabled]),
+        steps(
+            optional(world), [daemon.kind for daemon in daemons if daemon.running or daemon.enabled]
+        ),
         min((world.now() - start for start in starts if start is not None), default=None),
         kind in CONTAINERS,
         kind not in ("none", "") and kind not in CONTAINERS,
@@ -50,12 +52,14 @@ def clock(world: World) -> Clock | Unknown:
 
 
 def _daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
-    shown = show(world, (f"{u}.service" for units in UNITS.values() for u in units), _PROPERTIES)
+    shown = show(
+        world, (f"{unit}.service" for units in UNITS.values() for unit in units), _PROPERTIES
+    )
     properties = {} if isinstance(shown, Unknown) else shown
     found = []
     for kind, units in UNITS.items():
         # chronyd.service may be an alias of chrony.service: the first existing one counts.
-        unit = next((u for u in units if _usable(properties, u)), "")
+        unit = next((unit for unit in units if _usable(properties, unit)), "")
         own = properties.get(f"{unit}.service", {})
         active = own.get("ActiveState") == "active"
         failed = own.get("ActiveState") == "failed"
@@ -79,7 +83,7 @@ def _daemons(world: World, processes: set[str]) -> tuple[TimeDaemon, ...]:
 
 
 def _usable(properties: dict[str, dict[str, str]], unit: str) -> bool:
-    """Whether a unit is installed and not masked."""
+    """Returns whether a unit is installed and not masked."""
     # systemd does not report an alias of a masked unit as masked: its LoadState is `error`.
     own = properties.get(f"{unit}.service", {})
     masked = own.get("UnitFileState", "").startswith("masked")
@@ -289,7 +293,7 @@ def steps(world: World, kinds: Iterable[str]) -> tuple[ClockStep, ...]:
 def _below(world: World, folders: Sequence[str], ending: str) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
         if not isinstance(names, Unknown):
-            fits = [n for n in names if n.endswith(ending) and n[0] != "."]
+            fits = [name for name in names if name.endswith(ending) and name[0] != "."]
             yield from (f"{folder}/{name}" for name in fits[:FILES_MAX])
 
 

@@ -100,20 +100,20 @@ def links(world: World) -> KnetLinks | Unknown:
     before, after, _ = twice(world, lambda: link_states(optional(world)))
     if isinstance(before, Unknown) or isinstance(after, Unknown):
         return after
-    known = {(one.nodeid, one.link): one for one in before.links}
-    if not all(one.connected for one in after.links):
+    known = {(link.nodeid, link.link): link for link in before.links}
+    if not all(link.connected for link in after.links):
         world.pause(PING)
         later = link_states(optional(world))
         after = after if isinstance(later, Unknown) else later
     return KnetLinks(
         tuple(
-            one._replace(
-                latency_now=latency_between(known[one.nodeid, one.link], one),
-                one_way=_one_way(known[one.nodeid, one.link], one),
+            link._replace(
+                latency_now=latency_between(known[link.nodeid, link.link], link),
+                one_way=_one_way(known[link.nodeid, link.link], link),
             )
-            if (one.nodeid, one.link) in known
-            else one
-            for one in after.links
+            if (link.nodeid, link.link) in known
+            else link
+            for link in after.links
         )
     )
 
@@ -217,7 +217,7 @@ def addresses(world: World) -> RingAddresses | Unknown:
     if isinstance(ran, Unknown):
         return ran
     found = read_addresses(ran.out)
-    if not ran.ok and not any(one.faulty for one in found.links):
+    if not ran.ok and not any(link.faulty for link in found.links):
         return refused(world, RINGS, complaint(ran))
     return found if any(found) else Unknown("unexpected output of corosync-cfgtool")
 

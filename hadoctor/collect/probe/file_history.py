@@ -62,7 +62,7 @@ def touched(world: World, roots: list[str], skipped: str, since: float) -> tuple
 
 
 def public(path: str, state: FileStat | Unknown) -> bool:
-    """Whether anyone may see its contents, and its name does not suggest a key."""
+    """Returns whether anyone may see its contents, and its name does not suggest a key."""
     if isinstance(state, Unknown) or state.kind != "file" or re.search(_KEY_FILE, path):
         return False
     return bool(state.mode & 0o004 or re.match(_NO_SECRETS, path))

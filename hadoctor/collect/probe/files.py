@@ -266,7 +266,7 @@ def storage(world: World) -> Storage | Unknown:
 
 def mount_of(path: str, mounts: Mapping[str, str]) -> str:
     """The mount point of a path."""
-    fits = [m for m in mounts if path == m or path.startswith(m.rstrip("/") + "/")]
+    fits = [mount for mount in mounts if path == mount or path.startswith(mount.rstrip("/") + "/")]
     return max(fits, key=len, default="/")
 
 
@@ -294,7 +294,9 @@ def _units(world: World) -> Iterator[str]:
     folders = world.names(UNITS)
     if isinstance(folders, Unknown):
         return
-    for names in world.listings([f"{UNITS}/{f}" for f in folders if f.endswith(_WANTED)]):
+    for names in world.listings(
+        [f"{UNITS}/{folder}" for folder in folders if folder.endswith(_WANTED)]
+    ):
         for name in () if isinstance(names, Unknown) else names:
             # The unit of / begins with a dash, like an option.
             if name.endswith(_KINDS) and not name.startswith("-"):

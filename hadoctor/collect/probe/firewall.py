@@ -88,7 +88,7 @@ def _firewalld(world: World) -> bool:
 # The services that load firewall rules at boot, according to systemd and to their own settings.
 
 UFW = "/etc/ufw/ufw.conf"
-NFTABLES = tuple(one.path for one in BOOT_FILES if one.tool == "nft")
+NFTABLES = tuple(boot_file.path for boot_file in BOOT_FILES if boot_file.tool == "nft")
 _PROPERTIES = ("Id", "UnitFileState", "ActiveState", "Conflicts", "ExecStart")
 _ENABLED = re.compile(r"^\s*ENABLED=[\"']?(\w+)", re.MULTILINE)
 _FLUSH = re.compile(r"^[^#\n]*\bflush\s+ruleset\b", re.MULTILINE)
@@ -128,7 +128,7 @@ def read_unit(name: str, properties: dict[str, str]) -> FirewallUnit:
         name,
         properties.get("ActiveState") == "active",
         enabled(properties.get("UnitFileState", "")),
-        tuple(c for c in conflicts if c != "shutdown.target"),
+        tuple(conflict for conflict in conflicts if conflict != "shutdown.target"),
         failed=properties.get("ActiveState") == "failed",
     )
 
@@ -151,7 +151,7 @@ def _with_files(world: World, unit: FirewallUnit, properties: dict[str, str]) ->
 
 
 def ufw_enabled(text: str) -> bool | None:
-    """Whether ufw.conf enables ufw. None if unknown."""
+    """Returns whether ufw.conf enables ufw. None if unknown."""
     said = _ENABLED.findall(text)
     return {"yes": True, "no": False}.get(said[-1].lower()) if said else None
 
@@ -203,18 +203,20 @@ def _ufw(world: World) -> bool:
 
 def _files(world: World, unit: str, properties: dict[str, str]) -> Iterator[tuple[str, str]]:
     """Tools and their files."""
-    for one in BOOT_FILES:
-        if one.unit != unit:
+    for boot_file in BOOT_FILES:
+        if boot_file.unit != unit:
             continue
-        if one.plugin:
-            folder, _, name = one.plugin.rpartition("/")
+        if boot_file.plugin:
+            folder, _, name = boot_file.plugin.rpartition("/")
             plugins = world.names(folder)
             loads = not isinstance(plugins, Unknown) and name in plugins
         else:
             # Only nftables.service has the same name everywhere and a different file.
-            loads = one.tool != "nft" or names(properties.get("ExecStart", ""), one.path)
+            loads = boot_file.tool != "nft" or names(
+                properties.get("ExecStart", ""), boot_file.path
+            )
         if loads:
-            yield one.tool, one.path
+            yield boot_file.tool, boot_file.path
 
 
 def _loaded(world: World, unit: str, files: list[tuple[str, str]]) -> BootFirewall | Unknown:

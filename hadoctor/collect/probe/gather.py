@@ -133,7 +133,7 @@ def declared(name: str) -> tuple[Any, ...]:
 
 @lru_cache(maxsize=256)
 def allowed(line: str) -> bool:
-    """Whether a module declares this command line."""
+    """Returns whether a module declares this command line."""
     program = line.partition(" ")[0]
     return any(
         one.line == line

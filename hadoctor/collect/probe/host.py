@@ -117,7 +117,11 @@ def _quotas(world: World, groups: tuple[str, ...], held: dict[str, int]) -> list
     for group in groups:
         # cgroup-v2.rst: `max 100000`, or the microseconds that it may use in each period.
         words = " ".join(lines(world.read(f"{GROUPS}{group}/cpu.max", 256))).split()
-        if len(words) == 2 and all(w.isdecimal() and len(w) < 16 for w in words) and int(words[1]):
+        if (
+            len(words) == 2
+            and all(word.isdecimal() and len(word) < 16 for word in words)
+            and int(words[1])
+        ):
             stat = read_stat(world, group)
             found.append(
                 Quota(
@@ -166,7 +170,11 @@ def sysctls(world: World) -> Sysctls | Unknown:
         return interfaces
     paths = [
         *PLAIN,
-        *(f"ipv4/conf/{one}/{name}" for one in interfaces[:MOST] for name in PER_INTERFACE),
+        *(
+            f"ipv4/conf/{interface}/{name}"
+            for interface in interfaces[:MOST]
+            for name in PER_INTERFACE
+        ),
     ]
     found: dict[str, str] = {}
     for path, data in zip(paths, world.reads([f"{NET}/{path}" for path in paths], 64), strict=True):
@@ -220,7 +228,7 @@ def open_files(world: World) -> OpenFiles | Unknown:
 PACKAGES = ("corosync", "pacemaker")
 """Packages whose upgrade restarts the daemons."""
 UPDATERS = anywhere(lambda row: row.updaters)
-TIMERS = tuple(timer for one in UPDATERS for timer in one.timers)
+TIMERS = tuple(timer for updater in UPDATERS for timer in updater.timers)
 PACKAGE_LOGS = tuple(
     f"/var/log/{one}" for one in ("dpkg.log", "dnf.rpm.log", "yum.log", "zypp/history")
 )
@@ -240,12 +248,15 @@ def upgrades(world: World) -> Upgrades | Unknown:
         YAST_UPDATE: _yast,
     }
     on += [
-        job for one in UPDATERS for job in one.cron_jobs if not isinstance(world.stat(job), Unknown)
+        job
+        for updater in UPDATERS
+        for job in updater.cron_jobs
+        if not isinstance(world.stat(job), Unknown)
     ]
     started = (
-        readers[one](world, starter)
-        for one in UPDATERS
-        for starter in (*one.timers, *one.cron_jobs)
+        readers[updater](world, starter)
+        for updater in UPDATERS
+        for starter in (*updater.timers, *updater.cron_jobs)
         if starter in on
     )
     found = next((one for one in started if one.program), Upgrades())
@@ -316,7 +327,11 @@ def _dnf(world: World, timer: str) -> Upgrades:
                 from fnmatch import fnmatch
 
                 patterns = re.split(r"[\s,]+", names[1])
-                excluded += [p for p in PACKAGES if any(fnmatch(p, x) for x in patterns)]
+                excluded += [
+                    package
+                    for package in PACKAGES
+                    if any(fnmatch(package, pattern) for pattern in patterns)
+                ]
     origin = DNF_AUTOMATIC.conf if line else sh("systemctl show {}", timer)
     return Upgrades(DNF_AUTOMATIC.program, timer, origin, line, tuple(excluded))
 
@@ -352,7 +367,7 @@ def _packages(world: World) -> tuple[tuple[str, ...], tuple[str, ...]]:
     if not here:
         ran = world.run("rpm", "-q", "--qf", "%{NAME}\n", *PACKAGES)
         said = "" if isinstance(ran, Unknown) else ran.out
-        here = [p for p in PACKAGES if p in said.split("\n")]
+        here = [package for package in PACKAGES if package in said.split("\n")]
     return tuple(held), tuple(here)
 
 
@@ -380,7 +395,7 @@ def _holds(lock: dict[str, list[str]], package: str) -> bool:
         return False
     how = lock.get("match_type", ["substring"])[-1]
     patterns = [*lock.get("solvable_name", ()), *lock.get("query_string", ())]
-    return any(_matches(how, one, package) for one in patterns if 0 < len(one) < 200)
+    return any(_matches(how, pattern, package) for pattern in patterns if 0 < len(pattern) < 200)
 
 
 def _matches(how: str, pattern: str, package: str) -> bool:

@@ -200,7 +200,7 @@ def daemons(world: World) -> tuple[ProcessInfo, ...] | Unknown:
 
 
 def _no_file(world: World, path: str) -> bool:
-    """Whether no file can be read there: also true for a broken link or a folder."""
+    """Returns whether no file can be read there: also true for a broken link or a folder."""
     found = world.read(path, 1)
     return isinstance(found, Unknown) and found.kind in (Missing.NO_FILE, Missing.NOT_A_FILE)
 

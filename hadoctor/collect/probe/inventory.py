@@ -145,7 +145,12 @@ def _mounts(world: World) -> dict[str, str] | Unknown:
     if isinstance(data, Unknown):
         return data
     return {
-        row[1]: ", ".join((row[2], *(one for one in _RESTRICTIONS if one in row[3].split(","))))
+        row[1]: ", ".join(
+            (
+                row[2],
+                *(restriction for restriction in _RESTRICTIONS if restriction in row[3].split(",")),
+            )
+        )
         for row in map(str.split, lines(data))
         if len(row) > 3 and not _PASSING_MOUNT.match(row[1])
     }

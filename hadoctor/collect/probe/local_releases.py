@@ -14,7 +14,7 @@ BINARIES = ("/usr/sbin/corosync", "/usr/sbin/crm_verify", "/usr/sbin/crm")
 
 def with_installed(targets: Targets) -> Targets:
     """The chosen releases; for the other programs, those installed on this machine."""
-    if os.environ.get(IGNORE_INSTALLED) or not any(one.assumed for one in targets):
+    if os.environ.get(IGNORE_INSTALLED) or not any(target.assumed for target in targets):
         return targets
     return targets.with_found(_installed(), "installed")
 

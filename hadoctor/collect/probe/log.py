@@ -74,7 +74,7 @@ def logged(world: World, period: Log, every: Sequence[Event], read: Sequence[str
 def node_names(conf: Corosync | Unknown) -> dict[str, str]:
     """By ID."""
     nodes = () if isinstance(conf, Unknown) else conf.nodes
-    return {str(one.nodeid): one.label[:64] for one in nodes if one.nodeid and one.nameable}
+    return {str(node.nodeid): node.label[:64] for node in nodes if node.nodeid and node.nameable}
 
 
 def period(world: World) -> Log:
@@ -168,16 +168,16 @@ def _with_logged(world: World, state: ClusterState) -> ClusterState:
         world = expecting(world, kind)
     ring = corosync_running(world)
     own = str(ring.own_id) if not isinstance(ring, Unknown) else ""
-    name = next((one.name for one in state.nodes if one.id == own), None)
+    name = next((node.name for node in state.nodes if node.id == own), None)
     here = [one for one in (*state.failures, *state.unfit) if one.node == name]
-    agents = {plain(one.id): one.agent for one in state.resources}
+    agents = {plain(resource.id): resource.agent for resource in state.resources}
     kinds = {one: agents.get(plain(one.resource), "") for one in here}
     units = [one for one in here if kinds[one].startswith(("systemd:", "service:"))]
     logged = _of_agents(world, [one for one in here if one not in units])
     for one in units[:MOST_UNITS] if units and runs_systemd(world) else ():
         logged[one] = _of_unit(world, one, kinds[one].partition(":")[2])
     return state._replace(
-        failures=tuple(logged.get(one, one) for one in state.failures),
+        failures=tuple(logged.get(failure, failure) for failure in state.failures),
         unfit=tuple(logged.get(one, one) for one in state.unfit),
     )
 
@@ -185,26 +185,26 @@ def _with_logged(world: World, state: ClusterState) -> ClusterState:
 def _of_agents(world: World, failures: list[Failure]) -> dict[Failure, Failure]:
     from hadoctor.facts.logs.events import of_agent, of_killed_agent
 
-    names = {plain(one.resource).lower() for one in failures}
+    names = {plain(failure.resource).lower() for failure in failures}
     clues = {clue: 0 for name in sorted(names) for clue in (f"({name}", f" {name}_", f" {name}:")}
     log = world.on_node(log_file, PACEMAKER_LOG, 0, clues) if failures else None
     if not isinstance(log, Excerpt):
         return {}
     found = {}
-    for one in failures:
-        name, task = plain(one.resource), one.task.replace("probe", "monitor")
-        if (wall := wall_time(one.when)) is not None:
+    for failure in failures:
+        name, task = plain(failure.resource), failure.task.replace("probe", "monitor")
+        if (wall := wall_time(failure.when)) is not None:
             since = wall - log.zone
         else:
             # The status has no time for a probe that found something missing.
             probes = (line.time for line in log.records if f" {name}_{task}_0" in line.line)
             since = max(probes, default=float("inf"))
         later = [line for line in log.records if line.time >= since - SLACK]
-        if one.status.lower() == "timed out":
+        if failure.status.lower() == "timed out":
             lines = of_killed_agent(later, name, task)
         else:
-            lines = of_agent(later, name, task, one.reason)
-        found[one] = one._replace(logged=lines, log=PACEMAKER_LOG if lines else "")
+            lines = of_agent(later, name, task, failure.reason)
+        found[failure] = failure._replace(logged=lines, log=PACEMAKER_LOG if lines else "")
     return found
 
 

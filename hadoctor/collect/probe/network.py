@@ -77,7 +77,9 @@ def carriers(world: World) -> Carriers | Unknown:
     bonds = dict.fromkeys(bond for one in found for bond in one.bonds)
     return Carriers(
         found,
-        tuple(Bond(b, read_bond(lines(world.read(f"{BONDING}/{b}", 1 << 18)))) for b in bonds),
+        tuple(
+            Bond(bond, read_bond(lines(world.read(f"{BONDING}/{bond}", 1 << 18)))) for bond in bonds
+        ),
         seconds,
     )
 
@@ -185,7 +187,9 @@ def ipsec(world: World) -> Ipsec | Unknown:
         return Unknown(f"the kernel does not count what IPsec drops: no {STATISTICS}")
     world.pause(WATCH)
     more = grown(before, _ipsec_counters(world))
-    return Ipsec(tuple(one for one in policies if more.get(COUNTERS[one.direction, one.blocks])))
+    return Ipsec(
+        tuple(policy for policy in policies if more.get(COUNTERS[policy.direction, policy.blocks]))
+    )
 
 
 def read_policies(said: str) -> Iterator[Policy]:

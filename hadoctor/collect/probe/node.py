@@ -163,13 +163,16 @@ def troubled(facts: Mapping[type, Any]) -> bool:
         (quorum.total < quorum.expected if isinstance(quorum, QuorumState) else True)
         or (_unwell(cluster) if isinstance(cluster, ClusterState) else stack.pacemaker_used)
         or ring_troubled(facts)
-        or (isinstance(services, Services) and any(s.active == "failed" for s in services.services))
+        or (
+            isinstance(services, Services)
+            and any(service.active == "failed" for service in services.services)
+        )
         or (isinstance(log, Log) and _noisy(log))
     )
 
 
 def quietly_set(cib: bytes) -> bool:
-    """Whether the CIB has a temporary setting with which the cluster still looks healthy."""
+    """Returns whether the CIB has a temporary setting with which the cluster still looks healthy."""
     # Searching for plain text is much faster, and most CIBs have none of these.
     suspect = any(text in cib for text in (b'id="cli-', b'value="Slave"', b'value="Unpromoted"'))
     return suspect and _QUIET.search(cib) is not None
@@ -184,7 +187,7 @@ def ring_troubled(facts: Mapping[type, Any]) -> bool:
     return (
         (bool(listed) and listed != running.joined)
         or any(running.rings.values())
-        or (isinstance(links, KnetLinks) and not all(one.connected for one in links.links))
+        or (isinstance(links, KnetLinks) and not all(link.connected for link in links.links))
         or (isinstance(ring, Ring) and (ring.gather_in_a_row > 0 or ring.token_age > token / 2 > 0))
     )
 
@@ -192,10 +195,12 @@ def ring_troubled(facts: Mapping[type, Any]) -> bool:
 def _unwell(cluster: ClusterState) -> bool:
     return (
         bool(cluster.failures or cluster.unfit or cluster.maintenance or not cluster.dc)
-        or any(not one.steady or one.standby or one.maintenance for one in cluster.nodes)
-        or any(not one.active or not one.managed for one in cluster.resources)
+        or any(not node.steady or node.standby or node.maintenance for node in cluster.nodes)
+        or any(not resource.active or not resource.managed for resource in cluster.resources)
     )
 
 
 def _noisy(log: Log) -> bool:
-    return any((kind := known(one.kind)) and one.times >= kind.least for one in log.symptoms)
+    return any(
+        (kind := known(symptom.kind)) and symptom.times >= kind.least for symptom in log.symptoms
+    )

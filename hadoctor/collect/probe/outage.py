@@ -36,7 +36,7 @@ class Silence(NamedTuple):
 
     @property
     def seen(self) -> bool:
-        """Whether it is longer than the time between two requests."""
+        """Returns whether it is longer than the time between two requests."""
         return not self.ended or self.longest > 2 * self.resolution
 
 

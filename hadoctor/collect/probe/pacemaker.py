@@ -100,9 +100,12 @@ def live_cib(world: World) -> bytes | Unknown:
 
 
 def _at_work(world: World, cluster: ClusterState) -> bool:
-    """Whether the cluster is acting now. Only asked if a resource may not have its final role."""
+    """Returns whether the cluster is acting now. Only asked if a resource may not have its final role."""
     unpromoted = any(one.unpromoted for one in by_resource(cluster))
-    final = all(one.active and not (one.changing or one.orphaned) for one in cluster.resources)
+    final = all(
+        resource.active and not (resource.changing or resource.orphaned)
+        for resource in cluster.resources
+    )
     return (unpromoted or not final) and dc_state(world, cluster) not in ("", IDLE)
 
 
@@ -119,7 +122,9 @@ def read_cluster(root: Element) -> ClusterState | None:
     by_tag = {child.tag: child for child in root.children}
     if "nodes" not in by_tag:
         return None
-    summary = {c.tag: c for c in by_tag["summary"].children} if "summary" in by_tag else {}
+    summary = (
+        {child.tag: child for child in by_tag["summary"].children} if "summary" in by_tag else {}
+    )
     dc, options = summary.get("current_dc"), summary.get("cluster_options")
     present = dc is not None and dc.get("present") == "true"
     now = summary["last_update"].get("time") if "last_update" in summary else None
@@ -140,7 +145,7 @@ def read_cluster(root: Element) -> ClusterState | None:
             Ban(e.get("id") or "", e.get("resource") or "", e.get("node") or "")
             for e in _all(by_tag.get("bans"), "ban")
         ),
-        pending=tuple(dict.fromkeys(one.resource for one in operations)),
+        pending=tuple(dict.fromkeys(operation.resource for operation in operations)),
         operations=operations,
         unfit=tuple(dict.fromkeys(_unfit(by_tag.get("node_history")))),
         attributes=telling(
@@ -164,7 +169,7 @@ def _pending(history: Element | None, now: str | None) -> Iterator[Operation]:
 def between(*times: str | None) -> int | None:
     """Seconds between two local times of crm_mon."""
     try:
-        start, end = (datetime.strptime(one or "", "%a %b %d %H:%M:%S %Y") for one in times)
+        start, end = (datetime.strptime(time or "", "%a %b %d %H:%M:%S %Y") for time in times)
     except ValueError:
         return None
     return int((end - start).total_seconds())
@@ -286,7 +291,7 @@ IDLE = "S_IDLE"
 
 
 def unready(cluster: ClusterState, controller: str) -> Iterator[str]:
-    """Why the cluster must not be changed now. `controller`: what `pacemaker.dc_state` says; an
+    """Yields why the cluster must not be changed now. `controller`: what `pacemaker.dc_state` says; an
     unknown state is for the caller to judge."""
     if not cluster.dc:
         yield "there is no designated controller"

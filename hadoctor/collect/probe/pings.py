@@ -35,41 +35,46 @@ def pings(world: World) -> Pings | Unknown:
         return conf
     if isinstance(here, Unknown):
         return here
-    having = {str(own.literal): one for one in here.interfaces for own in one.addresses}
+    having = {
+        str(own.literal): interface for interface in here.interfaces for own in interface.addresses
+    }
     routes = [one for one in islice(pairs(world, conf, here), PINGS_MOST) if having[one.own].mtu]
     if not routes:
         return Pings(())
     near = {
-        address: one.expected
-        for one in routes
-        if one.expected and having[one.own].has_arp and ":" not in one.own
-        for address in (one.own, one.peer)
+        address: route.expected
+        for route in routes
+        if route.expected and having[route.own].has_arp and ":" not in route.own
+        for address in (route.own, route.peer)
     }
     found = world.send(
-        [(one.link, one.own, one.peer, min(having[one.own].mtu, LARGEST)) for one in routes],
+        [
+            (route.link, route.own, route.peer, min(having[route.own].mtu, LARGEST))
+            for route in routes
+        ],
         [(interface, address) for address, interface in near.items()],
     )
     if isinstance(found, Unknown):
         return found
     # Linux answers for its addresses on each of its interfaces.
-    ours = {one.mac for one in here.interfaces}
-    answers = [one for one in found.answers if one.mac not in ours]
+    ours = {interface.mac for interface in here.interfaces}
+    answers = [answer for answer in found.answers if answer.mac not in ours]
 
-    by_peer = {one.peer: one for one in routes}
+    by_peer = {route.peer: route for route in routes}
     names = {entry.text: node.label for node in conf.nodes for entry in node.addresses.values()}
 
     def with_hosts(ping: Ping) -> Ping:
         route = by_peer[ping.peer]
         ping = ping._replace(own=route.own, node=names[route.listed])
-        macs = tuple(one.mac for one in answers if one.address == ping.peer)
+        macs = tuple(answer.mac for answer in answers if answer.address == ping.peer)
         # Some networks answer no ARP probes.
         known = near.get(ping.peer) in found.interfaces and (macs or not ping.answered)
         return ping._replace(macs=macs) if known else ping
 
-    own = {node.label for node in conf.nodes} - {names[one.listed] for one in routes}
+    own = {node.label for node in conf.nodes} - {names[route.listed] for route in routes}
     return Pings(
-        tuple(with_hosts(one) for one in found.pings if one.peer in by_peer),
-        tuple(one for one in answers if one.address in having),
+        tuple(with_hosts(ping) for ping in found.pings if ping.peer in by_peer),
+        tuple(answer for answer in answers if answer.address in having),
         own.pop() if len(own) == 1 else "",
     )
 
@@ -87,7 +92,7 @@ def arp_answers(world: World) -> ArpAnswers | Unknown:
         return cib
     wanted: list[Local] = []
     for interface in here.interfaces:
-        own = [one for one in interface.addresses if one.literal.family == 4]
+        own = [address for address in interface.addresses if address.literal.family == 4]
         floating = [one for one in own[1:] if f'value="{one.literal}"'.encode() in cib]
         if floating and interface.has_arp:
             # The fixed address shows whether a router answers for everything.
@@ -142,8 +147,8 @@ def traffic(world: World, *, curious: bool = False) -> Traffic | Unknown:
 
 
 def _worse(*states: str | Unknown) -> bool:
-    rings = (read_ring(one) for one in states if not isinstance(one, Unknown))
-    return len({(one.retransmitted, one.tokens_lost) for one in rings}) > 1
+    rings = (read_ring(state) for state in states if not isinstance(state, Unknown))
+    return len({(ring.retransmitted, ring.tokens_lost) for ring in rings}) > 1
 
 
 def _followed(world: World, keys: RunningMap, ports: list[int]) -> Traffic | Unknown:
@@ -176,7 +181,10 @@ def _peers(world: World, keys: RunningMap) -> list[str]:
     own, conf, here = keys.own, corosync(world), own_interfaces(world)
     texts = [text for node in keys.nodes if node != own for text in keys.addresses(node).values()]
     texts += [
-        a for one in keys.members if one.nodeid != keys.own_id for a in one.addresses.values()
+        a
+        for member in keys.members
+        if member.nodeid != keys.own_id
+        for a in member.addresses.values()
     ]
     if not isinstance(conf, Unknown) and not isinstance(here, Unknown):
         # The nodelist may have names.

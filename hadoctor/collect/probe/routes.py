@@ -75,7 +75,9 @@ def own_interfaces(world: World) -> Interfaces | Unknown:
 def pairs(world: World, conf: Corosync, interfaces: Interfaces) -> Iterator[Route]:
     """From each own address to each peer on the same link."""
     entries = [entry for node in conf.nodes for entry in node.addresses.values()]
-    asked = names(world) if any(isinstance(parse(e.text), Name) for e in entries) else Names(())
+    asked = (
+        names(world) if any(isinstance(parse(entry.text), Name) for entry in entries) else Names(())
+    )
     # The host's addresses show which node it is: packets can only leave from these.
     here = Here(interfaces, Identity(""), Names(()) if isinstance(asked, Unknown) else asked)
     nodes = [
@@ -196,9 +198,13 @@ def names(world: World) -> Names | Unknown:
 
 
 def _named(conf: Corosync) -> list[str]:
-    entries = [e for n in conf.nodes for e in (*n.addresses.values(), n.name) if e is not None]
+    entries = [
+        e for node in conf.nodes for e in (*node.addresses.values(), node.name) if e is not None
+    ]
     server = conf.text("quorum.device.net.host")
-    return [text for text in (*(e.text for e in entries), server) if text and "%" not in text]
+    return [
+        text for text in (*(entry.text for entry in entries), server) if text and "%" not in text
+    ]
 
 
 def _ask(world: World, name: str) -> Answer:
@@ -247,8 +253,8 @@ def cluster_interfaces(world: World) -> list[Interface] | Unknown:
         return here
     used = []
     for interface in here.interfaces:
-        own = {a.literal for a in interface.addresses if here.own(a.literal)}
-        if any(parse(e.text) in own for n in conf.nodes for e in n.addresses.values()):
+        own = {address.literal for address in interface.addresses if here.own(address.literal)}
+        if any(parse(e.text) in own for node in conf.nodes for e in node.addresses.values()):
             used.append(interface)
     return used
 

@@ -462,7 +462,7 @@ def _mounts() -> Mounts:
 
 def _times() -> ProcessorTimes:
     ticks = _table("stat")["cpu"][: len(ProcessorTimes._fields)]
-    return ProcessorTimes(*(int(one) / _TICKS for one in ticks))
+    return ProcessorTimes(*(int(tick) / _TICKS for tick in ticks))
 
 
 def _stat(pid: int) -> list[str]:

@@ -74,7 +74,7 @@ def read_show(said: str) -> list[dict[str, str]]:
 
 
 def enabled(state: str) -> bool | None:
-    """Whether a unit with this UnitFileState starts at boot."""
+    """Returns whether a unit with this UnitFileState starts at boot."""
     if state in ("enabled", "enabled-runtime", "linked", "linked-runtime"):
         return state.startswith("enabled")
     return False if state in ("disabled", "masked", "masked-runtime") else None
@@ -117,7 +117,7 @@ def services(world: World) -> Services | Unknown:
 
 
 def _unread(world: World, service: Service) -> bool:
-    """Whether systemd has not read a drop-in yet. If the folder itself is new, systemd does not
+    """Returns whether systemd has not read a drop-in yet. If the folder itself is new, systemd does not
     notice the change (systemd 252)."""
     if service.masked:
         return False  # systemd reports no drop-ins for a masked unit.
@@ -267,7 +267,11 @@ def _last_lines(world: World, service: Service) -> tuple[str, ...]:
     found = world.on_node(journal, 0, 0, matches, UNIT_FAILURE_MOST, {"": 0}) if run else None
     if not isinstance(found, Excerpt) or not found.records:
         return ()
-    last = [one.line for one in found.records if one.time >= found.records[-1].time - LAST_MOMENT]
+    last = [
+        record.line
+        for record in found.records
+        if record.time >= found.records[-1].time - LAST_MOMENT
+    ]
     return telling(last)
 
 

@@ -29,8 +29,8 @@ _CLOCK_BOOTTIME = 7
 
 
 def changed_since(world: World, places: list[str], moment: float, aftermath: float) -> bool:
-    """Whether the node has booted since, or a file in these folders has changed more than `aftermath`
-    seconds later."""
+    """Returns whether the node has booted since, or a file in these folders has changed more than
+    `aftermath` seconds later."""
     booted = time.time() - time.clock_gettime(_CLOCK_BOOTTIME)
     return booted > moment or any(one > moment + aftermath for one in _changes(places))
 
@@ -412,7 +412,7 @@ def possible_units(world: World, units: list[str], folders: list[str]) -> tuple[
         elif names.kind is not Missing.NO_FILE:
             return tuple(units)
     needs_file = re.compile(r"[^@]+\.(service|timer)").fullmatch
-    return tuple(one for one in units if one in files or not files or not needs_file(one))
+    return tuple(unit for unit in units if unit in files or not files or not needs_file(unit))
 
 
 TASKS = (

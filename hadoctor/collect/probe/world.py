@@ -166,11 +166,11 @@ class World(Protocol):
 
     @property
     def root(self) -> bool:
-        """Whether all of them can be read."""
+        """Returns whether all of them can be read."""
 
     @property
     def instant(self) -> bool:
-        """Whether no answer has to be waited for. Threads then gain nothing, but cost memory."""
+        """Returns whether no answer has to be waited for. Threads then gain nothing, but cost memory."""
 
     @property
     def route(self) -> Any:
@@ -222,6 +222,6 @@ class Direct:
 
 
 def absent(world: World, path: str) -> bool:
-    """Whether a path certainly does not exist; this is unknown without permission to look."""
+    """Returns whether a path certainly does not exist; this is unknown without permission to look."""
     found = world.stat(path)
     return isinstance(found, Unknown) and found.kind is Missing.NO_FILE

@@ -178,7 +178,7 @@ class Host(NamedTuple):
             common = len(self.addresses.intersection(entry.addresses))
             return common > 0, self.is_named(entry), common
 
-        return max((one for one in entries if any(likeness(one))), key=likeness, default=None)
+        return max((entry for entry in entries if any(likeness(entry))), key=likeness, default=None)
 
 
 def host(world: World) -> Host:
@@ -188,8 +188,8 @@ def host(world: World) -> Host:
     pairs = filter(None, map(_PAIR.match, conf))
     return Host(
         next(filter(is_host, name), "unnamed"),
-        frozenset(str(one.literal) for one in addresses if not one.literal.loopback),
-        next((one[2] for one in pairs if one[1] == "cluster_name"), ""),
+        frozenset(str(address.literal) for address in addresses if not address.literal.loopback),
+        next((pair[2] for pair in pairs if pair[1] == "cluster_name"), ""),
     )
 
 

@@ -76,7 +76,7 @@ class Route(NamedTuple):
         if self.jump:
             options.append(f"ProxyJump={self.jump}")
         script = f"exec /bin/sh -c '{self._script(PYTHONS)}'"
-        return ["ssh", "-T", *(f"-o{one}" for one in options), "--", self.destination, script]
+        return ["ssh", "-T", *(f"-o{option}" for option in options), "--", self.destination, script]
 
     def _script(self, pythons: str) -> str:
         """Has no single quote, backslash or `!`, so that any login shell passes it on unchanged."""

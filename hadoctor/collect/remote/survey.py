@@ -132,7 +132,7 @@ class _Surveyor:
 
         names = {address: entry.name for entry in self._entries for address in entry.addresses}
         failed = {names.get(name, name): error for name, error in self._failed.items()}
-        seen = {one.name for one in self._visits}
+        seen = {visit.name for visit in self._visits}
         unreachable = (error.of(name) for name, error in failed.items() if name not in seen)
         return Survey(
             tuple(sorted(self._visits, key=position)),
@@ -249,7 +249,7 @@ def _routes(entry: Entry, first: Route) -> list[Route]:
     destination = first.destination.removesuffix(first.host) + entry.name
     routes = [
         Route(destination),
-        *(Route(destination, one) for one in entry.addresses if one != entry.name),
+        *(Route(destination, address) for address in entry.addresses if address != entry.name),
     ]
     if first.destination:
         jump = (
@@ -285,5 +285,5 @@ def running_nodes(visits: Sequence[Visit], unreachable: Sequence[Unreachable]) -
     if others or not unnamed or not isinstance(running, RunningMap):
         return []
     user = route.destination.removesuffix(route.host)
-    peers = (one.name for one in running.nodes[:NODES_MAX] if one != running.own)
-    return [route.destination or first.name, *(user + one for one in peers if is_host(one))]
+    peers = (node.name for node in running.nodes[:NODES_MAX] if node != running.own)
+    return [route.destination or first.name, *(user + peer for peer in peers if is_host(peer))]

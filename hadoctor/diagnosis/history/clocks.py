@@ -92,7 +92,7 @@ def _keys(event: Event) -> Iterator[_Key]:
 def _shared(log: NodeLog) -> dict[_Key, Seen]:
     """The events that other nodes log too, without those that this node logged at several times."""
     found: dict[_Key, list[Event]] = defaultdict(list)
-    pauses = [one.time for one in log.events if one.kind == "paused"]
+    pauses = [event.time for event in log.events if event.kind == "paused"]
     for event in log.events:
         for key in _keys(event):
             # A node that stood still learns late that the others went on without it.
@@ -125,13 +125,13 @@ def _reference(logs: Sequence[NodeLog], shared: dict[str, dict[_Key, Seen]]) -> 
 
     def merit(log: NodeLog) -> tuple[int, ...]:
         others = (_readings(shared[log.node], one) for one in shared.values())
-        usual = [_median(one.ahead for one in readings) for readings in others if readings]
+        usual = [_median(reading.ahead for reading in readings) for readings in others if readings]
         return (
             sum(abs(ahead - _zone(ahead)) <= TOLERATED for ahead in usual),
             log.zone is not None,
             sum(abs(ahead) <= TOLERATED for ahead in usual),
             zones[log.zone],
-            -sum(one.kind in (*_JUMPS, "corosync", "pacemakerd") for one in log.events),
+            -sum(event.kind in (*_JUMPS, "corosync", "pacemakerd") for event in log.events),
         )
 
     return max(logs, key=merit)
@@ -141,16 +141,16 @@ class _Clock:
     """The clock of one node. It may jump at a boot, or when the time service steps it."""
 
     def __init__(self, log: NodeLog, readings: list[_Reading], *, zoned: bool) -> None:
-        usual = _median(one.ahead for one in readings) if readings else 0.0
+        usual = _median(reading.ahead for reading in readings) if readings else 0.0
         self.zone = 0 if zoned else _zone(usual)
-        self.jumps = [one for one in log.events if one.kind in _JUMPS]
-        self.starts = [one.time for one in self.jumps]
+        self.jumps = [event for event in log.events if event.kind in _JUMPS]
+        self.starts = [jump.time for jump in self.jumps]
         self.stretches: list[list[_Reading]] = [[] for _ in range(len(self.jumps) + 1)]
-        for one in readings:
-            self.stretches[bisect_right(self.starts, one.time)].append(one)
+        for reading in readings:
+            self.stretches[bisect_right(self.starts, reading.time)].append(reading)
         for index, stretch in enumerate(self.stretches):
             self.stretches[index] = [one for one in stretch if one.exact] or stretch
-        exact = [one for one in readings if one.exact]
+        exact = [reading for reading in readings if reading.exact]
         for index, stretch in enumerate(self.stretches):
             if not stretch or not stretch[0].exact:
                 self.stretches[index] = [self._estimate(index, exact, stretch)]
@@ -163,7 +163,7 @@ class _Clock:
             guess = exact[max(0, bisect_left(exact, begin, key=lambda one: one.time) - 1)]
             there = bisect_right(self.starts, guess.time)
             jumps = self.jumps[min(index, there) : max(index, there)]
-            steps = sum(float(one.values.get("seconds", 0)) for one in jumps)
+            steps = sum(float(jump.values.get("seconds", 0)) for jump in jumps)
             guess = guess._replace(ahead=guess.ahead + (steps if there < index else -steps))
         if rough:
             usual = sorted(rough, key=lambda one: one.ahead)[len(rough) // 2]
@@ -191,7 +191,9 @@ class _Clock:
 
     def skews(self, node: str) -> list[Skew]:
         """The largest one, if there is any."""
-        usual = (sorted(one, key=lambda r: r.ahead)[len(one) // 2] for one in self.stretches)
+        usual = (
+            sorted(stretch, key=lambda r: r.ahead)[len(stretch) // 2] for stretch in self.stretches
+        )
         worst = max(usual, key=lambda one: abs(one.ahead - self.zone))
         seconds = worst.ahead - self.zone
         return [Skew(node, seconds, worst.lines)] if abs(seconds) > TOLERATED else []
@@ -222,10 +224,10 @@ NOTICED = 30.0
 def renamed(logs: Sequence[NodeLog]) -> list[NodeLog]:
     """The logs under the names that the cluster uses, where those differ from the host names."""
     used = {
-        one.values.get(_NAMING[one.kind], "")
+        event.values.get(_NAMING[event.kind], "")
         for log in logs
-        for one in log.events
-        if one.kind in _NAMING
+        for event in log.events
+        if event.kind in _NAMING
     }
     stated, taken, found = stated_names(logs), {log.node for log in logs}, []
     for log in logs:
@@ -268,7 +270,11 @@ def stated_names(logs: Sequence[NodeLog]) -> dict[str, str]:
     """By ID, without guesses."""
     names = {number: name for log in logs for number, name in log.names.items()}
     for log in logs:
-        names |= {e.values["id"]: e.values["name"] for e in log.events if e.kind == "node-id"}
+        names |= {
+            event.values["id"]: event.values["name"]
+            for event in log.events
+            if event.kind == "node-id"
+        }
     return names
 
 
@@ -277,12 +283,12 @@ def _own_id(log: NodeLog) -> str:
     rings: Counter[str] = Counter()
     others: set[str] = set()
     count = 0
-    for one in log.events:
-        if one.kind == "ring-members":
-            rings.update(set(one.values["ids"].split()))
+    for event in log.events:
+        if event.kind == "ring-members":
+            rings.update(set(event.values["ids"].split()))
             count += 1
-        elif one.kind in ("link", "link-up", "left"):
-            others.update(one.values.get("id", "").split())
+        elif event.kind in ("link", "link-up", "left"):
+            others.update(event.values.get("id", "").split())
     own = [number for number, times in rings.items() if times == count]
     own = own if len(own) == 1 else [number for number in own if number not in others]
     return own[0] if len(own) == 1 else ""

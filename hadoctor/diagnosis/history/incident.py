@@ -159,7 +159,7 @@ def between(seen: Sequence[Seen], first: float, last: float) -> Sequence[Seen]:
 def _once(events: Iterable[Event], kinds: Container[str]) -> list[Event]:
     kept: list[Event] = []
     recent: dict[str, deque[tuple[int, set[str]]]] = defaultdict(lambda: deque(maxlen=_COMPARED))
-    for event in (one for one in events if one.kind in kinds):
+    for event in (event for event in events if event.kind in kinds):
         others, origin = recent[event.kind], event.origin
         while others and kept[others[0][0]].time < event.time - ROUNDED:
             others.popleft()
@@ -175,7 +175,7 @@ def _once(events: Iterable[Event], kinds: Container[str]) -> list[Event]:
 
 
 def _agree(one: Mapping[str, str], other: Mapping[str, str]) -> bool:
-    """Whether the names that both have also have the same values."""
+    """Returns whether the names that both have also have the same values."""
     return {**one, **other} == {**other, **one}
 
 
@@ -220,7 +220,7 @@ class Typed(NamedTuple):
 
 
 def changes_cluster(command: str) -> bool:
-    """Whether it may change the CIB or a node attribute."""
+    """Returns whether it may change the CIB or a node attribute."""
     tool, words = command.partition(" ")[0], set(command.replace("=", " ").split())
     if tool in _SHELLS:
         return bool(words & set(_CHANGING.split())) and not words & {"show", "config", "help"}

@@ -31,7 +31,7 @@ def history(logs: Sequence[NodeLog]) -> History:
 def _incidents(logs: Sequence[NodeLog]) -> list[Incident]:
     typed, done = commands(logs), operations(logs)
     planned, changes, witnesses = plans(logs, done), Changes(logs, typed), Witnesses(logs, typed)
-    names = {one.resource for plan in planned for one in plan.actions}
+    names = {action.resource for plan in planned for action in plan.actions}
     devices = {name for name in names if any(part in name.lower() for part in _DEVICE_NAMES)}
     devices |= {one.get("device") for one in merged(logs, ("fence-device", "fence-device-result"))}
     differences = merged(logs, ("cib-difference",))
@@ -40,7 +40,11 @@ def _incidents(logs: Sequence[NodeLog]) -> list[Incident]:
         Services(done, planned, devices),
         witnesses,
         Adviser(changes, witnesses, shell),
-        {one.get("owner"): one.get("parent") for one in differences if one.get("parent")},
+        {
+            difference.get("owner"): difference.get("parent")
+            for difference in differences
+            if difference.get("parent")
+        },
         frozenset(log.node for log in logs),
     )
     index = Index(logs)
@@ -71,7 +75,11 @@ def selected(logs: Logs, period: Period, now: float) -> History:
     first, last = max(found.first, since), min(now if live else found.last, until)
     if first > last:
         raise OutsideError(found)
-    within = (one for one in found.incidents if one.end >= since and one.start <= until)
+    within = (
+        incident
+        for incident in found.incidents
+        if incident.end >= since and incident.start <= until
+    )
     incidents = tuple(one for one in within if _is_whole(one, logs))
     return found._replace(incidents=incidents, first=first, last=last)
 
@@ -80,11 +88,11 @@ def _is_whole(incident: Incident, logs: Logs) -> bool:
     """A part of its node's log that was left out must not pass for silence."""
     parts = logs.skipped.get(incident.node or "", ())
     cut = {
-        one.origin
-        for one in parts
-        if one.first <= incident.end and incident.start - _LEAD <= one.last
+        part.origin
+        for part in parts
+        if part.first <= incident.end and incident.start - _LEAD <= part.last
     }
     quoted = {
-        one.origin for step in incident.steps for one in step.lines if one.node == incident.node
+        line.origin for step in incident.steps for line in step.lines if line.node == incident.node
     }
     return not cut or (bool(quoted) and cut.isdisjoint(quoted))

@@ -73,13 +73,13 @@ class Kind(NamedTuple):
 
     @property
     def pattern(self) -> str:
-        return "|".join(re.sub(r"\?P<\w+>", "?:", one.pattern) for one in self.wordings)
+        return "|".join(re.sub(r"\?P<\w+>", "?:", wording.pattern) for wording in self.wordings)
 
     def values(self, line: str) -> dict[str, str] | None:
         """None if the line is not of this kind."""
         lowered = line.lower()
-        for one in self.wordings:
-            if one.clue in lowered and (found := re.search(one.pattern, line, re.I)):
+        for wording in self.wordings:
+            if wording.clue in lowered and (found := re.search(wording.pattern, line, re.I)):
                 return {key: value.strip() for key, value in found.groupdict().items() if value}
         return None
 
@@ -116,16 +116,21 @@ def known(name: str) -> Kind | None:
 
 def clues() -> dict[str, int]:
     """For `records.having`."""
-    return {one.clue: kind.context for kind in kinds().values() for one in kind.wordings}
+    return {wording.clue: kind.context for kind in kinds().values() for wording in kind.wordings}
 
 
 @cache
 def signs(*, history: bool) -> list[Sign]:
     """For `records.showing`."""
     return [
-        (re.sub("[0-9]", "", one.clue), one.needs if history else [], kind.event, kind.context)
+        (
+            re.sub("[0-9]", "", wording.clue),
+            wording.needs if history else [],
+            kind.event,
+            kind.context,
+        )
         for kind in kinds(history=history).values()
-        for one in kind.wordings
+        for wording in kind.wordings
     ]
 
 
@@ -133,7 +138,9 @@ def signs(*, history: bool) -> list[Sign]:
 def vocabulary() -> set[str]:
     """The words that messages are recognised by."""
     patterns = re.sub(r"\\.", " ", " ".join(kind.pattern for kind in kinds().values()))
-    lines = " ".join(line for k in kinds().values() for w in k.wordings for line, _ in w.samples)
+    lines = " ".join(
+        line for k in kinds().values() for wording in k.wordings for line, _ in wording.samples
+    )
     words = set(re.findall(r"\w{4,}", patterns.lower()))
     return words | {word for word in re.findall(r"\w+", lines) if word.lower() in words}
 
@@ -231,7 +238,7 @@ def matching(line: str) -> Iterator[tuple[Kind, dict[str, str]]]:
 
 @cache
 def _clues() -> list[tuple[str, Kind]]:
-    return [(one.clue, kind) for kind in causes().values() for one in kind.wordings]
+    return [(wording.clue, kind) for kind in causes().values() for wording in kind.wordings]
 
 
 def _condition(names: str) -> Condition:

@@ -166,7 +166,7 @@ class Complaint(NamedTuple):
 def complaints(records: Iterable[Record], events: Sequence[Event]) -> tuple[Complaint, ...]:
     """`events`: those of `messages.txt` in the same records."""
     every = {**kinds(), **causes()}
-    understood = {one.line for one in events if every[one.kind].says}
+    understood = {event.line for event in events if every[event.kind].says}
     found = [one for one in _causes(records) if one.kind != LEAD or one.line not in understood]
     found = sorted((*events, *found), key=lambda one: one.time)
     latest = {one.kind: number for number, one in enumerate(found)}
@@ -206,9 +206,9 @@ def _undone(found: Sequence[Event], every: Mapping[str, Kind]) -> Iterator[int]:
 def _causes(records: Iterable[Record]) -> Iterator[Event]:
     # Logs repeat themselves.
     read = cache(_read)
-    for one in records:
-        if found := read(one.line):
-            yield found._replace(time=one.time)
+    for record in records:
+        if found := read(record.line):
+            yield found._replace(time=record.time)
 
 
 def _read(line: str) -> Event | None:
@@ -226,7 +226,7 @@ def _read(line: str) -> Event | None:
 
 
 def _logged(times: Mapping[str, Sequence[float]], kind: str, since: float, event: Event) -> bool:
-    """Whether that kind was logged between `since` and soon after the event."""
+    """Returns whether that kind was logged between `since` and soon after the event."""
     own = times.get(kind, ())
     at = bisect_left(own, since)
     return at < len(own) and own[at] - event.time <= SOON
@@ -245,7 +245,7 @@ def _complaint(kind: Kind, some: Sequence[Event]) -> Complaint:
         (int(one.time) or -number, *map(one.values.get, kind.apart.split()))
         for number, one in enumerate(some)
     }
-    count = max(Counter(one[1:] for one in moments).values())
+    count = max(Counter(moment[1:] for moment in moments).values())
     if kind.event == LEAD or kind.then:
         return Complaint(kind.event, shown.line, values, 1, shown.time, shown.time)
     return Complaint(kind.event, shown.line, values, count, some[0].time, shown.time)
@@ -296,7 +296,7 @@ def of_killed_agent(records: Sequence[Record], resource: str, task: str) -> tupl
     else its first warnings. An agent that waits for its service repeats them."""
     action = rf"(?<![\w.-]){re.escape(resource)}(?::\d+)?_{re.escape(task)}_\d+"
     killed = re.compile(action + r"(?:\[|:| process \(PID )(\d+)\W{1,4}timed out")
-    pid = next((found[1] for one in records if (found := killed.search(one.line))), None)
+    pid = next((found[1] for record in records if (found := killed.search(record.line))), None)
     run = [one for one in _agent_lines(records, resource, task) if one.pid == pid]
     said = [one.text for one in run if one.grave] or [one.text for one in run]
     return tuple(map(quotable, list(dict.fromkeys(said))[:MOST]))
@@ -324,7 +324,9 @@ def _agent_lines(records: Iterable[Record], resource: str, task: str) -> Iterato
 def of_unit(records: Sequence[Record], when: float, *, starting: bool) -> tuple[str, ...]:
     """The last lines of the unit's run that failed at about that time, or else what systemd says about
     its end. `starting`: whether its start failed; a service that ran may have logged old errors."""
-    said = [(one.program == "systemd", one.line.partition(": ")[2].strip()) for one in records]
+    said = [
+        (record.program == "systemd", record.line.partition(": ")[2].strip()) for record in records
+    ]
     failed = (n for n, (manager, text) in enumerate(said) if manager and _UNIT_FAILS.search(text))
     end = min(failed, key=lambda n: abs(records[n].time - when), default=None)
     if end is None or abs(records[end].time - when) > NEAR:

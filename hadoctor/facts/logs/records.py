@@ -40,7 +40,7 @@ class Record(NamedTuple):
 
     @property
     def shared(self) -> bool:
-        """Whether it comes from a log that all programs write to."""
+        """Returns whether it comes from a log that all programs write to."""
         return bool(self.program) and self.line.startswith(f"{self.program}: ")
 
 
@@ -105,7 +105,7 @@ def having(clues: Mapping[str, int], lines: Sequence[str]) -> list[int]:
 
 def showing(signs: Sequence[Sign], line: str) -> list[Sign]:
     """Those that a line has, which is in lower case and without digits."""
-    some = [one for one in signs if one[0] in line]
+    some = [sign for sign in signs if sign[0] in line]
     return [one for one in some if all(any(map(line.__contains__, texts)) for texts in one[1])]
 
 
@@ -203,7 +203,7 @@ def stated_zone(timedatectl: str, log: str) -> int | None:
 
 def zone_between(wall: float | None, *moments: float | None) -> int:
     """The zone in which a clock showed `wall` at about one of these moments; UTC if none fits."""
-    for ahead in (wall - one for one in moments if one and wall):
+    for ahead in (wall - moment for moment in moments if moment and wall):
         zone = round(ahead / QUARTER) * QUARTER
         if abs(zone) <= 14 * 3600 and abs(ahead - zone) < 300:
             return zone

@@ -84,7 +84,7 @@ class Scanner:
 
     def __init__(self, signs: Sequence[Sign], period: Sequence[float], now: float) -> None:
         self._signs, self._period, self._now = signs, period, now
-        self._clues = {one[0]: 0 for one in signs}
+        self._clues = {sign[0]: 0 for sign in signs}
         self._known: set[bytes] = set()
         self._wanted: dict[bytes, list[Sign]] = {}
         self._size = self._weight = 0
@@ -129,7 +129,7 @@ class Scanner:
         while self._waiting:
             self._settle(self._waiting.popleft()[1])
         return [
-            Scan(log.origin, log.written, "".join(one.text for one in log.blocks).encode())
+            Scan(log.origin, log.written, "".join(block.text for block in log.blocks).encode())
             for log in self._logs
         ]
 
@@ -226,7 +226,7 @@ class Scanner:
 
 
 def has_times(head: bytes) -> bool:
-    """Whether a file begins like a log."""
+    """Returns whether a file begins like a log."""
     return any(_timed(enumerate(_as_text(head[: BLOCK // 8]).split(b"\n")[:50])))
 
 
@@ -273,7 +273,7 @@ def _timed(lines: Iterable[tuple[int, bytes]]) -> Iterator[tuple[int, str]]:
 
 def _thinned(lines: Sequence[bytes], number: int) -> Iterator[tuple[int, bytes]]:
     """With their numbers. Of lines in a row from the same second and host, only the outer ones."""
-    heads = [b"", *(_FRACTION.sub(b"", one[:_HEAD], 1) for one in lines), b""]
+    heads = [b"", *(_FRACTION.sub(b"", line[:_HEAD], 1) for line in lines), b""]
     for at, line in enumerate(lines):
         if not heads[at] == heads[at + 1] == heads[at + 2]:
             yield number + at, line
@@ -329,8 +329,8 @@ def _stretches(
     no silence is known there. `starts`: the numbers of the lines before which it matters most."""
     every: dict[tuple[int, str], int] = {}
     for run, lines in enumerate(runs):
-        for one in lines:
-            every.setdefault(one, run)
+        for line in lines:
+            every.setdefault(line, run)
     hosts: dict[str, list[tuple[int, str]]] = {}
     host = ""
     for one in sorted(every, key=lambda one: one[0]):
@@ -343,7 +343,7 @@ def _stretches(
         lengths = ((abs(times[at] - times[at - 1]), at) for at in pairs)
         silences = sorted((own[at][0] in near, s, at) for s, at in lengths if s > SILENCE)
         begin = 0
-        for end in (*sorted(one[2] for one in silences[-_SILENCES_MAX:]), len(own)):
+        for end in (*sorted(silence[2] for silence in silences[-_SILENCES_MAX:]), len(own)):
             yield own[begin][0], FIRST, _head(own[begin][1])
             yield own[end - 1][0], LAST, _head(own[end - 1][1])
             begin = end

@@ -132,6 +132,6 @@ class Changes(NamedTuple):
         return next((origin for origin in self.origins if origin.key == intent.key), None)
 
     def left_over(self, intent: Intent) -> bool:
-        """Whether it is known to be older than a day."""
+        """Returns whether it is known to be older than a day."""
         origin = self.origin(intent)
         return origin is not None and self.now - origin.time > LEFT_OVER

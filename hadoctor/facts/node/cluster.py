@@ -47,7 +47,7 @@ class NodeState(NamedTuple):
 
     @property
     def steady(self) -> bool:
-        """Whether it is a member that is neither joining nor leaving."""
+        """Returns whether it is a member that is neither joining nor leaving."""
         return self.online and not (self.pending or self.unclean or self.leaving)
 
 
@@ -89,7 +89,7 @@ class ResourceState(NamedTuple):
 
     @property
     def copied(self) -> bool:
-        """Whether it is an instance of a clone or bundle."""
+        """Returns whether it is an instance of a clone or bundle."""
         return self.around in ("clone", "bundle") or len(self.parents) > 1
 
 
@@ -156,10 +156,10 @@ class Attribute(NamedTuple):
 def telling(attributes: Iterable[Attribute]) -> tuple[Attribute, ...]:
     """Those that rules understand. Others are not kept, as they may hold anything."""
     return tuple(
-        one
-        for one in attributes
-        if one.name.startswith("ping")
-        or (one.name.startswith("hana_") and one.name.endswith("_roles"))
+        attribute
+        for attribute in attributes
+        if attribute.name.startswith("ping")
+        or (attribute.name.startswith("hana_") and attribute.name.endswith("_roles"))
     )
 
 
@@ -170,14 +170,16 @@ class NoCluster(NamedTuple):
 
 
 def _active(resources: tuple[ResourceState, ...]) -> dict[str, int]:
-    found = dict.fromkeys((one.id for one in resources), 0)
-    for one in resources:
-        found[one.id] += len(one.nodes)
+    found = dict.fromkeys((resource.id for resource in resources), 0)
+    for resource in resources:
+        found[resource.id] += len(resource.nodes)
     return found
 
 
 def _failed(failures: tuple[Failure, ...]) -> tuple[str, ...]:
-    return tuple(f"failed {one.task} of {one.resource} on {one.node}" for one in failures)
+    return tuple(
+        f"failed {failure.task} of {failure.resource} on {failure.node}" for failure in failures
+    )
 
 
 @compared(
@@ -229,7 +231,7 @@ class ClusterState(NamedTuple):
     @property
     def sure(self) -> frozenset[str]:
         """The nodes whose state the cluster knows."""
-        return frozenset(n.name for n in self.nodes if n.online and not n.unclean)
+        return frozenset(node.name for node in self.nodes if node.online and not node.unclean)
 
     @property
     def primaries(self) -> int:
@@ -239,7 +241,7 @@ class ClusterState(NamedTuple):
 
     def name_of(self, nodeid: int) -> str | None:
         """Pacemaker's name for the node with a corosync ID, as the nodelist may have no names."""
-        return next((n.name for n in self.nodes if nodeid and n.id == str(nodeid)), None)
+        return next((node.name for node in self.nodes if nodeid and node.id == str(nodeid)), None)
 
     def merged(self, later: ClusterState) -> ClusterState:
         """With another piece of a pasted status. If both show the same things, only the later counts."""
@@ -262,19 +264,19 @@ class ClusterState(NamedTuple):
     def _subjects(self) -> set[tuple[str, str]]:
         return {
             *(() if "dc" in self.unshown else [("dc", "")]),
-            *(("node", one.name) for one in self.nodes),
-            *(("resource", one.id) for one in self.resources if one.role),
+            *(("node", node.name) for node in self.nodes),
+            *(("resource", resource.id) for resource in self.resources if resource.role),
         }
 
     def completed(self) -> ClusterState:
         """With what the failures add to a pasted list of resources. Some are hidden in a clone or cut
         off, and old releases show a blocked one as failed and unmanaged."""
-        stuck = {plain(one.resource) for one in self.failures if one.task == "stop"}
+        stuck = {plain(failure.resource) for failure in self.failures if failure.task == "stop"}
         listed = [
-            one._replace(blocked=True)
-            if one.failed and not one.managed and plain(one.id) in stuck
-            else one
-            for one in self.resources
+            resource._replace(blocked=True)
+            if resource.failed and not resource.managed and plain(resource.id) in stuck
+            else resource
+            for resource in self.resources
         ]
         failed = {plain(one.resource) for some in (self.failures, self.fail_counts) for one in some}
         unlisted = sorted(failed - {plain(one.id) for one in listed})
@@ -318,8 +320,8 @@ def said(failure: Failure) -> str:
 def combined(failures: Iterable[Failure]) -> list[Failure]:
     """For people: one for each result, whose `node` lists all that it happened on."""
     alike: dict[str, list[Failure]] = {}
-    for one in failures:
-        alike.setdefault(said(one._replace(node="")), []).append(one)
+    for failure in failures:
+        alike.setdefault(said(failure._replace(node="")), []).append(failure)
     return [
         next((one for one in some if one.logged), some[0])._replace(
             node=listed(dict.fromkeys(one.node for one in some))
@@ -378,40 +380,46 @@ class Instances(NamedTuple):
     @property
     def nodes(self) -> tuple[str, ...]:
         """The nodes on which it is active."""
-        return tuple(dict.fromkeys(n for one in self.instances for n in one.nodes))
+        return tuple(dict.fromkeys(node for instance in self.instances for node in instance.nodes))
 
     @property
     def unpromoted(self) -> bool:
-        """Whether it is promotable and runs, but only in the lower role."""
-        roles = {one.role for one in self.instances if one.active}
+        """Returns whether it is promotable and runs, but only in the lower role."""
+        roles = {instance.role for instance in self.instances if instance.active}
         return bool(roles) and roles <= {"Unpromoted", "Slave"}
 
     @property
     def banned(self) -> tuple[FailCount, ...]:
         """The nodes on which it may not run any more because it failed there too often."""
         return tuple(
-            c
-            for c in self.counts
-            if c.failures >= INFINITY or (0 < c.threshold <= c.failures and c.threshold < INFINITY)
+            count
+            for count in self.counts
+            if count.failures >= INFINITY
+            or (0 < count.threshold <= count.failures and count.threshold < INFINITY)
         )
 
     @property
     def stopped(self) -> bool:
-        """Whether somebody has stopped it, or its group or clone."""
-        return any(one.target_role.lower() == "stopped" or one.disabled for one in self.instances)
+        """Returns whether somebody has stopped it, or its group or clone."""
+        return any(
+            instance.target_role.lower() == "stopped" or instance.disabled
+            for instance in self.instances
+        )
 
     @property
     def wanted(self) -> bool:
-        """Whether it should run, according to its own settings."""
-        return not self.stopped and all(one.managed and not one.orphaned for one in self.instances)
+        """Returns whether it should run, according to its own settings."""
+        return not self.stopped and all(
+            instance.managed and not instance.orphaned for instance in self.instances
+        )
 
 
 @lru_cache(maxsize=4)
 def by_resource(cluster: ClusterState) -> tuple[Instances, ...]:
     """The primitives in crm_mon's order, without the numbers of instances: `ping:1` becomes `ping`."""
     instances: dict[str, list[ResourceState]] = {}
-    for one in cluster.resources:
-        instances.setdefault(plain(one.id), []).append(one)
+    for resource in cluster.resources:
+        instances.setdefault(plain(resource.id), []).append(resource)
     failures: dict[str, list[Failure]] = {}
     for failure in cluster.failures:
         failures.setdefault(plain(failure.resource), []).append(failure)
@@ -432,11 +440,14 @@ Copies = Instances
 
 
 def free_to_start(cluster: ClusterState) -> bool:
-    """Whether the cluster could start resources, and is not already doing so."""
-    able = any(n.online and not (n.standby or n.maintenance or n.pending) for n in cluster.nodes)
+    """Returns whether the cluster could start resources, and is not already doing so."""
+    able = any(
+        node.online and not (node.standby or node.maintenance or node.pending)
+        for node in cluster.nodes
+    )
     quorate = cluster.quorate or cluster.no_quorum_policy == "ignore"
     # While a node has to be fenced, the cluster is busy until that has worked.
-    busy = cluster.at_work and not any(n.unclean for n in cluster.nodes)
+    busy = cluster.at_work and not any(node.unclean for node in cluster.nodes)
     return able and quorate and not (cluster.maintenance or cluster.stopped or busy)
 
 
@@ -456,9 +467,9 @@ def _wholes(cluster: ClusterState) -> Iterator[Instances]:
     for name, parts in bundles.items():
         yield Instances(
             name,
-            tuple(one._replace(parents=()) for part in parts for one in part.instances),
-            tuple(one for part in parts for one in part.failures),
-            tuple(one for part in parts for one in part.counts),
+            tuple(instance._replace(parents=()) for part in parts for instance in part.instances),
+            tuple(failure for part in parts for failure in part.failures),
+            tuple(count for part in parts for count in part.counts),
         )
 
 

@@ -126,7 +126,7 @@ class SbdDisks(NamedTuple):
 
     @property
     def usable(self) -> tuple[SbdDisk, ...]:
-        return tuple(one for one in self.disks if not one.trouble)
+        return tuple(disk for disk in self.disks if not disk.trouble)
 
     @property
     def first(self) -> SbdDisk | None:
@@ -135,7 +135,7 @@ class SbdDisks(NamedTuple):
 
     @property
     def enough(self) -> bool:
-        """Whether a node can be fenced with the usable disks: this needs more than half of them."""
+        """Returns whether a node can be fenced with the usable disks: this needs more than half of them."""
         return 2 * len(self.usable) > len(self.disks)
 
 
@@ -174,7 +174,7 @@ class Watchdog(NamedTuple):
 
     @property
     def soft(self) -> bool:
-        """Whether it is softdog, the kernel's software timer."""
+        """Returns whether it is softdog, the kernel's software timer."""
         return self.identity == "Software Watchdog"
 
 

@@ -82,7 +82,7 @@ class ClusterFiles(NamedTuple):
     """Only on Proxmox VE."""
 
     def get(self, path: str) -> FileState | None:
-        return next((f for f in self.files if f.path == path), None)
+        return next((file for file in self.files if file.path == path), None)
 
 
 @compared(

@@ -167,7 +167,7 @@ def cluster_host(
         resolved.setdefault(server, told[0])
     return Host(
         node,
-        {a.literal: a.interface for a in interfaces.addresses},
+        {address.literal: address.interface for address in interfaces.addresses},
         resolved,
         {} if isinstance(routes, Unknown) else dict(_returns(routes)),
     )

@@ -84,7 +84,7 @@ def _late(facts: Facts) -> list[Unseen]:
 
 
 def clustered(facts: Facts) -> bool:
-    """Whether the node is in a cluster, or should be."""
+    """Returns whether the node is in a cluster, or should be."""
     conf = facts.get(CorosyncFile)
     gone = isinstance(conf, Unknown) and conf.kind is Missing.NO_FILE
     return not gone or _corosync_runs(facts) or _remote(facts)

@@ -55,7 +55,7 @@ class Synchronization(NamedTuple):
 
     @property
     def follows(self) -> bool:
-        """Whether the clock follows a source; stratum 16 means that it does not."""
+        """Returns whether the clock follows a source; stratum 16 means that it does not."""
         return self.synchronized and (self.stratum or 0) < 16
 
     def with_sources(self, found: list[tuple[str, bool]]) -> Synchronization:
@@ -98,7 +98,7 @@ class Clock(NamedTuple):
 
     @property
     def running(self) -> tuple[TimeDaemon, ...]:
-        return tuple(d for d in self.daemons if d.running)
+        return tuple(daemon for daemon in self.daemons if daemon.running)
 
 
 # How far a node's clock is from that of the computer that asked all nodes.
@@ -175,11 +175,11 @@ class Sysctls(NamedTuple):
         return max(self.get(f"net.ipv4.conf.{one}.{setting}") or "0" for one in ("all", name))
 
     def strict(self, interface: str) -> bool:
-        """Whether the kernel drops incoming packets whose reply would use another interface."""
+        """Returns whether the kernel drops incoming packets whose reply would use another interface."""
         return self.effective(interface, "rp_filter") == "1"
 
     def promotes(self, interface: str) -> bool | None:
-        """Whether the secondary addresses of a network stay when the primary one is removed; None
+        """Returns whether the secondary addresses of a network stay when the primary one is removed; None
         if unknown."""
         name = interface.replace(".", "/")
         found = [self.get(f"net.ipv4.conf.{one}.promote_secondaries") for one in ("all", name)]
@@ -328,7 +328,7 @@ class Inventory(NamedTuple):
 
 
 @compared(
-    mounts=Field("mount {} at boot", read=lambda mounts: tuple(one.directory for one in mounts))
+    mounts=Field("mount {} at boot", read=lambda mounts: tuple(mount.directory for mount in mounts))
 )
 class BootMounts(NamedTuple):
     mounts: tuple[BootMount, ...] = ()

@@ -100,7 +100,7 @@ class Here:
         self.interfaces = interfaces
         self.identity = identity
         self.names = names
-        self._here = {a.literal for a in interfaces.addresses}
+        self._here = {address.literal for address in interfaces.addresses}
 
     def node(self, corosync: Corosync) -> Node | Unknown | None:
         """None if corosync does not find itself, and so does not start."""
@@ -160,7 +160,9 @@ class Here:
 
 def preferred(literals: tuple[Literal, ...], families: tuple[int, ...]) -> Literal | None:
     """The first address of the first family that exists."""
-    return next((one for family in families for one in literals if one.family == family), None)
+    return next(
+        (literal for family in families for literal in literals if literal.family == family), None
+    )
 
 
 def _entries(corosync: Corosync) -> Iterator[tuple[Node, Entry]]:
@@ -259,15 +261,17 @@ class Addresses:
                 certain = self._certain(node, link)
                 peers |= {certain} if certain else set(self._given(node, link))
         fits = {
-            one.literal
-            for one in self._interfaces.addresses
-            if self._fits(one.literal) and peers and all(one.network.holds(p) for p in peers)
+            address.literal
+            for address in self._interfaces.addresses
+            if self._fits(address.literal)
+            and peers
+            and all(address.network.holds(peer) for peer in peers)
         }
         return fits.pop() if len(fits) == 1 else None
 
 
 def is_name(entry: Entry) -> bool:
-    """Whether a hosts file can contain it."""
+    """Returns whether a hosts file can contain it."""
     return isinstance(parse(entry.text), Name) and "%" not in entry.text
 
 

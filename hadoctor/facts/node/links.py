@@ -57,7 +57,7 @@ class KnetLinks(NamedTuple):
     @property
     def reached(self) -> frozenset[int]:
         """The IDs of the nodes with a link that is connected."""
-        return frozenset(one.nodeid for one in self.links if one.connected)
+        return frozenset(link.nodeid for link in self.links if link.connected)
 
     def merged(self, later: KnetLinks) -> KnetLinks:
         both = {(one.nodeid, one.link): one for one in (*self.links, *later.links)}
@@ -81,7 +81,7 @@ class Ring(NamedTuple):
     """Milliseconds since the last token; unknown for corosync 2."""
 
     def stuck(self, running: RunningMap) -> bool:
-        """Whether the token has been missing for longer than corosync needs to notice a lost node
+        """Returns whether the token has been missing for longer than corosync needs to notice a lost node
         and form a new ring. All its information about members is then outdated."""
         names = ("runtime.config.totem.token", "runtime.config.totem.consensus")
         token, consensus = (number(running.keys.get(name)) for name in names)
@@ -167,12 +167,14 @@ def flapping(running: RunningMap, links: KnetLinks, log: Log) -> Iterator[Flappi
 def slow_links(running: RunningMap, links: KnetLinks) -> list[LinkState]:
     """The links to members whose round trip takes more than a tenth of the token timeout."""
     token, joined = number(running.keys.get("runtime.config.totem.token")), running.joined
-    up = (one for one in links.links if one.connected and one.nodeid in joined)
+    up = (link for link in links.links if link.connected and link.nodeid in joined)
     return [one for one in up if token and max(one.latency, one.latency_now) > token * 100]
 
 
 def _lost(state: LinkState, links: KnetLinks) -> str:
-    others = [o for o in links.links if o.nodeid == state.nodeid and o.link != state.link]
+    others = [
+        link for link in links.links if link.nodeid == state.nodeid and link.link != state.link
+    ]
     best = min(others, key=_missing, default=None)
     if best is None or _missing(state) <= 2 * _missing(best):
         return ""

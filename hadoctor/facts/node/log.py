@@ -114,7 +114,7 @@ class Log(NamedTuple):
 
     def between(self, since: float, until: float = float("inf")) -> list[Event]:
         """Events without a time count as the latest."""
-        return [one for one in self.events if since <= (one.time or self.now) < until]
+        return [event for event in self.events if since <= (event.time or self.now) < until]
 
     def counted(self, since: float, until: float = float("inf")) -> tuple[Symptom, ...]:
         """The symptoms of any period."""
@@ -152,7 +152,9 @@ class Log(NamedTuple):
         return symptom.last is not None and self.conf_written > symptom.last + 1
 
     def down(self, nodeid: int, link: int) -> LinkDowns | None:
-        return next((d for d in self.downs if (d.nodeid, d.link) == (nodeid, link)), None)
+        return next(
+            (down for down in self.downs if (down.nodeid, down.link) == (nodeid, link)), None
+        )
 
 
 @compared(
@@ -173,7 +175,7 @@ class LogStorage(NamedTuple):
 
     @property
     def lost(self) -> bool:
-        """Whether a reboot deletes the journal."""
+        """Returns whether a reboot deletes the journal."""
         return self.storage in ("volatile", "none") or (self.storage == "auto" and not self.folder)
 
 
@@ -181,9 +183,9 @@ def _by_log(events: Iterable[Event], *wanted: str) -> list[list[Event]]:
     """The events of these kinds in each log. The journal and a file often have the same ones, so
     they must not be added up."""
     found: dict[str, list[Event]] = {}
-    for one in events:
-        if one.kind in wanted:
-            found.setdefault(one.origin, []).append(one)
+    for event in events:
+        if event.kind in wanted:
+            found.setdefault(event.origin, []).append(event)
     return list(found.values())
 
 
@@ -191,12 +193,12 @@ def _without_earlier_failures(events: Sequence[Event]) -> list[Event]:
     """A failure from before the last start of corosync does not explain why it is down now."""
     failures = {"exited", *(kind.event for kind in kinds().values() if kind.stopped)}
     # A file has only whole seconds, so its lines may seem to precede the start in the journal.
-    start = max((one.time for one in events if one.kind == "corosync"), default=0.0) - 1
-    return [one for one in events if not (one.kind in failures and 0 < one.time < start)]
+    start = max((event.time for event in events if event.kind == "corosync"), default=0.0) - 1
+    return [event for event in events if not (event.kind in failures and 0 < event.time < start)]
 
 
 def _symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Symptom]:
-    for kind in filter(None, map(kinds().get, dict.fromkeys(one.kind for one in events))):
+    for kind in filter(None, map(kinds().get, dict.fromkeys(event.kind for event in events))):
         if not kind.meaning or (kind.stopped and running):
             continue
         found = []
@@ -214,16 +216,16 @@ def _symptoms(events: Sequence[Event], *, running: bool) -> Iterator[Symptom]:
 
 def _downs(events: Sequence[Event]) -> Iterator[LinkDowns]:
     links: dict[tuple[int, int], list[Event]] = {}
-    for one in events:
-        if one.kind == "link":
-            links.setdefault((int(one.values["id"]), int(one.values["link"])), []).append(one)
+    for event in events:
+        if event.kind == "link":
+            links.setdefault((int(event.values["id"]), int(event.values["link"])), []).append(event)
     for link, every in links.items():
         some = max(_by_log(every, "link"), key=len)
         yield LinkDowns(*link, len(some), some[-1].line, some[-1].origin, some[-1].time or None)
 
 
 def _stuck(events: Sequence[Event]) -> Iterator[Stuck]:
-    for some in _by_log((one for one in events if "oldest" in one.values), "retransmits"):
+    for some in _by_log((event for event in events if "oldest" in event.values), "retransmits"):
         last, *_ = same = list(next(groupby(reversed(some), lambda one: one.values))[1])
         span = same[-1].time or None, last.time or None
         yield Stuck(last.values["oldest"], len(same), last.line, last.origin, *span)

@@ -64,12 +64,16 @@ def _described(
     seen = "has left" if left else "has not been seen since corosync started here"
     own = [one for one in (links.links if links else ()) if one.nodeid == node.nodeid]
     ways = [r for r in (routes.routes if routes else ()) if running.owner(r.listed) == node]
-    direct = tuple(one for one in ways if not one.gateway)
+    direct = tuple(way for way in ways if not way.gateway)
     details = (
         *((("knet", _links(node.name, own)),) if own else ()),
         *(("ip neigh", text) for text in _neighbours(direct)),
         # A netmask that is too long shows only in this.
-        *(("ip route", f"packets to {r.peer} go through {r.gateway}") for r in ways if r.gateway),
+        *(
+            ("ip route", f"packets to {way.peer} go through {way.gateway}")
+            for way in ways
+            if way.gateway
+        ),
     )
     one_way, connected = _one_way(own) is not None, any(one.connected for one in own)
     return Absent(node.name, f"{node.name} {seen}", line, direct, one_way, connected, details)
@@ -91,8 +95,8 @@ def _links(name: str, own: list[LinkState]) -> str:
 
 
 def _neighbours(hops: tuple[Route, ...]) -> list[str]:
-    there = [one for one in hops if one.neighbour == "REACHABLE"]
-    mute = [one for one in hops if one.unanswered]
+    there = [hop for hop in hops if hop.neighbour == "REACHABLE"]
+    mute = [hop for hop in hops if hop.unanswered]
     # The kernel considers a neighbour reachable until 45 s after its last answer.
     told = [
         f"{one.peer}{_mac(one)} answered on {one.interface} within the last minute" for one in there
@@ -159,34 +163,39 @@ def _without_map(facts: Facts) -> Membership | None:
     found = None
     if isinstance(seen, Members):
         left = tuple(
-            gone(m.nodeid, "has left", f"members.{m.nodeid}.status = left", m.addresses.get(0, ""))
-            for m in seen.members
-            if m.status == "left"
+            gone(
+                member.nodeid,
+                "has left",
+                f"members.{member.nodeid}.status = left",
+                member.addresses.get(0, ""),
+            )
+            for member in seen.members
+            if member.status == "left"
         )
-        ids = {one.nodeid for one in seen.members}
+        ids = {member.nodeid for member in seen.members}
         never = sorted(names.keys() - ids) if ids <= names.keys() else []
         left += tuple(gone(one, "has not been seen since corosync started here") for one in never)
         found = Membership(len(ids) + len(never), left, "corosync-cmapctl")
     elif isinstance(knet, KnetLinks):
-        ids = {one.nodeid for one in knet.links}
+        ids = {link.nodeid for link in knet.links}
         cut = sorted(ids - knet.reached)
         left = tuple(gone(one, "is connected on no link", f"nodeid {one}") for one in cut)
         found = Membership(max(len(ids) + 1, len(names)), left, "corosync-cfgtool -s")
     if isinstance(quorum, Unknown) or not quorum.total or (found and found.absent):
         return found
     origin, lacking = "corosync-quorumtool -s", quorum.lacking
-    here = {one.nodeid for one in quorum.voters if one.nodeid}
-    listed = sum(one.votes for one in quorum.voters) == quorum.total
+    here = {voter.nodeid for voter in quorum.voters if voter.nodeid}
+    listed = sum(voter.votes for voter in quorum.voters) == quorum.total
     if lacking and listed and here < names.keys():
         left = tuple(gone(one, "is not a member") for one in sorted(names.keys() - here))
         return Membership(len(names), left, origin)
     cluster = facts.get(ClusterState)
     nodes = (
-        [n for n in cluster.nodes if n.type == "member"]
+        [node for node in cluster.nodes if node.type == "member"]
         if isinstance(cluster, ClusterState)
         else []
     )
-    offline = [one.name for one in nodes if not one.online]
+    offline = [node.name for node in nodes if not node.online]
     # A node is also offline if only its Pacemaker is down.
     if lacking == len(offline) > 0 and len(nodes) - len(offline) == quorum.total:
         left = tuple(Absent(name, f"{name} is offline", "", (), one_way=False) for name in offline)

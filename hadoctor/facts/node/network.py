@@ -46,7 +46,7 @@ class Route(NamedTuple):
 
     @property
     def unanswered(self) -> bool:
-        """Whether the kernel has failed to find the hardware address of the next hop."""
+        """Returns whether the kernel has failed to find the hardware address of the next hop."""
         return self.neighbour in ("FAILED", "INCOMPLETE")
 
 
@@ -127,7 +127,7 @@ class Names(NamedTuple):
     def of(self, name: str) -> Answer | None:
         """The result for a name, regardless of upper and lower case."""
         wanted = name.lower()
-        return next((a for a in self.answers if a.name.lower() == wanted), None)
+        return next((answer for answer in self.answers if answer.name.lower() == wanted), None)
 
 
 # Error counters of the interfaces with an address of the host, and the bonds below them.
@@ -170,7 +170,7 @@ class Carriers(NamedTuple):
     seconds: float = 0.0
 
     def get(self, name: str) -> Carrier | None:
-        return next((one for one in self.carriers if one.name == name), None)
+        return next((carrier for carrier in self.carriers if carrier.name == name), None)
 
 
 class SomeInterfaces(NamedTuple):

@@ -88,23 +88,23 @@ class Trails(NamedTuple):
         used = None if isinstance(sockets, Unknown) else {one.port for one in sockets.udp}
         usual = {running.group, *(route.peer for _, route in ways)}
         ports = {running.port(link) for link in running.links}
-        sent = (one for one in traffic.capture.flows if one.outgoing and one.port in ports)
+        sent = (flow for flow in traffic.capture.flows if flow.outgoing and flow.port in ports)
         detour = any(one.target not in usual for one in sent)
         trails = tuple(
             _trail(node, route, running, traffic, used, strangers, detour=detour)
             for node, route in (ways if traffic.followed else ())
         )
-        aliases = {one.alias for one in trails}
-        others = tuple(one for one in strangers if one.source not in aliases)
+        aliases = {trail.alias for trail in trails}
+        others = tuple(stranger for stranger in strangers if stranger.source not in aliases)
         return Trails(trails, others, traffic.capture.seconds, traffic.counters)
 
     @property
     def at_socket(self) -> bool:
-        """Whether corosync's sockets have dropped packets."""
+        """Returns whether corosync's sockets have dropped packets."""
         return self.counters.get("SocketDrops", 0) >= REPEATED
 
     def to(self, name: str) -> tuple[Trail, ...]:
-        return tuple(one for one in self.trails if one.name == name)
+        return tuple(trail for trail in self.trails if trail.name == name)
 
 
 def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
@@ -120,7 +120,9 @@ def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
     errors = sum(traffic.counters.get(f"Udp{six}SndbufErrors", 0) for six in ("", "6"))
     failing = capture.complete and errors >= REPEATED
     trails = []
-    for route in (one for one in routes.routes if one.link in ports and one.listed in names):
+    for route in (
+        route for route in routes.routes if route.link in ports and route.listed in names
+    ):
         port = ports[route.link]
         theirs = [f for f in _from(capture, route) if (f.target, f.port) == (route.own, port)]
         passed, left = _passed(capture, route, port), _count(_to(capture, route, port))
@@ -137,17 +139,21 @@ def _as_configured(traffic: Traffic, facts: Facts) -> Trails | Unknown:
             )
         )
     # While some packets leave, the daemon need not have tried to send the others.
-    if any(one.left for one in trails):
-        trails = [one._replace(left=one.left or None) for one in trails]
+    if any(trail.left for trail in trails):
+        trails = [trail._replace(left=trail.left or None) for trail in trails]
     return Trails(tuple(trails), (), capture.seconds, traffic.counters)
 
 
 def _from(capture: Capture, route: Route) -> list[Flow]:
-    return [one for one in capture.flows if not one.outgoing and one.source == route.peer]
+    return [flow for flow in capture.flows if not flow.outgoing and flow.source == route.peer]
 
 
 def _to(capture: Capture, route: Route, port: int) -> list[Flow]:
-    return [f for f in capture.flows if f.outgoing and (f.target, f.port) == (route.peer, port)]
+    return [
+        flow
+        for flow in capture.flows
+        if flow.outgoing and (flow.target, flow.port) == (route.peer, port)
+    ]
 
 
 def _passed(capture: Capture, route: Route, port: int) -> int:
@@ -155,13 +161,16 @@ def _passed(capture: Capture, route: Route, port: int) -> int:
 
 
 def _count(flows: list[Flow]) -> int:
-    return sum(one.packets for one in flows)
+    return sum(flow.packets for flow in flows)
 
 
 def paths(running: RunningMap, routes: Routes) -> Iterator[tuple[RunningNode, Route]]:
     """To each other node of the running nodelist whose address is known."""
-    itself, known = running.member(running.own_id), {(r.link, r.listed): r for r in routes.routes}
-    for node in (one for one in running.nodes if itself and one != running.own):
+    itself, known = (
+        running.member(running.own_id),
+        {(route.link, route.listed): route for route in routes.routes},
+    )
+    for node in (node for node in running.nodes if itself and node != running.own):
         member = running.member(node.nodeid)
         for link, text in running.addresses(node).items():
             route, peer = known.get((link, text)), parse(text)
@@ -185,10 +194,10 @@ def _strangers(
     known = own | {route.peer for _, route in ways}
     passed = {(one.source, one.port) for one in capture.passed}
     return tuple(
-        one
-        for one in capture.flows
-        if not one.outgoing and one.source not in known and (one.source, one.port) in passed
-        if one.target in own or one.target == running.group
+        flow
+        for flow in capture.flows
+        if not flow.outgoing and flow.source not in known and (flow.source, flow.port) in passed
+        if flow.target in own or flow.target == running.group
     )
 
 
@@ -207,11 +216,18 @@ def _trail(
     theirs = _from(capture, route)
     right = [f for f in theirs if f.port == port and f.target in (route.own, running.group)]
     ours, passed = _to(capture, route, port), _passed(capture, route, port)
-    knet = next((e for e in traffic.exchanges if e[:2] == (node.nodeid, route.link)), None)
+    knet = next(
+        (exchange for exchange in traffic.exchanges if exchange[:2] == (node.nodeid, route.link)),
+        None,
+    )
     arrived = max(passed, _count(right))
     long_enough = capture.complete and capture.seconds >= 2 * running.ping_interval(route.link)
     astray = None if arrived else next((f for f in theirs if _astray(f, port, used)), None)
-    same_host = (f.source for f in strangers if f.mac == route.mac != "" and not route.gateway)
+    same_host = (
+        stranger.source
+        for stranger in strangers
+        if stranger.mac == route.mac != "" and not route.gateway
+    )
     alias = "" if arrived else next(same_host, "")
     left = _count(ours)
     due = long_enough and not detour and _must_leave(route, running, traffic, knet)
@@ -232,7 +248,11 @@ def _trail(
         next((one.source for one in ours if all(f.source != route.own for f in ours)), ""),
         alias,
         next(
-            (r for r in capture.refusals if r[2:4] == (route.peer, port) and r.sender != route.own),
+            (
+                refusal
+                for refusal in capture.refusals
+                if refusal[2:4] == (route.peer, port) and refusal.sender != route.own
+            ),
             None,
         ),
         any(one.target == running.group for one in right),
@@ -244,20 +264,21 @@ def _trail(
 def _other_transport(flows: list[Flow], capture: Capture, running: RunningMap) -> str:
     """knet sends from the port that it sends to. udpu does so only with the token, and calls
     other rings from any port."""
-    if sum(one.packets for one in flows if not one.sctp) < REPEATED:
+    if sum(flow.packets for flow in flows if not flow.sctp) < REPEATED:
         return ""
-    like_knet = all(one.source_port == one.port for one in flows)
+    like_knet = all(flow.source_port == flow.port for flow in flows)
     if running.transport == "knet":
         return "" if like_knet else "udp or udpu"
     # The ring may have formed just before the listening.
     token = any(
-        f.outgoing and f.source_port == f.port and f.target != f.source for f in capture.flows
+        flow.outgoing and flow.source_port == flow.port and flow.target != flow.source
+        for flow in capture.flows
     )
     return "knet" if running.transport == "udpu" and like_knet and not token else ""
 
 
 def _astray(flow: Flow, port: int, used: set[int] | None) -> bool:
-    """Whether it looks like corosync's: knet sends from the port that it sends to, multicast from
+    """Returns whether it looks like corosync's: knet sends from the port that it sends to, multicast from
     the one below, udpu from any."""
     target = parse(flow.target)
     if flow.packets < REPEATED or min(flow.port, flow.source_port) < 1024:
@@ -310,7 +331,7 @@ class Measured(NamedTuple):
         token = number(keys.get("runtime.config.totem.token")) or corosync.timers.token
         # Facts of older releases have no names.
         names = {e.text: node.label for node in corosync.nodes for e in node.addresses.values()}
-        named = (one._replace(node=one.node or names.get(one.peer, "")) for one in pings.pings)
+        named = (ping._replace(node=ping.node or names.get(ping.peer, "")) for ping in pings.pings)
         return Measured(pings._replace(pings=tuple(named)), corosync, token)
 
     def slow(self, ping: Ping) -> bool:
@@ -322,7 +343,7 @@ class Measured(NamedTuple):
         return corosync.pings(keys, self.token).timeout if self.corosync.transport == "knet" else 0
 
     def too_slow(self, ping: Ping) -> bool:
-        """Whether corosync cannot work over this path."""
+        """Returns whether corosync cannot work over this path."""
         return ping.round_trip > min(self.ping_timeout(ping.link) or self.token / 2, self.token)
 
     @staticmethod
@@ -333,12 +354,12 @@ class Measured(NamedTuple):
         return self.too_slow(ping) or self.too_lossy(ping)
 
     def without_spare(self, ping: Ping) -> bool:
-        """Whether no other link to that node is known to work."""
+        """Returns whether no other link to that node is known to work."""
         others = (one for one in self.pings.pings if one.node == ping.node and one is not ping)
         return not any(one.answered and not self.broken(one) for one in others)
 
     def by_link(self, faulty: Callable[[Ping], bool]) -> Iterator[tuple[list[Ping], list[Ping]]]:
         """For each link with faulty paths: those, and the others that were answered."""
-        for link in sorted({one.link for one in self.pings.pings if faulty(one)}):
-            answered = [one for one in self.pings.pings if one.link == link and one.answered]
+        for link in sorted({ping.link for ping in self.pings.pings if faulty(ping)}):
+            answered = [ping for ping in self.pings.pings if ping.link == link and ping.answered]
             yield list(filter(faulty, answered)), [one for one in answered if not faulty(one)]

@@ -49,7 +49,7 @@ class Ping(NamedTuple):
         return ", but small ones arrive"
 
     def stalls(self, transport: str) -> bool:
-        """Whether packets are lost that corosync cannot do without. Only knet adapts their size."""
+        """Returns whether packets are lost that corosync cannot do without. Only knet adapts their size."""
         return self.large_lost and 0 < self.largest < (576 if transport == "knet" else 1400)
 
     @property
@@ -59,13 +59,13 @@ class Ping(NamedTuple):
 
     @property
     def lossy(self) -> bool:
-        """Whether some pings are lost, but not all."""
+        """Returns whether some pings are lost, but not all."""
         lost = self.sent - self.received
         return self.received > 0 and not self.limited and lost >= max(3, LOSSY * self.sent)
 
     @property
     def contested(self) -> bool:
-        """Whether several hardware addresses answered."""
+        """Returns whether several hardware addresses answered."""
         return len(self.macs or ()) > 1
 
 
@@ -82,7 +82,7 @@ class Pings(NamedTuple):
 
     def to(self, peer: str) -> Ping | None:
         """By the address, as in `Route.peer`."""
-        return next((one for one in self.pings if one.peer == peer), None)
+        return next((ping for ping in self.pings if ping.peer == peer), None)
 
 
 # Who else answers for this node's addresses. Only measured with --probe, --all or --on.

@@ -95,7 +95,7 @@ class RunningMap(NamedTuple):
     @property
     def joined(self) -> frozenset[int]:
         """The IDs of the current members."""
-        return frozenset(m.nodeid for m in self.members if m.status == "joined")
+        return frozenset(member.nodeid for member in self.members if member.status == "joined")
 
     @property
     def nodes(self) -> tuple[RunningNode, ...]:
@@ -129,11 +129,11 @@ class RunningMap(NamedTuple):
         return said or (own.nodeid if own is not None else 0)
 
     def member(self, nodeid: int) -> RunningMember | None:
-        return next((m for m in self.members if m.nodeid == nodeid), None)
+        return next((member for member in self.members if member.nodeid == nodeid), None)
 
     def name(self, nodeid: int) -> str:
         """The name of a node for messages."""
-        return next((n.name for n in self.nodes if n.nodeid == nodeid), f"node {nodeid}")
+        return next((node.name for node in self.nodes if node.nodeid == nodeid), f"node {nodeid}")
 
     def owner(self, address: str) -> RunningNode | None:
         """The node in the nodelist with an address, as written there."""
@@ -142,7 +142,7 @@ class RunningMap(NamedTuple):
             for key, value in self.keys.items()
             if value == address and (match := _RING.fullmatch(key))
         }
-        return next((n for n in self.nodes if str(n.position) in positions), None)
+        return next((node for node in self.nodes if str(node.position) in positions), None)
 
     @property
     def links(self) -> tuple[int, ...]:
@@ -179,9 +179,9 @@ class RunningMap(NamedTuple):
 
     @property
     def encrypts(self) -> bool:
-        """Whether it uses its key."""
+        """Returns whether it uses its key."""
         settings = (self.keys.get(f"totem.{name}") for name in ("crypto_hash", "secauth"))
-        return any(one not in (None, "none", "off") for one in settings)
+        return any(setting not in (None, "none", "off") for setting in settings)
 
     def port(self, link: int) -> int:
         said = number(self.keys.get(f"totem.interface.{link}.mcastport"))
@@ -208,7 +208,7 @@ def number(text: str | None) -> int:
 def own_interfaces(running: RunningMap, interfaces: Interfaces) -> dict[int, Interface]:
     """By link: the interface with corosync's address on that link."""
     member = running.member(running.own_id)
-    by_name = {one.name: one for one in interfaces.interfaces}
+    by_name = {interface.name: interface for interface in interfaces.interfaces}
     found = {}
     for link, text in member.addresses.items() if member is not None else ():
         local = interfaces.own(parse(text))
@@ -231,7 +231,7 @@ class Voter(NamedTuple):
 
     @property
     def cut_off(self) -> bool:
-        """Whether the quorum device's daemon on a node is missing or does not answer."""
+        """Returns whether the quorum device's daemon on a node is missing or does not answer."""
         return self.nodeid != 0 and bool({"NR", "NA"} & set(self.device.split(",")))
 
 
@@ -268,11 +268,11 @@ class QuorumState(NamedTuple):
     def lacking(self) -> int:
         """The missing votes, unless they may all be those of a quorum device that is known to exist."""
         missing = max(0, self.expected - self.total)
-        device = "Qdevice" in self.flags or any(one.nodeid == 0 for one in self.voters)
-        if not device or any(one.nodeid == 0 and one.votes for one in self.voters):
+        device = "Qdevice" in self.flags or any(voter.nodeid == 0 for voter in self.voters)
+        if not device or any(voter.nodeid == 0 and voter.votes for voter in self.voters):
             return missing
         # The device has one vote, or one less than the nodes; without members, it may be voting.
-        nodes = sum(one.votes for one in self.voters)
+        nodes = sum(voter.votes for voter in self.voters)
         return missing - 1 if nodes and missing > max(1, nodes - 1) else 0
 
 
@@ -302,7 +302,8 @@ class QdeviceState(NamedTuple):
 
     @property
     def out_of_reach(self) -> bool:
-        """Whether its server cannot be reached. A connected server may have good reasons not to vote."""
+        """Returns whether its server cannot be reached. A connected server may have good reasons not to
+        vote."""
         return bool(self.state) and self.state.lower() != "connected"
 
 
@@ -467,9 +468,9 @@ def _ports(corosync: Corosync, running: RunningMap, sockets: Sockets) -> Iterato
 
 
 def _implied(corosync: Corosync, key: str, value: str | None) -> bool:
-    """Whether the daemon would choose this value for a link itself. Some releases store it."""
+    """Returns whether the daemon would choose this value for a link itself. Some releases store it."""
     match = _CHOSEN.fullmatch(key)
-    link = next((one for one in corosync.links if match and str(one.number) == match[1]), None)
+    link = next((link for link in corosync.links if match and str(link.number) == match[1]), None)
     if match is None or link is None:
         return False
     if match[2] == "mcastport":

@@ -100,7 +100,7 @@ class Service(NamedTuple):
 
     @property
     def masked(self) -> bool:
-        """Whether somebody has masked it, so that it cannot be started."""
+        """Returns whether somebody has masked it, so that it cannot be started."""
         return self.state.startswith("masked")
 
     @property
@@ -120,7 +120,7 @@ class Services(NamedTuple):
     """Whether systemd runs the services."""
 
     def get(self, name: str) -> Service | None:
-        return next((s for s in self.services if s.name == name), None)
+        return next((service for service in self.services if service.name == name), None)
 
 
 # The running daemons of the cluster, according to the processes themselves, as a service manager only
@@ -141,7 +141,7 @@ class Process(NamedTuple):
 
     @property
     def stopped(self) -> bool:
-        """Whether a signal has suspended it: it exists, but does nothing."""
+        """Returns whether a signal has suspended it: it exists, but does nothing."""
         return self.state == "T"
 
     @property
@@ -164,7 +164,7 @@ class Stack(NamedTuple):
 
     def process(self, *names: str) -> Process | None:
         """The first process with one of these names."""
-        return next((p for p in self.processes if p.name in names), None)
+        return next((process for process in self.processes if process.name in names), None)
 
     @property
     def corosync(self) -> Process | None:
@@ -183,7 +183,7 @@ class Stack(NamedTuple):
     def missing(self) -> tuple[str, ...]:
         """The daemons that pacemakerd should have started but that are missing. Only for Pacemaker
         2 and later, as those of 1.1 have other names."""
-        here = {p.name for p in self.processes}
+        here = {process.name for process in self.processes}
         if self.pacemaker is None or not here & set(DAEMONS):
             return ()
         return tuple(full for name, full in DAEMONS.items() if name not in here)
@@ -250,14 +250,14 @@ class Daemons(NamedTuple):
         return next((one for one in self.unreachable if one.unit == name), None)
 
     def failed(self, name: str) -> bool:
-        """Whether it should run, but does not. systemd knows that better than a tool."""
+        """Returns whether it should run, but does not. systemd knows that better than a tool."""
         unit = self.services.get(name)
         if unit is None:
             return self.complaint(name) is not None
         return unit.active == "failed" or unit.sub == "auto-restart"
 
     def stopped(self, name: str) -> bool:
-        """Whether it has failed, or was not started."""
+        """Returns whether it has failed, or was not started."""
         unit = self.services.get(name)
         return self.failed(name) or (unit is not None and unit.active == "inactive")
 
@@ -281,7 +281,9 @@ class UnitFiles(NamedTuple):
         """The enabled units that start this one: itself, or the socket, timer or path with its name."""
         stem = unit.removesuffix(".service")
         names = [f"{stem}.{kind}" for kind in KINDS]
-        return tuple(n for n in names if self.states.get(n) in ("enabled", "enabled-runtime"))
+        return tuple(
+            name for name in names if self.states.get(name) in ("enabled", "enabled-runtime")
+        )
 
 
 # The running units of clustered services, and whether systemd restarts them automatically.

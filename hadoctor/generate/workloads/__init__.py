@@ -94,7 +94,7 @@ def with_promoted(
     name = resources[0].id
     if len(resources) > 1:
         name = f"{clone.resource}-group"
-        yield Group(name, tuple(one.id for one in resources))
+        yield Group(name, tuple(resource.id for resource in resources))
     yield Colocation(f"{name}-with-primary", score, name, clone.id, roles(cluster.targets)[0])
     if score == INFINITY:
         yield Order(f"{name}-after-promote", "Mandatory", (clone.id, "promote"), (name, "start"))

@@ -272,11 +272,11 @@ def _s4hana_preparations(sid: str, *instances: _Instance) -> Iterator[str]:
         f"Mount /sapmnt/{sid} and /usr/sap/{sid} from highly available NFS on all nodes, at boot. The"
         " cluster doesn't manage these file systems."
     )
-    for one in instances:
+    for instance in instances:
         yield (
-            f"Make {one.hostname} resolve to {one.address.address} everywhere, and install"
-            f" {one.id.upper()}{one.number} under that name, with Standalone Enqueue Server 2."
-            f" Check: {one.parameters['START_PROFILE']} exists on all nodes."
+            f"Make {instance.hostname} resolve to {instance.address.address} everywhere, and install"
+            f" {instance.id.upper()}{instance.number} under that name, with Standalone Enqueue Server 2."
+            f" Check: {instance.parameters['START_PROFILE']} exists on all nodes."
         )
     yield (
         f"Create {sid.lower()}adm with the same ids on all nodes, and register both instances in"

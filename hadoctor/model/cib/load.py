@@ -159,7 +159,7 @@ def number_of(name: str) -> str:
 
 
 def translated(name: str | None) -> bool:
-    """Whether Pacemaker 2 and 3 convert a CIB with this schema each time they read it."""
+    """Returns whether Pacemaker 2 and 3 convert a CIB with this schema each time they read it."""
     return name in NAMES and number(name) < (3, 0)
 
 
@@ -184,11 +184,11 @@ def first_with_features(features: Release) -> Release:
 
 
 def may_have(target: Target, since: Release) -> bool:
-    """Whether the target may have the schema or feature set of that release. Distributions backport
+    """Returns whether the target may have the schema or feature set of that release. Distributions backport
     both within a series, so the minor release counts only if the user asked for it."""
     return since <= target.release if target.pinned else since[:2] <= target.release[:2]
 
 
 def outdated(name: str, target: Target) -> bool:
-    """Whether a schema has an older major version than the newest, so that it is converted."""
+    """Returns whether a schema has an older major version than the newest, so that it is converted."""
     return number(name)[0] < number(newest(target))[0]

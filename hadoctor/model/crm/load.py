@@ -54,16 +54,16 @@ class Loaded(NamedTuple):
 
     @property
     def accepted(self) -> bool:
-        """Whether `crm -F configure load update` accepts the text for an empty CIB."""
+        """Returns whether `crm -F configure load update` accepts the text for an empty CIB."""
         if self.session is not None:
             return self.commented
         return not any(refusal.refused for refusal in self.refusals)
 
     @property
     def understood(self) -> bool:
-        """Whether every statement was read, so that nothing in the text is missing here."""
+        """Returns whether every statement was read, so that nothing in the text is missing here."""
         return not self.variables and not any(
-            r.stage in (Stage.SYNTAX, Stage.CRASH) for r in self.refusals
+            refusal.stage in (Stage.SYNTAX, Stage.CRASH) for refusal in self.refusals
         )
 
 
@@ -86,7 +86,7 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
         if (
             dialect.session
             and not unwrapped.batch
-            and _VARIABLE.search(" ".join(w.text for w in statement.words))
+            and _VARIABLE.search(" ".join(word.text for word in statement.words))
         ):
             variables.append(statement.span)
             continue
@@ -104,10 +104,14 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
         loose, unwrapped.source, dialect, pacemaker=targets.pacemaker, unread=unread
     )
     refusals += assembly.refusals
-    elsewhere = tuple(r.at for r in refusals if dialect.session and r.missing)
+    elsewhere = tuple(refusal.at for refusal in refusals if dialect.session and refusal.missing)
     if dialect.session:
-        refusals = [r for r in refusals if r.topic not in _ELSEWHERE and not r.missing]
-    told = {(r.at.start, r.at.end) for r in refusals}
+        refusals = [
+            refusal
+            for refusal in refusals
+            if refusal.topic not in _ELSEWHERE and not refusal.missing
+        ]
+    told = {(refusal.at.start, refusal.at.end) for refusal in refusals}
     for refusal in islice(validate(assembly.configuration, schema), MOST_REFUSALS):
         # Do not report again what the shell has already rejected, nor a missing name whose
         # statement could not be read.
@@ -218,7 +222,7 @@ def assemble(
     work.refusals.extend(check_constrained(work.objects, work.names))
     if dialect.crmsh.since("4.6.2"):
         work.refusals.extend(check_fatal(work.objects, dialect.crmsh))
-    if not any(each.refused for each in work.refusals):
+    if not any(refusal.refused for refusal in work.refusals):
         work.refusals.extend(check_reread(work.objects, source, dialect.crmsh))
     refusals = sorted(work.refusals, key=lambda each: (each.at.start, each.at.end))
     return Assembly(
@@ -473,7 +477,7 @@ def _section(tag: str, whole: Element) -> Element:
 
 
 def _sections_suspicious(text: bytes) -> bool:
-    """Whether a value may have one of the characters that Pacemaker changes."""
+    """Returns whether a value may have one of the characters that Pacemaker changes."""
     return b"&#" in text or b"\x7f" in text or _TAB.search(text.translate(None, b" ")) is not None
 
 
@@ -514,7 +518,7 @@ def check_reread(objects: Iterable[Object], source: Source, crmsh: Target) -> It
 
 
 def _reread_suspicious(text: bytes) -> bool:
-    """Whether the text may have an object that crashes the shell. Searching for each sign
+    """Returns whether the text may have an object that crashes the shell. Searching for each sign
     separately takes a tenth of the time of a combined search."""
     if b"'" in text or _BACKSLASH.search(text):
         return True

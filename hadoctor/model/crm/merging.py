@@ -256,7 +256,7 @@ def _append(primitive: Element, op: Element) -> None:
     """Append the operation; its comments go before those of the primitive."""
     op.attributes.pop("rsc", None)
     if op.comments:
-        above = [Comment(each.text, 0, each.start, each.end) for each in op.comments]
+        above = [Comment(comment.text, 0, comment.start, comment.end) for comment in op.comments]
         primitive.comments = [*above, *primitive.comments]
         op.comments = []
     operations = primitive.first("operations")

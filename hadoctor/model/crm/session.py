@@ -212,7 +212,7 @@ class _Masked:
 
 
 def _is_prose(line: str) -> bool:
-    """Whether a line between commands is a sentence or a heading, even if its first word is one of
+    """Returns whether a line between commands is a sentence or a heading, even if its first word is one of
     the shell's: "Order the disks", "configure the guests"."""
     first, second, *_ = *line.split(None, 2), "", ""
     if first.lower() == "configure" and second.isalpha():

@@ -92,7 +92,7 @@ def walked(ruleset: RuleSet, packet: Packet) -> Iterator[tuple[Stop, Verdict]]:
 
 
 def untracked(ruleset: RuleSet, packet: Packet) -> bool | None:
-    """Whether a rule disables connection tracking for the packet, so that nothing counts as a reply
+    """Returns whether a rule disables connection tracking for the packet, so that nothing counts as a reply
     to it."""
     found: bool | None = False
     for stop, end in _ends(ruleset, packet):
@@ -204,7 +204,7 @@ class _Walk:
 
     def _unknown(self, fields: tuple[Field, ...]) -> str:
         """The first field in the rule's condition that is unknown for this packet."""
-        missing = next((f for f in fields if self._packet[f] is None), Field.SPORT)
+        missing = next((field for field in fields if self._packet[field] is None), Field.SPORT)
         return _UNKNOWN.get(missing, "the packet is not fully known")
 
     def _choose(

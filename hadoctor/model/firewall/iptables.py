@@ -127,7 +127,7 @@ _NOT_KNOWN = Doubt("hadoctor cannot evaluate the value")
 
 
 def why(module: str, option: str) -> str:
-    """Why a match is uncertain."""
+    """Returns why a match is uncertain."""
     name = f"{module} {option}".strip()
     return _DOUBTS.get(module, f"hadoctor cannot evaluate '{name}'")
 

@@ -58,7 +58,9 @@ class Keeper(NamedTuple):
 def table_of(ruleset: RuleSet, rule: Rule) -> Table | None:
     """The table of a rule. Both backends of iptables have a table `ip filter`, and may have the
     same rule in it."""
-    rules = ((t, r) for t in ruleset.tables for c in t.chains.values() for r in c.rules)
+    rules = (
+        (table, rule) for table in ruleset.tables for c in table.chains.values() for rule in c.rules
+    )
     return next((table for table, one in rules if one is rule), None)
 
 
@@ -256,7 +258,7 @@ def _about(text: str, wanted: Collection[int]) -> bool:
 
 
 def names(text: str, path: str) -> bool:
-    """Whether a text, such as the ExecStart of a service, contains exactly this path and not just a
+    """Returns whether a text, such as the ExecStart of a service, contains exactly this path and not just a
     longer one."""
     return re.search(rf"(?<![\w./-]){re.escape(path)}(?![\w./-])", text) is not None
 
@@ -437,7 +439,7 @@ def includes(text: str) -> list[str]:
 
 
 def makes(text: str, table: str, chain: str) -> bool:
-    """Whether an nft rules file creates a chain. `table`: with its family."""
+    """Returns whether an nft rules file creates a chain. `table`: with its family."""
     family, _, name = table.partition(" ")
     text = _WORDLESS.sub("", text)
     kind = rf"(?:{family}\s+)?" if family == "ip" else rf"{family}\s+"
@@ -499,7 +501,7 @@ _MARK = "### tuple ### "
 
 
 def known(texts: list[str], gate: Gate) -> bool:
-    """Whether ufw already has a rule for a gate, whatever its action."""
+    """Returns whether ufw already has a rule for a gate, whatever its action."""
     lines = (line for text in texts for line in text.splitlines() if line.startswith(_MARK))
     return any(line.removeprefix(_MARK).split()[1:7] == _words(gate) for line in lines)
 

@@ -345,7 +345,11 @@ _LONGEST = 8
 
 
 def rule_text(expressions: Any, comment: object = None) -> str:
-    parts = [_statement(one) for one in expressions] if isinstance(expressions, list) else []
+    parts = (
+        [_statement(expression) for expression in expressions]
+        if isinstance(expressions, list)
+        else []
+    )
     if isinstance(comment, str):
         parts.append(f'comment "{comment}"')
     return " ".join(part for part in parts if part)
@@ -400,7 +404,7 @@ def _match(what: dict[str, Any]) -> str:
 
 
 def _is_name(left: Any) -> bool:
-    """Whether values are interface names, which nft quotes."""
+    """Returns whether values are interface names, which nft quotes."""
     meta = left.get("meta") if isinstance(left, dict) else None
     return isinstance(meta, dict) and str(meta.get("key")) in ("iif", "iifname", "oif", "oifname")
 

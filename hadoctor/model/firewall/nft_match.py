@@ -95,7 +95,7 @@ def match(statement: Any, sets: Sets) -> list[Test]:
 
 
 def _metered(item: Any) -> bool:
-    """Whether an element of a set matches only within a limit or quota of its own."""
+    """Returns whether an element of a set matches only within a limit or quota of its own."""
     inner = item.get("elem") if isinstance(item, dict) else None
     return isinstance(inner, dict) and not inner.keys() <= {
         "val",

@@ -72,7 +72,7 @@ def met(ruleset: RuleSet, wanted: Iterable[Packet]) -> Iterator[Obstacle]:
 def _obstacle(judgements: list[Judgement]) -> Obstacle:
     first = judgements[0]
     packets = [judgement.packet for judgement in judgements]
-    others = dict.fromkeys(ITSELF if p.itself else str(p.other) for p in packets)
+    others = dict.fromkeys(ITSELF if packet.itself else str(packet.other) for packet in packets)
     peers = next(iter(others)) + (f" and {len(others) - 1} more" if len(others) > 1 else "")
     rule = first.verdict.rule
     return Obstacle(
@@ -192,7 +192,7 @@ def strangers(ruleset: RuleSet, packets: Iterable[Packet]) -> Iterator[tuple[Pac
     for packet in packets:
         if packet.direction is not Direction.IN or packet.itself:
             continue
-        stranger = next(s for s in STRANGERS if s.family == packet.family)
+        stranger = next(stranger for stranger in STRANGERS if stranger.family == packet.family)
         one = packet._replace(
             source=stranger, state=State.NEW, returns=True, replies=False, peer="", service=""
         )
@@ -213,6 +213,10 @@ def worse(now: RuleSet, then: RuleSet, corosync: Corosync, host: Host) -> Iterat
     """Only corosync's packets and those to the quorum device. Uncertain cases are left out."""
     for one in met(then, (*packets(corosync, host), *qnetd(corosync, host))):
         rank = _RANK.get(one.standing, -1)
-        kept = [p for p in one.packets if 0 <= _RANK.get(judge(now, p).standing, 9) < rank]
+        kept = [
+            packet
+            for packet in one.packets
+            if 0 <= _RANK.get(judge(now, packet).standing, 9) < rank
+        ]
         if kept:
             yield from met(then, kept)

@@ -90,7 +90,7 @@ class Packet(NamedTuple):
 
     @property
     def itself(self) -> bool:
-        """Whether the node sends it to itself."""
+        """Returns whether the node sends it to itself."""
         return self.source == self.destination
 
     @property
@@ -189,7 +189,11 @@ def packets(corosync: Corosync, host: Host) -> tuple[Packet, ...]:
 
 def ends(link: Link, host: Host) -> Iterator[End]:
     """The link to each peer. Peers with an unknown address (unresolved names) are left out."""
-    own = [_literal(m.address, host) for m in link.members if m.node.position == host.node.position]
+    own = [
+        _literal(member.address, host)
+        for member in link.members
+        if member.node.position == host.node.position
+    ]
     if not own or own[0] is None:
         return
     for member in link.members:

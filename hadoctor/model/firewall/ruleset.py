@@ -172,12 +172,14 @@ class RuleSet(NamedTuple):
 
     @property
     def doubts(self) -> tuple[str, ...]:
-        """Why rules of the node may be missing here. No packet is certain to be accepted then."""
+        """Returns why rules of the node may be missing here. No packet is certain to be accepted then."""
         return (*self.blind, *(f"iptables cannot show table {label}" for label in self.unseen))
 
     @property
     def rules(self) -> tuple[Rule, ...]:
-        return tuple(r for t in self.tables for c in t.chains.values() for r in c.rules)
+        return tuple(
+            rule for table in self.tables for c in table.chains.values() for rule in c.rules
+        )
 
 
 def combined(*parts: RuleSet) -> RuleSet:
@@ -289,7 +291,7 @@ def _numbers(spans: list[Span]) -> Numbers:
 
 
 def inside(values: Sequence[Component | None], row: Element) -> bool | None:
-    """Whether the values match one element."""
+    """Returns whether the values match one element."""
     if len(values) != len(row):
         return None
     perhaps = False

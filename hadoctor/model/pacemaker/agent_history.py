@@ -97,7 +97,7 @@ FORMER_NAMES = {("aws-vpc-move-ip", "ip"): "address"}
 
 
 def takes(agent: Agent, parameter: str) -> bool:
-    """Whether any release of the agent declares or reads this parameter."""
+    """Returns whether any release of the agent declares or reads this parameter."""
     return agent.takes(parameter) or parameter in _table().get(agent.original or agent.name, ())
 
 
@@ -117,7 +117,7 @@ def required(cls: str, provider: str, type: str) -> tuple[str, ...]:
 
 
 def complete(agent: Agent) -> bool:
-    """Whether the parameters of all releases are known."""
+    """Returns whether the parameters of all releases are known."""
     return not agent.original and agent.package.startswith(("resource-agents ", "pacemaker"))
 
 
@@ -166,8 +166,8 @@ def misspelt(cls: str, provider: str, type: str) -> str | None:
 
 
 def _alike(one: str, other: str) -> bool:
-    """Whether two names differ by one typo: one letter added, missing or replaced, or two neighbours
-    swapped."""
+    """Returns whether two names differ by one typo: one letter added, missing or replaced, or two
+    neighbours swapped."""
     from hadoctor.source import suggest
 
     return one == other or suggest(one, [other], distance=1) is not None
@@ -184,7 +184,7 @@ def near_parameter(agent: Agent, name: str) -> str | None:
 
         names = list(options(Place.FENCE))
     plain = _plain(name)
-    same = next((n for n in names if _plain(n) == plain), None)
+    same = next((name for name in names if _plain(name) == plain), None)
     far = 3 if len(name) >= 9 else 2
     if not complete(agent):
         far = 2 if len(name) >= 14 and agent.name.startswith("ocf:") else 1
@@ -192,8 +192,8 @@ def near_parameter(agent: Agent, name: str) -> str | None:
 
 
 def rewritten(agent: Agent, parameters: Iterable[str]) -> bool:
-    """Whether a presumed copy is configured with parameters of its own. Then those of the original say
-    nothing about it."""
+    """Returns whether a presumed copy is configured with parameters of its own. Then those of the original
+    say nothing about it."""
     return agent.presumed and any(
         not takes(agent, name) and near_parameter(agent, name) is None for name in parameters
     )

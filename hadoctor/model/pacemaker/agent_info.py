@@ -30,7 +30,7 @@ def known(resource: Resource) -> Agent | None:
 
 
 def is_agent(resource: Resource, *names: str) -> bool:
-    """Whether the resource uses one of these agents or a copy of it, e.g. ocf:heartbeat:IPaddr2."""
+    """Returns whether the resource uses one of these agents or a copy of it, e.g. ocf:heartbeat:IPaddr2."""
     return resource.agent is not None and resource.agent.original in names
 
 
@@ -45,7 +45,7 @@ def has_data(resource: Resource) -> bool:
 
 def parameters(resources: Iterable[Resource]) -> Iterator[tuple[Resource, Setting]]:
     """All configured parameters, each with the first resource that has it. Those of a template occur once."""
-    yield from _once((r, s) for r in resources for s in r.own_params.all)
+    yield from _once((resource, s) for resource in resources for s in resource.own_params.all)
 
 
 def _once(
@@ -64,12 +64,12 @@ def plain(setting: Setting | None) -> str:
 
 
 def passive(resource: Resource) -> bool:
-    """Whether the cluster intentionally does not run it: disabled, unmanaged or in maintenance."""
+    """Returns whether the cluster intentionally does not run it: disabled, unmanaged or in maintenance."""
     return resource.passive
 
 
 def dangling(resource: Resource) -> bool:
-    """Whether some of its parameters refer to a list that does not exist."""
+    """Returns whether some of its parameters refer to a list that does not exist."""
     written = list(resource.element.all("instance_attributes"))
     if resource.template is not None:
         written += resource.template.all("instance_attributes")
@@ -85,15 +85,15 @@ DATABASES = ("ocf:suse:SAPHana", "ocf:suse:SAPHanaController")
 
 def databases(pacemaker: Pacemaker) -> dict[str, Resource]:
     """Those with a valid SID, by that SID in capitals."""
-    found = (one for one in pacemaker.services if is_agent(one, *DATABASES))
+    found = (service for service in pacemaker.services if is_agent(service, *DATABASES))
     by_sid = {plain(one.param("SID")).upper(): one for one in found}
     return {sid: one for sid, one in by_sid.items() if re.fullmatch(r"[A-Z][A-Z0-9]{2}", sid)}
 
 
 def sites(pacemaker: Pacemaker, sid: str) -> list[str]:
     """The names of the replication sites, which SAPHanaTopology stores once it has run."""
-    names = {plain(one.attributes.get(f"hana_{sid.lower()}_site")) for one in pacemaker.nodes}
-    return sorted(one for one in names if re.fullmatch(r"[\w.-]{1,64}", one))
+    names = {plain(node.attributes.get(f"hana_{sid.lower()}_site")) for node in pacemaker.nodes}
+    return sorted(name for name in names if re.fullmatch(r"[\w.-]{1,64}", name))
 
 
 # Floating IP addresses of the cluster: the parameters of ocf:heartbeat:IPaddr2 as the agent reads them.
@@ -129,7 +129,7 @@ class Address:
 
     @property
     def depends(self) -> bool:
-        """Whether a rule of the configuration sets one of the parameters."""
+        """Returns whether a rule of the configuration sets one of the parameters."""
         return any(
             one.own_params.depends(name)
             for one in self.resource.lineage
@@ -157,7 +157,8 @@ class Address:
 
     @property
     def lvs(self) -> bool:
-        """Whether it is the address of a real server behind an LVS director, which several nodes have."""
+        """Returns whether it is the address of a real server behind an LVS director, which several nodes
+        have."""
         support = plain(self.resource.param("lvs_support"))
         return values.boolean(support) is True or plain(self.nic).startswith("lo")
 
@@ -168,7 +169,11 @@ def addresses(pacemaker: Pacemaker) -> tuple[Address, ...]:
 
 
 def _addresses(pacemaker: Pacemaker) -> tuple[Address, ...]:
-    found = (Address(one) for one in pacemaker.services if is_agent(one, "ocf:heartbeat:IPaddr2"))
+    found = (
+        Address(service)
+        for service in pacemaker.services
+        if is_agent(service, "ocf:heartbeat:IPaddr2")
+    )
     return tuple(one for one in found if not one.depends)
 
 

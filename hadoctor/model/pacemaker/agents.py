@@ -90,7 +90,7 @@ class Agent(NamedTuple):
 
     @property
     def presumed(self) -> bool:
-        """Whether only its name says that it is a copy. It may have been changed in any way."""
+        """Returns whether only its name says that it is a copy. It may have been changed in any way."""
         return bool(self.original) and self.name not in ALIASES
 
     @property
@@ -104,20 +104,20 @@ class Agent(NamedTuple):
 
     @property
     def promotable(self) -> bool:
-        return any(a.name == "promote" for a in self.actions)
+        return any(action.name == "promote" for action in self.actions)
 
     @property
     def migratable(self) -> bool:
-        """Whether it can migrate a running resource to another node."""
-        return {"migrate_to", "migrate_from"} <= {a.name for a in self.actions}
+        """Returns whether it can migrate a running resource to another node."""
+        return {"migrate_to", "migrate_from"} <= {action.name for action in self.actions}
 
     @property
     def unfencing(self) -> bool:
-        """Whether the device must turn on a fenced node before the node may do anything."""
-        return any(a.name == "on" and a.automatic for a in self.actions)
+        """Returns whether the device must turn on a fenced node before the node may do anything."""
+        return any(action.name == "on" and action.automatic for action in self.actions)
 
     def takes(self, parameter: str) -> bool:
-        """Whether the agent has this parameter, or the fencer reads it for a fence agent."""
+        """Returns whether the agent has this parameter, or the fencer reads it for a fence agent."""
         if parameter in self.parameters:
             return True
         if not self.name.startswith("stonith:"):
@@ -222,12 +222,15 @@ def _entry(cls: str, provider: str, table: str, start: int) -> Agent:
     actions = [_action(row.split("\t")) for row in rows if row.startswith("action\t")]
     if cls == "stonith":
         # So does Pacemaker change what a fence agent says before it shows it to anybody.
-        parameters = [p._replace(required=p.required and p.name != "action") for p in parameters]
+        parameters = [
+            parameter._replace(required=parameter.required and parameter.name != "action")
+            for parameter in parameters
+        ]
         actions += [Action("stop", "20s"), Action("start", "20s")]
     return Agent(
         ":".join(part for part in (cls, provider, type) if part),
         found[1] if found else package,
-        MappingProxyType({p.name: p for p in parameters}),
+        MappingProxyType({parameter.name: parameter for parameter in parameters}),
         tuple(actions),
         "".join(source),
     )

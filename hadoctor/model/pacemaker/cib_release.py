@@ -79,6 +79,6 @@ def judged(pacemaker: Pacemaker) -> Target:
 
 
 def from_before(pacemaker: Pacemaker, text: str) -> bool:
-    """Whether the configuration was certainly written by a release before this one."""
+    """Returns whether the configuration was certainly written by a release before this one."""
     own = own_release(pacemaker)
     return own is not None and own < release(text)

@@ -77,7 +77,9 @@ def remove_pair(setting: Setting) -> Edit | None:
         return None
     if around.end <= around.start:
         # Several commands of pcs can fill a list, and each of them must keep an argument.
-        first = [one for one in around.children if around.start <= one.start < around.head_end]
+        first = [
+            child for child in around.children if around.start <= child.start < around.head_end
+        ]
         return remove_part(pair) if pair in first and len(first) > 1 else None
     if len(around.children) > 1:
         return remove_part(pair)
@@ -85,8 +87,8 @@ def remove_pair(setting: Setting) -> Edit | None:
 
 
 def twice(setting: Setting) -> bool:
-    """Whether crm text has the name twice in one list: the shell stores the first name with the last
-    value."""
+    """Returns whether crm text has the name twice in one list: the shell stores the first name with the
+    last value."""
     value, pair = setting.pair.attributes.get("value"), setting.pair
     return value is not None and value.written and not pair.start <= value.start <= pair.end
 
@@ -185,7 +187,7 @@ def _separator(text: str, at: int) -> int:
 
 
 def _is_statement(element: Element) -> bool:
-    """Whether an element is a whole statement in crm text, such as the pairs of `property`."""
+    """Returns whether an element is a whole statement in crm text, such as the pairs of `property`."""
     text = element.source.text
     first = text.rfind("\n", 0, element.start) + 1
     continued = text.endswith(("\\\n", "\\\r\n"), 0, first)
@@ -193,7 +195,7 @@ def _is_statement(element: Element) -> bool:
 
 
 def is_pcs(element: Element) -> bool:
-    """Whether an element is a whole pcs command."""
+    """Returns whether an element is a whole pcs command."""
     return element.source.data.startswith(b"pcs", max(element.start, 0))
 
 
@@ -248,7 +250,7 @@ class New(NamedTuple):
 def add_operations(resource: Element, *new: New) -> Edit | None:
     """Adds operations to a primitive, after its existing ones: they must be next to each other."""
     blocks = list(resource.all("operations"))
-    ops = [op for one in blocks for op in one.all("op")]
+    ops = [op for block in blocks for op in block.all("op")]
     if (
         len(blocks) > 1
         or (blocks and not ops)

@@ -60,7 +60,7 @@ class FenceDevice:
 
     @property
     def is_board(self) -> bool:
-        """Whether it is the management board of one machine."""
+        """Returns whether it is the management board of one machine."""
         named = any(
             self.param(n) is not None for n in ("port_as_ip", "module_name", "plug", "port")
         )
@@ -122,7 +122,7 @@ class FenceDevice:
 
     @property
     def may_delay(self) -> bool:
-        """Whether it has a delay, or a rule may set one."""
+        """Returns whether it has a delay, or a rule may set one."""
         return self.delay is not None or any(map(self.depends, DELAYS))
 
     def _waits(self, name: str, text: str) -> bool:
@@ -133,7 +133,7 @@ class FenceDevice:
 
     @property
     def disabled(self) -> bool:
-        """Whether it is disabled: the fencer then does not use it."""
+        """Returns whether it is disabled: the fencer then does not use it."""
         if self.resource.meta_depends("target-role"):
             return False
         role = self.resource.meta("target-role")
@@ -142,7 +142,9 @@ class FenceDevice:
 
 def fence_devices(pacemaker: Pacemaker) -> tuple[FenceDevice, ...]:
     """All devices except the pseudo device for watchdogs."""
-    found = (FenceDevice(one, pacemaker.target) for one in pacemaker.fence_devices)
+    found = (
+        FenceDevice(fence_device, pacemaker.target) for fence_device in pacemaker.fence_devices
+    )
     return tuple(device for device in found if device.type != WATCHDOG)
 
 
@@ -175,7 +177,7 @@ def effective_timeout(pacemaker: Pacemaker, device: FenceDevice) -> DeviceTimeou
 
 
 def two_nodes(pacemaker: Pacemaker, corosync: Corosync | None) -> bool:
-    """Whether two nodes run corosync, according to corosync.conf or otherwise the CIB."""
+    """Returns whether two nodes run corosync, according to corosync.conf or otherwise the CIB."""
     if corosync is not None and corosync.nodelist_read:
         return len(corosync.nodes) == 2
     return len(pacemaker.members) == 2
@@ -326,12 +328,12 @@ def fencing_timeout(pacemaker: Pacemaker) -> tuple[int, Setting | None] | None:
 
 
 def self_fencing(pacemaker: Pacemaker) -> bool:
-    """Whether the cluster may rely on the watchdog of a lost node instead of a fence device."""
+    """Returns whether the cluster may rely on the watchdog of a lost node instead of a fence device."""
     return watchdog_timeout(pacemaker) is not None and runs(pacemaker) is not False
 
 
 def runs(pacemaker: Pacemaker) -> bool | None:
-    """Whether Pacemaker found SBD running, as it says itself; None where it does not say."""
+    """Returns whether Pacemaker found SBD running, as it says itself; None where it does not say."""
     setting = pacemaker.property("have-watchdog")
     return None if setting is None else values.boolean(setting.value or "")
 
@@ -448,7 +450,7 @@ class Sbd(NamedTuple):
 
     @property
     def clean_start(self) -> bool:
-        """Whether sbd does not start if there is an unread message for its node."""
+        """Returns whether sbd does not start if there is an unread message for its node."""
         given = [value for name, value in self._options if name == "-S"]
         if given:
             return given[-1].isdecimal() and int(given[-1]) > 0
@@ -501,15 +503,15 @@ class Fencing:
 
     @property
     def possible(self) -> bool:
-        """Whether there is any fence device. Without one, Pacemaker starts nothing."""
+        """Returns whether there is any fence device. Without one, Pacemaker starts nothing."""
         return bool(self.devices) or self.watchdog
 
     def why_not(self, lost: str) -> str:
-        """Why a node cannot be fenced; empty if it can, according to the configuration."""
+        """Returns why a node cannot be fenced; empty if it can, according to the configuration."""
         if self.watchdog:
             return ""
         lost = lost.lower()
-        faults = {d.id: self._fault(d, lost) for d in self.devices}
+        faults = {device.id: self._fault(device, lost) for device in self.devices}
         levels = self._levels(lost)
         if levels is None:
             return ""
@@ -530,7 +532,7 @@ class Fencing:
         )
 
     def _fault(self, device: FenceDevice, lost: str) -> str:
-        """Why a device cannot fence a node."""
+        """Returns why a device cannot fence a node."""
         if device.type == KDUMP:
             return f"'{device.id}' only waits for a crash dump"
         if device.disabled:
@@ -562,5 +564,5 @@ class Fencing:
 
 
 def _plain(pattern: str) -> bool:
-    """Whether a pattern is simple enough to evaluate."""
+    """Returns whether a pattern is simple enough to evaluate."""
     return len(pattern) < 100 and re.fullmatch(r"[\w-]*(?:\.\*)?[\w-]*", pattern) is not None

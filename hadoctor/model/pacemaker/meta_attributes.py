@@ -39,8 +39,8 @@ def meta_name(name: str, *, certain: bool = False) -> str | None:
 
 @cache
 def _names() -> frozenset[str]:
-    rows = (o for o in options.OPTIONS if o.place in DEFAULTS)
-    return frozenset(name for o in rows for name in (o.name, *o.legacy))
+    rows = (option for option in options.OPTIONS if option.place in DEFAULTS)
+    return frozenset(name for row in rows for name in (row.name, *row.legacy))
 
 
 def belongs_to_operations(name: str) -> bool:

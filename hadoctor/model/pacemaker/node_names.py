@@ -24,7 +24,9 @@ class NodeNames:
     """The nodes of a cluster."""
 
     def __init__(self, pacemaker: Pacemaker, corosync: Corosync | None = None) -> None:
-        self.members: dict[str, str] = {n.name.lower(): n.name for n in pacemaker.members if n.name}
+        self.members: dict[str, str] = {
+            member.name.lower(): member.name for member in pacemaker.members if member.name
+        }
         """The nodes that run corosync: their names in lower case, and as written."""
         self.complete = pacemaker.whole and bool(self.members)
         """Whether these are certainly all nodes with corosync."""
@@ -36,9 +38,9 @@ class NodeNames:
         self.remote: dict[str, str] = {}
         """Remote nodes and guests."""
         self._bundles = [r.id.lower() for r in pacemaker.top if r.kind == "bundle"]
-        for one in pacemaker.nodes:
-            if not one.is_member and one.name and not self._is_replica(one.name.lower()):
-                self.remote[one.name.lower()] = one.name
+        for node in pacemaker.nodes:
+            if not node.is_member and node.name and not self._is_replica(node.name.lower()):
+                self.remote[node.name.lower()] = node.name
         self.connected: dict[str, str] = {}
         """Remote nodes that a resource connects to and that are not guests of another one. They are fenced
         like members."""
@@ -74,8 +76,8 @@ class NodeNames:
 
 
 def _typo(one: str, other: str) -> bool:
-    """Whether two names differ by a typo, and not only in their number or letter: node-a and node-b, or
-    db1 and db2, are two nodes."""
+    """Returns whether two names differ by a typo, and not only in their number or letter: node-a and
+    node-b, or db1 and db2, are two nodes."""
     words, others = _WORD.findall(one.lower()), _WORD.findall(other.lower())
     digits, other_digits = _DIGITS.findall(one), _DIGITS.findall(other)
     if digits != other_digits or len(words) != len(others):
@@ -86,7 +88,9 @@ def _typo(one: str, other: str) -> bool:
 
 def _remotes(pacemaker: Pacemaker) -> tuple[tuple[str, bool], ...]:
     """The nodes that resources create, and whether the resource only connects to them."""
-    named = ((remote_name(one), is_connection(one)) for one in pacemaker.primitives)
+    named = (
+        (remote_name(primitive), is_connection(primitive)) for primitive in pacemaker.primitives
+    )
     return tuple((name, connected) for name, connected in named if name)
 
 

@@ -85,7 +85,7 @@ class Pacemaker:
 
     @property
     def whole(self) -> bool:
-        """Whether what is not here is really not there."""
+        """Returns whether what is not here is really not there."""
         return self.sure and not self.partial
 
     @cached_property
@@ -117,8 +117,8 @@ class Pacemaker:
             (
                 *((one.element, (one.id,)) for one in self.resources.values()),
                 *(
-                    (one.element, tuple(dict.fromkeys(m.name for m in one.members())))
-                    for one in self.constraints
+                    (constraint.element, tuple(dict.fromkeys(m.name for m in constraint.members())))
+                    for constraint in self.constraints
                 ),
             )
         )
@@ -166,8 +166,8 @@ class Pacemaker:
 
     @builtins.property
     def fencing(self) -> bool | None:
-        """Whether fencing is switched on; None where a rule decides, or where the switch may stand in
-        a part that is not here."""
+        """Returns whether fencing is switched on; None where a rule decides, or where the switch may stand
+        in a part that is not here."""
         from hadoctor.model.pacemaker import values
 
         if self.depends("fencing-enabled") is not None:
@@ -215,12 +215,12 @@ class Pacemaker:
 
     @cached_property
     def fence_devices(self) -> tuple[Resource, ...]:
-        return tuple(r for r in self.primitives if r.is_fencing)
+        return tuple(primitive for primitive in self.primitives if primitive.is_fencing)
 
     @cached_property
     def services(self) -> tuple[Resource, ...]:
         """The primitives that are not fence devices."""
-        return tuple(r for r in self.primitives if not r.is_fencing)
+        return tuple(primitive for primitive in self.primitives if not primitive.is_fencing)
 
     @cached_property
     def templates(self) -> dict[str, Element]:
@@ -242,9 +242,13 @@ class Pacemaker:
         if resource is not None:
             return (resource,)
         if name in self.templates:
-            return tuple(r for r in self.primitives if r.element.get("template") == name)
+            return tuple(
+                primitive
+                for primitive in self.primitives
+                if primitive.element.get("template") == name
+            )
         members = self.tags.get(name, ())
-        return tuple(self.resources[m] for m in members if m in self.resources)
+        return tuple(self.resources[member] for member in members if member in self.resources)
 
     # Constraints
 
@@ -254,19 +258,25 @@ class Pacemaker:
 
     @cached_property
     def locations(self) -> tuple[Location, ...]:
-        return tuple(c for c in self.constraints if isinstance(c, Location))
+        return tuple(
+            constraint for constraint in self.constraints if isinstance(constraint, Location)
+        )
 
     @cached_property
     def colocations(self) -> tuple[Colocation, ...]:
-        return tuple(c for c in self.constraints if isinstance(c, Colocation))
+        return tuple(
+            constraint for constraint in self.constraints if isinstance(constraint, Colocation)
+        )
 
     @cached_property
     def orders(self) -> tuple[Order, ...]:
-        return tuple(c for c in self.constraints if isinstance(c, Order))
+        return tuple(constraint for constraint in self.constraints if isinstance(constraint, Order))
 
     @cached_property
     def tickets(self) -> tuple[Ticket, ...]:
-        return tuple(c for c in self.constraints if isinstance(c, Ticket))
+        return tuple(
+            constraint for constraint in self.constraints if isinstance(constraint, Ticket)
+        )
 
     @cached_property
     def fencing_levels(self) -> tuple[Element, ...]:
@@ -371,14 +381,14 @@ def _likeness(resource: Element) -> object:
             return id(resource)
         found.append(part.tag)
         found += _without_id(part)
-        for one in part.children:
-            attributes = one.attributes
-            if one.children or "id-ref" in attributes:
+        for child in part.children:
+            attributes = child.attributes
+            if child.children or "id-ref" in attributes:
                 return id(resource)
             if part.tag == "instance_attributes" and "name" in attributes:
                 found.append((attributes["name"].text, "value" in attributes))
             else:
-                found += _without_id(one)
+                found += _without_id(child)
     return tuple(found)
 
 

@@ -68,15 +68,15 @@ def banned_nodes(location: Location, nodes: Iterable[str]) -> Iterator[str]:
 
 
 def holds(rule: Element, node: str) -> bool | None:
-    """Whether a rule is true on a node; None where more than the node's name decides."""
+    """Returns whether a rule is true on a node; None where more than the node's name decides."""
     answers: list[bool] = []
-    for one in rule.children:
-        value = one.get("value")
-        about_name = one.tag == "expression" and one.get("attribute") == "#uname"
-        operation = (one.get("operation") or "").lower()
+    for child in rule.children:
+        value = child.get("value")
+        about_name = child.tag == "expression" and child.get("attribute") == "#uname"
+        operation = (child.get("operation") or "").lower()
         if not about_name or operation not in ("eq", "ne") or value is None:
             return None
-        if (one.get("value-source") or "literal") != "literal" or one.get("type"):
+        if (child.get("value-source") or "literal") != "literal" or child.get("type"):
             return None
         answers.append((value.lower() == node) is (operation == "eq"))
     if not answers:
@@ -95,7 +95,9 @@ def only_node(location: Constraint) -> tuple[str, int] | None:
     rule = location.rules[0]
     score = values.score(rule.get("score") or "INFINITY")
     names = [one for one in rule.all("expression") if one.get("attribute") == "#uname"]
-    others = [one for one in rule.children if one not in names and one.tag != "date_expression"]
+    others = [
+        child for child in rule.children if child not in names and child.tag != "date_expression"
+    ]
     if score is None or others or len(names) != 1 or names[0].get("operation") != "eq":
         return None
     return names[0].get("value") or "", score
@@ -179,7 +181,11 @@ class Tie(NamedTuple):
 
 def colocated(pacemaker: Pacemaker) -> tuple[Tie, ...]:
     """The pairs of colocations on the same node, without tags and templates. Use `pacemaker.once`."""
-    by_node = (one for one in pacemaker.colocations if not one.element.get("node-attribute"))
+    by_node = (
+        colocation
+        for colocation in pacemaker.colocations
+        if not colocation.element.get("node-attribute")
+    )
     return tuple(_ties(pacemaker, by_node))
 
 
@@ -228,7 +234,7 @@ def companions(resource: Resource) -> list[Resource]:
 
 
 def complete(pacemaker: Pacemaker) -> bool:
-    """Whether the configuration would contain existing constraints and properties: it is a whole
+    """Returns whether the configuration would contain existing constraints and properties: it is a whole
     configuration, or the commands for a new one, with properties and resources."""
     if pacemaker.whole:
         return True
@@ -241,7 +247,7 @@ def complete(pacemaker: Pacemaker) -> bool:
 
 def has_properties(configuration: Element) -> bool:
     """Maintenance mode does not count: it is switched for changes to a cluster that exists."""
-    sets = (one for section in configuration.all("crm_config") for one in section.children)
+    sets = (child for section in configuration.all("crm_config") for child in section.children)
     return any({pair.get("name") for pair in one.children} != {"maintenance-mode"} for one in sets)
 
 

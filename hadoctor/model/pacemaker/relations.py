@@ -82,7 +82,7 @@ class Graphs:
 
 
 def before(graph: Graph, first: Resource, then: Resource) -> bool | None:
-    """Whether one resource starts or is promoted before another."""
+    """Returns whether one resource starts or is promoted before another."""
     return graph.reaches(
         ((first.id, "start."), (first.id, "promote.")),
         # Also where the order is for a promotion that there is not: somebody thought of it.
@@ -94,9 +94,9 @@ def dependencies(pacemaker: Pacemaker, least: int = values.INFINITY) -> Graph:
     """A graph of colocations with INFINITY, or with a score from `least` on: what follows what."""
     graph, named = Graph(), few(pacemaker)
     chosen = [
-        one
-        for one in pacemaker.colocations
-        if (one.score or -1) >= least and not one.element.get("node-attribute")
+        colocation
+        for colocation in pacemaker.colocations
+        if (colocation.score or -1) >= least and not colocation.element.get("node-attribute")
     ]
     for one in _touched(chosen, named):
         graph.resource(one, "stay", backwards=True)
@@ -113,7 +113,7 @@ def dependencies(pacemaker: Pacemaker, least: int = values.INFINITY) -> Graph:
 
 
 def depends(graph: Graph, dependent: Resource, primary: Resource) -> bool | None:
-    """Whether a resource follows another one."""
+    """Returns whether a resource follows another one."""
     return graph.reaches(((dependent.id, "stay."),), ((primary.id, "stay>"),))
 
 
@@ -242,7 +242,8 @@ class Graph:
         self.edges.setdefault(end, [])
 
     def reaches(self, starts: Iterable[Vertex], ends: Iterable[Vertex]) -> bool | None:
-        """Whether a path leads from one of `starts` to one of `ends`; None if the search takes too long."""
+        """Returns whether a path leads from one of `starts` to one of `ends`; None if the search takes too
+        long."""
         wanted = set(ends)
         seen = set(starts)
         todo = list(seen)

@@ -154,7 +154,7 @@ class Resource:
         return self._defaults.get(name)
 
     def meta_depends(self, name: str) -> bool:
-        """Whether a rule determines a meta attribute."""
+        """Returns whether a rule determines a meta attribute."""
         if self._defaults.depends(name):
             return True
         return any(one.own_meta.depends(name) for one in self.lineage if one.own_meta.conditional)
@@ -185,7 +185,7 @@ class Resource:
 
     @cached_property
     def promotable(self) -> bool | None:
-        """Whether its instances are promoted; None if a rule decides."""
+        """Returns whether its instances are promoted; None if a rule decides."""
         clone = self.clone
         if clone is None:
             return False
@@ -203,7 +203,8 @@ class Resource:
 
     @cached_property
     def passive(self) -> bool:
-        """Whether the cluster intentionally does not run it: disabled, unmanaged or in maintenance."""
+        """Returns whether the cluster intentionally does not run it: disabled, unmanaged or in
+        maintenance."""
         role = self._word("target-role").lower()
         managed = values.boolean(self._word("is-managed") or "true")
         maintenance = values.boolean(self._word("maintenance") or "false")

@@ -52,9 +52,13 @@ PROVIDERS = ("heartbeat", "percona")
 
 def beside(resources: Iterable[Resource]) -> Iterator[tuple[Resource, str]]:
     """Resources that Pacemaker runs without systemd, and the units of the same service."""
-    for one in resources:
-        if not one.passive and one.agent is not None and one.agent.class_ in ("ocf", "lsb"):
-            yield from ((one, unit) for unit in units(one))
+    for resource in resources:
+        if (
+            not resource.passive
+            and resource.agent is not None
+            and resource.agent.class_ in ("ocf", "lsb")
+        ):
+            yield from ((resource, unit) for unit in units(resource))
 
 
 def units(resource: Resource) -> tuple[str, ...]:
@@ -162,12 +166,16 @@ def _of_service(agent: Agent | None) -> Iterator[str]:
 
 def values_of(pacemaker: Pacemaker, *names: str) -> set[str]:
     """The values of these parameters in all resources."""
-    found = (one.param(name) for one in pacemaker.primitives for name in names)
+    found = (primitive.param(name) for primitive in pacemaker.primitives for name in names)
     return {one.value for one in found if one and one.value}
 
 
 def mount_points(pacemaker: Pacemaker) -> set[str]:
-    mounting = (one for one in pacemaker.primitives if one.agent and one.agent.type == "Filesystem")
+    mounting = (
+        primitive
+        for primitive in pacemaker.primitives
+        if primitive.agent and primitive.agent.type == "Filesystem"
+    )
     found = (one.param("directory") for one in mounting)
     return {posixpath.normpath(one.value) for one in found if one and one.value}
 
@@ -192,18 +200,18 @@ def twice(pacemaker: Pacemaker, mounts: Iterable[BootMount]) -> Iterator[Twice]:
     The agent considers anything that is mounted at its directory its own file system. If the device is
     mounted elsewhere, the agent mounts it a second time."""
     mounts = tuple(mounts)
-    for one in pacemaker.services:
-        if not is_agent(one, "ocf:heartbeat:Filesystem") or passive(one):
+    for service in pacemaker.services:
+        if not is_agent(service, "ocf:heartbeat:Filesystem") or passive(service):
             continue
-        device, directory = plain(one.param("device")), plain(one.param("directory"))
-        kind = plain(one.param("fstype"))
+        device, directory = plain(service.param("device")), plain(service.param("directory"))
+        kind = plain(service.param("fstype"))
         for mount in mounts:
             if same_directory(directory, mount.directory):
-                said = f"'{directory}' is mounted at boot, although the cluster manages it as '{one.id}'"
-                yield Twice(one, mount, said)
+                said = f"'{directory}' is mounted at boot, although the cluster manages it as '{service.id}'"
+                yield Twice(service, mount, said)
             elif same_device(device, mount.device) and LOCAL & {mount.kind, kind}:
                 said = f"'{device}' is mounted at boot at '{mount.directory}', although the cluster"
-                yield Twice(one, mount, f"{said} manages it as '{one.id}'")
+                yield Twice(service, mount, f"{said} manages it as '{service.id}'")
 
 
 # Resources that build on each other: disks, volumes, file systems, and services with data on them.
@@ -259,7 +267,7 @@ def resources(pacemaker: Pacemaker, member: Member) -> tuple[Resource, ...]:
 
 
 def _local_filesystem(filesystem: Resource) -> bool:
-    """Whether the file system is certainly on a disk of the node."""
+    """Returns whether the file system is certainly on a disk of the node."""
     if not is_agent(filesystem, "ocf:heartbeat:Filesystem"):
         return False
     device, kind = filesystem.param("device"), filesystem.param("fstype")

@@ -47,7 +47,7 @@ class Setting(NamedTuple):
 
     @property
     def secret(self) -> bool:
-        """Whether the value is a secret such as a password, in plain text."""
+        """Returns whether the value is a secret such as a password, in plain text."""
         from hadoctor.util.secrets import is_secret
 
         return is_secret(self.name, self.value or "")
@@ -83,11 +83,11 @@ class Settings:
 
     @property
     def conditional(self) -> bool:
-        """Whether a rule affects any value."""
+        """Returns whether a rule affects any value."""
         return bool(self._maybe)
 
     def depends(self, name: str) -> bool:
-        """Whether a rule determines the value of a name, so that it is unknown here."""
+        """Returns whether a rule determines the value of a name, so that it is unknown here."""
         return name in self._maybe
 
     def __iter__(self) -> Iterator[Setting]:
@@ -177,7 +177,7 @@ class Node:
 
     @property
     def is_member(self) -> bool:
-        """Whether it runs corosync, or should."""
+        """Returns whether it runs corosync, or should."""
         return self.type in ("member", "normal")
 
     @property
@@ -210,7 +210,7 @@ class Operation:
 
     @property
     def added(self) -> bool:
-        """Whether the shell took it from the agent: it has no words of its own."""
+        """Returns whether the shell took it from the agent: it has no words of its own."""
         return self.element.end <= self.element.start
 
     def get(self, name: str) -> str | None:

@@ -84,7 +84,7 @@ def _has_unknown_operations(pacemaker: Pacemaker, resource: Resource) -> bool:
 def _certain(pacemaker: Pacemaker, resource: Resource) -> Iterable[Operation]:
     """Without the monitor that stands in for that of an unknown agent."""
     if _has_unknown_operations(pacemaker, resource):
-        return (one for one in resource.operations if not one.added)
+        return (operation for operation in resource.operations if not operation.added)
     return resource.operations
 
 
@@ -155,7 +155,11 @@ def advised(cls: str, provider: str, type: str, name: str, role: str = "") -> in
 
 
 def _advised(agent: agents.Agent, name: str, role: str) -> int | None:
-    found = [a for a in agent.actions if a.name == name and a.depth in ("", "0") and a.timeout]
+    found = [
+        action
+        for action in agent.actions
+        if action.name == name and action.depth in ("", "0") and action.timeout
+    ]
     fit = [a for a in found if _same(a.role.lower(), role)] or found
     return values.milliseconds(fit[0].timeout) if fit else None
 
@@ -314,6 +318,9 @@ def _settings(pacemaker: Pacemaker, name: str) -> Iterator[tuple[Setting, tuple[
 def longest(pacemaker: Pacemaker) -> Allowed | None:
     """The action with the longest timeout."""
     every = (
-        a for r in pacemaker.services for a in allowed(pacemaker, r) if a.action != "meta-data"
+        a
+        for service in pacemaker.services
+        for a in allowed(pacemaker, service)
+        if a.action != "meta-data"
     )
     return max(every, key=lambda a: a.milliseconds, default=None)

@@ -110,7 +110,7 @@ _INSIDE = {
 def head(given: Invocation) -> Span:
     """The name of a command: the place of what pcs adds because of it."""
     source, start, end = given.at
-    arguments = *(one.at for one in given.words), *(one.at for one in given.options.values())
+    arguments = *(word.at for word in given.words), *(one.at for one in given.options.values())
     end = min((at.start for at in arguments), default=end)
     return Span(source, start, start + len(source.data[start:end].rstrip(b" \t\r\n\\")))
 
@@ -141,8 +141,8 @@ class Section:
         self.at = at
         self.settings: dict[str, Pair] = {}
         self.sections: list[Section] = []
-        for one in settings:
-            self.set(one)
+        for setting in settings:
+            self.set(setting)
 
     def get(self, name: str) -> str:
         return self.settings[name].value.text if name in self.settings else ""
@@ -158,8 +158,8 @@ class Section:
             self.remove(name)
 
     def update(self, pairs: Iterable[Pair], prefix: str = "") -> None:
-        for one in sorted(pairs, key=lambda one: one.name.text):
-            self.set(one._replace(name=one.name.with_text(prefix + one.name.text)))
+        for pair in sorted(pairs, key=lambda one: one.name.text):
+            self.set(pair._replace(name=pair.name.with_text(prefix + pair.name.text)))
 
     def remove(self, *names: str) -> None:
         for name in names:
@@ -167,9 +167,9 @@ class Section:
 
     def section(self, name: str, at: Span) -> Section:
         """Adds it if there is none."""
-        if not any(one.name == name for one in self.sections):
+        if not any(section.name == name for section in self.sections):
             self.sections.append(Section(name, at))
-        return next(one for one in self.sections if one.name == name)
+        return next(section for section in self.sections if section.name == name)
 
     def pieces(self, indent: str = "") -> Iterator[Piece]:
         """Names never count as copied, because many have another spelling in the command. So a fix
@@ -182,8 +182,8 @@ class Section:
             yield Piece(f"{indent}    {name}: ", key.at.start, key.at.end)
             yield Piece(word.text.encode().decode("latin-1"), value.start, value.end)
             yield Piece("\n", value.end, value.end)
-        for one in self.sections:
-            yield from one.pieces(f"{indent}    ")
+        for section in self.sections:
+            yield from section.pieces(f"{indent}    ")
         yield Piece(f"{indent}}}\n", self.at.start, self.at.end)
 
 
@@ -238,7 +238,7 @@ class Conf:
         if not self.corosync_2:
             node.set(named("name", name))
         # pcs 0.9 counts on from the highest id; later releases fill gaps.
-        used = {one.get("nodeid") for one in self.nodelist.sections}
+        used = {section.get("nodeid") for section in self.nodelist.sections}
         number = 1 + max(map(int, filter(str.isdecimal, used)), default=0) if self.corosync_2 else 1
         while str(number) in used:
             number += 1
@@ -247,7 +247,9 @@ class Conf:
 
     def node(self, name: str) -> Section | None:
         key = "ring0_addr" if self.corosync_2 else "name"
-        return next((one for one in self.nodelist.sections if one.get(key) == name), None)
+        return next(
+            (section for section in self.nodelist.sections if section.get(key) == name), None
+        )
 
     def update_two_node(self) -> None:
         tie_breaker = self.quorum.get("auto_tie_breaker") == "1"

@@ -284,7 +284,7 @@ class Cib:
         last child, or the `first`."""
         around = owner.first(tag)
         if around is None:
-            places = [one.at for one in pairs if one.value.text or empty]
+            places = [pair.at for pair in pairs if pair.value.text or empty]
             if not places:
                 return
             start, end = min(at.start for at in places), max(at.end for at in places)
@@ -320,13 +320,15 @@ def remove_named(cib: Cib, names: Iterable[Word], *tags: str) -> None:
 
 def with_later_definitions(cib: Cib, refusals: Iterable[Refusal]) -> Iterator[Refusal]:
     """Says so if a missing name is only used too early."""
-    for one in refusals:
-        later = cib.find(one.at.text.strip("'\""), "tag", *RESOURCES) if one.missing else None
-        if later is None or later.start < one.at.start:
-            yield one
+    for refusal in refusals:
+        later = (
+            cib.find(refusal.at.text.strip("'\""), "tag", *RESOURCES) if refusal.missing else None
+        )
+        if later is None or later.start < refusal.at.start:
+            yield refusal
         else:
             message = f"'{later.id}' is used before the command that creates it"
-            yield one._replace(
+            yield refusal._replace(
                 message=message, near="", notes=(Note(later.place("id"), "created here"),)
             )
 
@@ -372,14 +374,14 @@ def paired(targets: Targets) -> Targets:
 
 
 def rejected(forms: Iterable[OldForm], pcs: Target) -> tuple[OldForm, ...]:
-    return tuple(dict.fromkeys(one for one in forms if pcs.since(one.gone)))
+    return tuple(dict.fromkeys(form for form in forms if pcs.since(form.gone)))
 
 
 def as_written(forms: Sequence[OldForm], targets: Targets) -> Targets | None:
     """The newest pcs that accepts these forms, unless the chosen releases rule it out."""
     if not forms or not targets.pcs.assumed:
         return None
-    gone = min(release(one.gone) for one in forms)
+    gone = min(release(form.gone) for form in forms)
     pcs = [one for one in PCSS.values() if one.series < gone][-1]
     if not targets.pacemaker.assumed and targets.pacemaker.name > _PACEMAKER_OF[pcs.name]:
         return None
@@ -426,7 +428,7 @@ def add_expression(
 
 
 def needs_scores(cib: Cib) -> bool:
-    """Whether pcs gives a score to rules in which it has no meaning, as older schemas require."""
+    """Returns whether pcs gives a score to rules in which it has no meaning, as older schemas require."""
     return cib.targets.pcs.before("0.12") or cib.targets.pacemaker.before("2.1.5")
 
 

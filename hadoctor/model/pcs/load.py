@@ -120,8 +120,8 @@ def _cut_off(command: Invocation) -> Refusal | None:
 def _add_nodes(cib: Cib) -> None:
     """Pacemaker adds those of corosync. Of several ways to set up a cluster, none is certain."""
     if len(cib.confs.written) == 1:
-        for one in cib.confs.written[0].nodelist.sections:
-            if name := one.settings.get("name") or one.settings.get("ring0_addr"):
+        for section in cib.confs.written[0].nodelist.sections:
+            if name := section.settings.get("name") or section.settings.get("ring0_addr"):
                 node(cib, name.value)
 
 
@@ -199,10 +199,10 @@ def foreign_pushes(commands: Sequence[Invocation]) -> list[Span]:
     """The pushes of a file that no command has changed."""
     changed = set(map(file_of, commands))
     return [
-        one.at
-        for one in commands
-        if [word.text for word in one.words[:2]] == ["cluster", "cib-push"]
-        and changed.isdisjoint(basename(word.text) for word in one.words[2:])
+        command.at
+        for command in commands
+        if [word.text for word in command.words[:2]] == ["cluster", "cib-push"]
+        and changed.isdisjoint(basename(word.text) for word in command.words[2:])
     ]
 
 

@@ -113,7 +113,7 @@ def new_primitive(
     for tag, values in ((PARAMETERS, wanted.parameters), (META, wanted.meta)):
         _refuse_contradictions(cib, values)
         cib.set_list(made, tag, in_order(values), empty=True)
-    names = {one.name.text for one in wanted.operations}
+    names = {operation.name.text for operation in wanted.operations}
     added = from_agent(cib, made, head, only_monitor="--no-default-ops" in given.options)
     every = [*wanted.operations, *(one for one in added if one.name.text not in names)]
     for one in sorted(every, key=lambda one: one.name.text):
@@ -317,25 +317,25 @@ def from_agent(
         for one in _actions(cib, cls, provider, type_)
         if (one.name == "monitor" if only_monitor else one.name not in _NEVER_ADDED)
     ]
-    if not any(one.name == "monitor" for one in actions):
+    if not any(action.name == "monitor" for action in actions):
         actions.append(agents.Action("monitor"))
     used: set[tuple[str, int | None]] = set()
-    for one in actions:
-        interval = one.interval or ("60s" if one.name == "monitor" else "0s")
+    for action in actions:
+        interval = action.interval or ("60s" if action.name == "monitor" else "0s")
         number = seconds(interval)
-        while number is not None and (one.name, number) in used:
+        while number is not None and (action.name, number) in used:
             number += 1
             interval = str(number)
-        used.add((one.name, number))
+        used.add((action.name, number))
         settings = {
             "interval": interval,
-            "timeout": one.timeout,
-            "role": one.role,
-            "start-delay": one.start_delay,
-            CHECK_LEVEL: "" if one.depth == "0" else one.depth,
+            "timeout": action.timeout,
+            "role": action.role,
+            "start-delay": action.start_delay,
+            CHECK_LEVEL: "" if action.depth == "0" else action.depth,
         }
         made = {name: implied(name, value, at) for name, value in settings.items() if value}
-        yield Operation(implied("name", one.name, at).value, made, at)
+        yield Operation(implied("name", action.name, at).value, made, at)
 
 
 def _actions(cib: Cib, cls: str, provider: str, type_: str) -> Sequence[agents.Action]:

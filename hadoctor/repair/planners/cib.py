@@ -335,9 +335,15 @@ def resources(context: Context, cluster: ClusterState, site: Site) -> Repairs:
     for copies in by_resource(cluster):
         about = [r for r in context.every if {*things.resources(copies.id)} & {*r.finding.about}]
         failures = [r for r in about if r.within(("RUN006", "RUN008", "RUN110"))]
-        cures = tuple(r for r in failures if r in context.found and not _only_stopped(r))
+        cures = tuple(
+            failure
+            for failure in failures
+            if failure in context.found and not _only_stopped(failure)
+        )
         errors = [r for r in about if r not in failures and r.severity is Severity.ERROR]
-        failed = [f.node for f in copies.failures] + [c.node for c in copies.counts]
+        failed = [failure.node for failure in copies.failures] + [
+            count.node for count in copies.counts
+        ]
         nodes = [n for n in dict.fromkeys(failed) if n in cluster.sure]
         if not cures or not nodes or errors:
             continue
@@ -386,7 +392,7 @@ def _agent(copies: Instances) -> str:
 
 
 def _executable_again(context: Context, copies: Instances, failure: Failure, site: Site) -> bool:
-    """Whether Pacemaker could not execute the agent on this node, but could now."""
+    """Returns whether Pacemaker could not execute the agent on this node, but could now."""
     here = failure.node == site.uname(site.own)
     if not (here and result(failure) == OCF_ERR_PERM and NOT_EXECUTED in failure.reason):
         return False
@@ -399,7 +405,7 @@ def _executable(
 ) -> Iterator[str]:
     """A missing execute bit looks like a missing permission."""
     path = _agent(copies)
-    nodes = {one.node for one in failures if result(one) == OCF_ERR_PERM}
+    nodes = {failure.node for failure in failures if result(failure) == OCF_ERR_PERM}
     if not path or not nodes:
         return
     if site.uname(site.own) in nodes:

@@ -48,7 +48,9 @@ def one_time_service(
 ) -> Repairs:
     """The clock must not jump while the cluster runs. Only chronyd can be told so."""
     runs = isinstance(stack, Unknown) or stack.corosync is not None
-    usable = sorted((d for d in clock.daemons if d.unit), key=lambda d: (not d.enabled, _rank(d)))
+    usable = sorted(
+        (daemon for daemon in clock.daemons if daemon.unit), key=lambda d: (not d.enabled, _rank(d))
+    )
     if clock.running:
         first = clock.running[0]
         if first.unit and first.enabled is False:
@@ -108,7 +110,7 @@ def _masked(world: World) -> str:
     for unit, state in every.items():
         files = (world.stat(f"{folder}/{unit}.service") for folder in UNIT_FOLDERS)
         if state.masked and any(
-            not isinstance(one, Unknown) and one.kind == "file" and one.size for one in files
+            not isinstance(file, Unknown) and file.kind == "file" and file.size for file in files
         ):
             return unit
     return ""
@@ -231,7 +233,10 @@ def no_jumps(context: Context, clock: Clock) -> Repairs:
             yield context.procedure(
                 "prevent clock jumps while the cluster runs",
                 INTENTIONAL,
-                *(sh("$ {} -- {}    # line {}: {}", EDITOR, path, s.line, s.text) for s in steps),
+                *(
+                    sh("$ {} -- {}    # line {}: {}", EDITOR, path, step.line, step.text)
+                    for step in steps
+                ),
                 cures=cures,
             )
 
@@ -243,14 +248,14 @@ def _makestep(
     if isinstance(data, Unknown):
         return
     lines = data.decode("latin-1").split("\n")
-    now = [_MAKESTEP.match(lines[s.line - 1]) for s in steps if s.line <= len(lines)]
+    now = [_MAKESTEP.match(lines[step.line - 1]) for step in steps if step.line <= len(lines)]
     if len(now) != len(steps) or not all(now):
         return
     for step in steps:
         lines[step.line - 1] = _MAKESTEP.sub(r"\g<1>3", lines[step.line - 1])
     done: list[Step] = [WriteFile(path, data, "\n".join(lines).encode("latin-1"))]
     threshold = now[-1][2] if now[-1] else "1"
-    if any(d.kind == "chrony" and d.running for d in clock.daemons):
+    if any(daemon.kind == "chrony" and daemon.running for daemon in clock.daemons):
         never, always = (("chronyc", "makestep", threshold, limit) for limit in ("0", "-1"))
         done.append(Run(never, always))
     yield context.repair(

@@ -158,8 +158,8 @@ class Corrected(NamedTuple):
 
     def cures(self, found: tuple[Reported, ...]) -> tuple[Reported, ...]:
         """The findings that are fixed, including drift if the file now matches."""
-        was = {one.identity for one in self.before.findings}
-        gone = was - {one.identity for one in self.after.findings}
+        was = {reported.identity for reported in self.before.findings}
+        gone = was - {reported.identity for reported in self.after.findings}
         return tuple(one for one in found if one.identity in gone or (self.runs and is_drift(one)))
 
 
@@ -182,7 +182,7 @@ def as_it_runs(context: Context, data: bytes, running: RunningMap) -> Corrected 
 
 
 def reads_it(stack: Stack | Unknown) -> bool:
-    """Whether the running corosync uses the default file, as far as is known."""
+    """Returns whether the running corosync uses the default file, as far as is known."""
     process = None if isinstance(stack, Unknown) else stack.corosync
     return process is None or process.configuration in ("", CONF)
 

@@ -192,7 +192,7 @@ def errors(
             if model and not site.peers:
                 # The nodes can only be read from the corrected file.
                 own = own_name(model, interfaces, identity, names)
-                others = tuple(one.label for one in model.nodes if one.label != own)
+                others = tuple(node.label for node in model.nodes if node.label != own)
                 site = site._replace(own=own, peers=others if own else ())
             yield context.procedure(
                 f"restore a valid {CONF}",
@@ -247,7 +247,7 @@ def of_file(context: Context, conf: CorosyncFile, least: Severity) -> tuple[Repo
     here = [one for one in context.found if one.finding.at.source.name == source.name]
     here = [one for one in here if one.severity >= least]
     check = checker(CONF, chosen((), ()), context.targets)
-    told = {one.code for one in check(source.data).findings} if here else set()
+    told = {reported.code for reported in check(source.data).findings} if here else set()
     return tuple(one for one in here if one.code in told)
 
 
@@ -328,7 +328,7 @@ def _certificates(context: Context, after: Corrected, stack: Stack, site: Site) 
 
 
 def _needs_key(before: Corosync, new: Corosync) -> bool:
-    """Whether only the new file makes corosync read a key: corosync 3 does so only with knet."""
+    """Returns whether only the new file makes corosync read a key: corosync 3 does so only with knet."""
     encrypts = before.transport == "knet" or before.target.before("3.0")
     return new.crypto.on and not (before.crypto.on and encrypts)
 
@@ -469,7 +469,7 @@ def before_upgrade(
     cures = tuple(apart([one for one in context.found if one.finding.at.source.data == data]))
     if not cures or not _may_change(context, conf, stack, site):
         return
-    edits = [edit for one in cures if one.finding.fix for edit in one.finding.fix.edits]
+    edits = [edit for cure in cures if cure.finding.fix for edit in cure.finding.fix.edits]
     new = with_next_version(context, data, apply(data, edits))
     # Today's release accepts each fix, but they were not tried together.
     check = checker(site.conf, chosen((), ()), context.targets)

@@ -124,9 +124,9 @@ def start(
 def _safe_with_company(
     context: Context, stack: Stack, services: Services, units: list[Service]
 ) -> bool:
-    """Whether nothing is against a start but a mask, or what happens if the node stays alone."""
+    """Returns whether nothing is against a start but a mask, or what happens if the node stays alone."""
     rest = context._replace(every=tuple(one for one in context.every if one.code not in _ALONE))
-    free = [one._replace(state="disabled") if one.state == "masked" else one for one in units]
+    free = [unit._replace(state="disabled") if unit.state == "masked" else unit for unit in units]
     return _against(rest, stack, services, free) in ("", _ARMS) and not _findings(rest, stack)
 
 
@@ -149,7 +149,8 @@ def _with_company(
 
 def _outdated(log: Log | Unknown) -> bool:
     return isinstance(log, Log) and any(
-        one.kind == "config-version" and not log.conf_changed_after(one) for one in log.symptoms
+        symptom.kind == "config-version" and not log.conf_changed_after(symptom)
+        for symptom in log.symptoms
     )
 
 
@@ -170,7 +171,7 @@ def _is_down(name: str, found: tuple[Reported, ...]) -> bool:
 
 
 def _against(context: Context, stack: Stack, services: Services, units: list[Service]) -> str:
-    """Why hadoctor must not start the daemons."""
+    """Returns why hadoctor must not start the daemons."""
     for unit in units:
         if unit.state in ("masked", "masked-runtime"):
             return is_masked(unit.name)
@@ -178,7 +179,7 @@ def _against(context: Context, stack: Stack, services: Services, units: list[Ser
             return f"systemd cannot load {unit.name}.service"
         if unit.active not in ("inactive", "failed"):
             return f"systemd reports {unit.name} as {unit.active}"
-    left = [one.name for one in stack.processes if one.name in DAEMONS]
+    left = [process.name for process in stack.processes if process.name in DAEMONS]
     if stack.pacemaker is None and left:
         return f"Pacemaker daemons run without pacemakerd: {', '.join(left)}"
     if stack.corosync is None and stack.pacemaker is not None:
@@ -268,11 +269,11 @@ _CONTINUE = ("systemctl", "kill", "--signal=CONT", "pacemaker")
 @repairs("RUN023")
 def suspended(context: Context, stack: Stack, site: Site) -> Repairs:
     """Only Pacemaker's daemons. Without the others, the node is lost within seconds."""
-    for one in stack.processes:
-        cures = context.about(daemon(one.full_name))
-        if cures and one.stopped and one.name in ("pacemakerd", *DAEMONS):
+    for process in stack.processes:
+        cures = context.about(daemon(process.full_name))
+        if cures and process.stopped and process.name in ("pacemakerd", *DAEMONS):
             yield context.procedure(
-                f"let {one.full_name} continue",
+                f"let {process.full_name} continue",
                 "somebody may have suspended it on purpose",
                 "If nobody is debugging it:",
                 here(site, _CONTINUE).after_a_check(),

@@ -233,7 +233,7 @@ def at_boot(
 
 
 def _against(watchdogs: Watchdogs | Unknown, disks: SbdDisks | Unknown) -> str:
-    """Why sbd could not start, and would keep Pacemaker from starting."""
+    """Returns why sbd could not start, and would keep Pacemaker from starting."""
     if isinstance(watchdogs, Unknown) or not watchdogs.found:
         return "sbd would not start without a watchdog, and Pacemaker would not start without sbd"
     if isinstance(disks, Unknown):
@@ -241,7 +241,7 @@ def _against(watchdogs: Watchdogs | Unknown, disks: SbdDisks | Unknown) -> str:
     if not disks.disks:
         return _UNPROTECTED
     if not disks.enough:
-        lost = next(one for one in disks.disks if one.trouble)
+        lost = next(disk for disk in disks.disks if disk.trouble)
         return f"sbd cannot use '{lost.path}': {lost.trouble}"
     return ""
 
@@ -316,7 +316,7 @@ _STORED = ("env", "CIB_file=/var/lib/pacemaker/cib/cib.xml", "crm_attribute")
 @repairs("RUN011")
 def blank(context: Context, disks: SbdDisks, site: Site) -> Repairs:
     """Without a header, nothing shows that it is the right disk."""
-    lost = [one for one in disks.disks if one.blank]
+    lost = [disk for disk in disks.disks if disk.blank]
     cures = tuple(r for r in context.found if r.finding.data in lost)
     if not cures:
         return
@@ -412,7 +412,7 @@ def headers(
         *first,
         *all_stopped(site, *_rewritten(disks.usable, time, site)),
     )
-    ours = disks.usable == disks.disks and all(_is_ours(one, site) for one in disks.disks)
+    ours = disks.usable == disks.disks and all(_is_ours(disk, site) for disk in disks.disks)
     devices = (
         [*_own_timeouts(pacemaker, 2 * time, site)] if isinstance(pacemaker, Pacemaker) else []
     )
@@ -438,14 +438,17 @@ def _own_timeouts(pacemaker: Pacemaker, msgwait: int, site: Site) -> Iterator[st
 
 
 def _is_ours(disk: SbdDisk, site: Site) -> bool:
-    """Whether it can be recognized on the other nodes, and only this cluster has slots on it."""
+    """Returns whether it can be recognized on the other nodes, and only this cluster has slots on it."""
     own = {disk.slot(name) for node in site.nodes for name in (node, site.uname(node))}
     return bool(disk.uuid and disk.slots) and {*(disk.slots or ())} <= own
 
 
 def _rewritten(disks: tuple[SbdDisk, ...], time: int, site: Site) -> Iterator[Action]:
-    for one in disks:
-        do, undo = create([one.path], time, 2 * time), create([one.path], one.watchdog, one.msgwait)
+    for disk in disks:
+        do, undo = (
+            create([disk.path], time, 2 * time),
+            create([disk.path], disk.watchdog, disk.msgwait),
+        )
         yield Execute(site.nodes[:1] or (site.own,), do, undo)
 
 
@@ -503,7 +506,7 @@ def _restarted(site: Site, pacemaker: Pacemaker, *files: Install) -> tuple[Actio
     """sbd only restarts with corosync."""
     # With a negative value, each node assumes that the others have its own timeout.
     if site.can_spare_a_node and not _derived(pacemaker):
-        nodes = tuple(node for one in files for node in one.nodes)
+        nodes = tuple(node for file in files for node in file.nodes)
         return *files, *in_turn(site, nodes)
     return all_stopped(site, *files)
 
@@ -537,7 +540,7 @@ def properties(
         return
     stored = stack.pacemaker is None
     yield context.procedure(
-        f"raise {' and '.join(one.name for one in waits)} for SBD",
+        f"raise {' and '.join(wait.name for wait in waits)} for SBD",
         "it changes how long the cluster waits for a lost node",
         script(site, *(in_stored_cib(site, *waits) if stored else waits)),
         cures=cures,

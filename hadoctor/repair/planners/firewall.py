@@ -188,7 +188,7 @@ class _Tools:
         read = [self._world.read(path) for path in managers.FILES]
         texts = [data.decode("latin-1") for data in read if not isinstance(data, Unknown)]
         ways = (gate, gate._replace(interface=""))
-        return next((one for one in ways if not managers.known(texts, one)), None)
+        return next((way for way in ways if not managers.known(texts, way)), None)
 
     def _zone(self, place: Place, gate: Gate) -> str:
         if place.keeper.scope:
@@ -331,7 +331,7 @@ def _nft(text: str, ours: list[Opening], world: World, path: str) -> str:
     lasting = (
         one
         for one in ours
-        if any(managers.makes(t, one.place.table, one.place.chain) for t in texts)
+        if any(managers.makes(text, one.place.table, one.place.chain) for text in texts)
     )
     return managers.with_nft(text, lasting)
 
@@ -519,7 +519,7 @@ def _narrow(table: Table, rule: Rule, through: tuple[Gate, ...]) -> Iterator[Com
 
 
 def _by_service(found: Keeper, units: FirewallUnits | Unknown) -> bool:
-    """Whether firewalld's service for clusters allows the port, or this is unknown."""
+    """Returns whether firewalld's service for clusters allows the port, or this is unknown."""
     if found.tool != "firewalld":
         return False
     known = () if isinstance(units, Unknown) else units.runtime
@@ -607,7 +607,11 @@ _SHOWN = {
     "firewalld": "firewall-cmd --list-all-zones",
     "nftables": "nft list ruleset",
     # Reversed, so that a service for both families shows IPv4.
-    **{one.unit: f"{one.tool}-save" for one in reversed(BOOT_FILES) if one.tool != "nft"},
+    **{
+        boot_file.unit: f"{boot_file.tool}-save"
+        for boot_file in reversed(BOOT_FILES)
+        if boot_file.tool != "nft"
+    },
 }
 
 

@@ -217,7 +217,7 @@ def lasting_name(
     context: Context, identity: Identity, corosync: Corosync | Unknown, site: Site
 ) -> Repairs:
     """Keeps the current name of the node, because a new name makes a new node."""
-    names = [] if isinstance(corosync, Unknown) else [n.label for n in corosync.nodes]
+    names = [] if isinstance(corosync, Unknown) else [node.label for node in corosync.nodes]
     own, stored = identity.hostname, identity.stored_hostname
     data = context.world.read(HOSTNAME)
     if own in names and stored and not isinstance(data, Unknown):
@@ -331,7 +331,7 @@ def start_line(context: Context) -> Repairs:
 
 
 def _is(context: Context, source: Source) -> bool:
-    """Whether the file is unchanged since the finding, and not a link."""
+    """Returns whether the file is unchanged since the finding, and not a link."""
     state = context.world.stat(source.name)
     plain = not isinstance(state, Unknown) and state.kind == "file"
     return plain and context.world.read(source.name) == source.data
@@ -558,7 +558,7 @@ def right_addresses(
 
 
 def _is_unsure(one: Reported) -> bool:
-    """Whether two addresses differ, and hadoctor cannot know which is right."""
+    """Returns whether two addresses differ, and hadoctor cannot know which is right."""
     return (one.code, one.severity) == ("NET010", Severity.WARNING)
 
 
@@ -604,14 +604,14 @@ class _Edit:
             if right is None:
                 continue
             entries = [(m.address.text, m.literal) for m in self._known.mappings(name)]
-            wrong = [e for e in entries if self._wrong(name, node, e[1], right)]
+            wrong = [entry for entry in entries if self._wrong(name, node, entry[1], right)]
             forms = {form: None for e in wrong for form in same(text, (e[0], name))}
             # The short name moves with the full one: the host takes its domain from that line.
             shorter = [form for form in forms if name.lower().startswith(f"{form.lower()}.")]
             gone += [(e[0], form) for e in wrong for form in (name, *shorter)]
             here = name in told or wrong or name in self._of_links()
             # The host's own short name must still resolve, too.
-            there = any(e not in wrong and e[1] == right for e in entries)
+            there = any(entry not in wrong and entry[1] == right for entry in entries)
             if here and not (there and all(self._has(form, right) for form in shorter)):
                 others = [form for form in forms if form.lower() != name.lower()]
                 longer = [form for form in others if form not in shorter]

@@ -45,7 +45,7 @@ def missing_nodes(
     )
     if not cures or known or not site.missing:
         return
-    speaking = {thing for one in cures if one.code == "RUN010" for thing in one.finding.about}
+    speaking = {thing for cure in cures if cure.code == "RUN010" for thing in cure.finding.about}
     if {node(name) for name in site.missing} <= speaking:
         yield context.procedure(
             f"use the same key and crypto settings as {' and '.join(site.missing)}",
@@ -208,7 +208,9 @@ def certified(corosync: Corosync, site: Site) -> Iterator[str]:
 
 @repairs("PCM006")
 def ghost(context: Context, cluster: ClusterState | Unknown, site: Site) -> Repairs:
-    online = [] if isinstance(cluster, Unknown) else [n.name for n in cluster.nodes if n.online]
+    online = (
+        [] if isinstance(cluster, Unknown) else [node.name for node in cluster.nodes if node.online]
+    )
     for lost, cures in context.each(ForgottenNode):
         if (name := lost.name) not in online:
             forget = site.shell.forget_node(name)

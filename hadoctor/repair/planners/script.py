@@ -69,7 +69,7 @@ def rollout(site: Site, *actions: Action) -> Rollout | None:
     unusual = not all(is_plain(word.lstrip("-")) for word in words)
     if site.proxmox or unusual or not site.nodes or not named <= {*site.nodes}:
         return None
-    return Rollout(site.nodes, actions, max(_disruption(site, one) for one in actions))
+    return Rollout(site.nodes, actions, max(_disruption(site, action) for action in actions))
 
 
 def shown(path: str, edit: Edited) -> list[str]:
@@ -94,24 +94,24 @@ def _lines(writer: Writer, actions: Sequence[Action]) -> Iterator[str]:
     every = list(flattened(actions))
     named = [one for one in every if isinstance(one, Install)]
     files = [one for one in named if not one.only_compares]
-    required = [one for one in actions if isinstance(one, Require)]
+    required = [action for action in actions if isinstance(action, Require)]
     name = [THE_FILE] if any(one.path == CONF for one in named) else []
-    for one in files:
-        yield from shown(one.path, one.content) if isinstance(one.content, Edited) else ()
+    for file in files:
+        yield from shown(file.path, file.content) if isinstance(file.content, Edited) else ()
     if writer.by_pcsd:
         yield "pcsd must run on all nodes, and know them (pcs host auth)."
     if files:
         yield _preparation(files, required)
         yield "$ " + all_or_nothing(
             *name,
-            sh("rm -f -- {}", [new_name(one) for one in files]),
+            sh("rm -f -- {}", [new_name(file) for file in files]),
             *map(writer.required, required),
-            *(check for one in files for check in writer.unchanged(one)),
+            *(check for file in files for check in writer.unchanged(file)),
             *map(writer.created, files),
         )
     yield from _announcement(writer.site, every)
     yield "$ " + _line([*name, *writer.all_of(actions)])
-    if any(isinstance(one, Reload) for one in actions):
+    if any(isinstance(action, Reload) for action in actions):
         yield "$ corosync-quorumtool -s"
 
 
@@ -121,7 +121,7 @@ def _line(commands: list[Command]) -> Command:
 
 def _preparation(files: list[Install], required: list[Require]) -> str:
     reasons = [STOPS_IF[condition.need] for condition in required]
-    if any(isinstance(one.content, Edited) and one.nodes[1:] for one in files):
+    if any(isinstance(file.content, Edited) and file.nodes[1:] for file in files):
         reasons.append("the nodes have different files")
     text = f"Prepare the new {'files' if files[1:] else 'file'}"
     return f"{text}. This stops if {' or '.join(reasons)}:" if reasons else f"{text}:"
@@ -131,7 +131,7 @@ def _announcement(site: Site, every: list[Action]) -> Iterator[str]:
     """What the line with the changes does, and what it leaves behind if it stops halfway."""
     kinds = {type(one) for one in every}
     stops = [one for one in every if isinstance(one, WhileStopped) and "corosync" in one.units]
-    whole = any(one.nodes == site.nodes for one in stops)
+    whole = any(stop.nodes == site.nodes for stop in stops)
     if InMaintenance in kinds:
         yield "Services keep running, but Pacemaker does not monitor them in maintenance mode."
         if not site.maintenance:
@@ -384,7 +384,9 @@ class Writer(NamedTuple):
 
     def _restarted(self, action: WhileStopped) -> Iterator[Command]:
         nodes, corosync = action.nodes, "corosync" in action.units
-        units = [one for one in action.units[::-1] if not (corosync and one == "corosync-qdevice")]
+        units = [
+            unit for unit in action.units[::-1] if not (corosync and unit == "corosync-qdevice")
+        ]
         if self.by_pcsd and _is_far(action, self.site.own):
             # With --all, pcs would skip a member that the local corosync.conf lacks.
             yield sh("pcs cluster stop {}", nodes)
@@ -404,7 +406,7 @@ class Writer(NamedTuple):
 
 
 def _is_far(step: Action, own: str) -> bool:
-    """Whether the step itself has to reach another node."""
+    """Returns whether the step itself has to reach another node."""
     if isinstance(step, Reload | SetProperty | InMaintenance | OnStandby):
         return False
     if isinstance(step, Require) and step.need is Need.MEMBERS:
@@ -492,7 +494,7 @@ def fetch(
 
 def scp_host(nodes: Sequence[str], node: str = EACH) -> Command:
     """One of `nodes`, as scp needs it: with brackets around an IPv6 address."""
-    return sh(r"root@\[{}\]", node) if any(":" in one for one in nodes) else sh("root@{}", node)
+    return sh(r"root@\[{}\]", node) if any(":" in node for node in nodes) else sh("root@{}", node)
 
 
 def all_or_nothing(*commands: Command) -> Command:

@@ -157,7 +157,10 @@ def started_by_the_cluster(
             more = ", ".join(dict.fromkeys(disabled_too(context.world, *starters)))
             yield context.repair(
                 f"let only the cluster start {', '.join(starters)}",
-                *(disable(s, runtime=unit_files.states[s] == "enabled-runtime") for s in starters),
+                *(
+                    disable(starter, runtime=unit_files.states[starter] == "enabled-runtime")
+                    for starter in starters
+                ),
                 cures=cures,
                 risk=(f"systemd also disables {more}; " if more else "") + EVERY_NODE,
             )

@@ -85,10 +85,10 @@ class Site(NamedTuple):
 
     @property
     def can_spare_a_node(self) -> bool:
-        """Whether the members keep quorum without any one of them, as far as is known."""
+        """Returns whether the members keep quorum without any one of them, as far as is known."""
         if self.quorum is None:
             return False
-        votes = max((one.votes for one in self.quorum.voters if one.nodeid), default=1)
+        votes = max((voter.votes for voter in self.quorum.voters if voter.nodeid), default=1)
         left = self.quorum.total - votes
         return left >= self.quorum.quorum or ("2Node" in self.quorum.flags and left > 0)
 
@@ -135,13 +135,15 @@ class Site(NamedTuple):
 
 
 def runs_sample(running: RunningMap) -> bool:
-    """Whether the daemon is its only node, on the loopback address, as with the file of Debian's package."""
+    """Returns whether the daemon is its only node, on the loopback address, as with the file of Debian's
+    package."""
     addresses = [parse(text) for node in running.nodes for text in running.addresses(node).values()]
     return len(addresses) == 1 and isinstance(addresses[0], Literal) and addresses[0].loopback
 
 
 def _runs_another_file(running: RunningMap | Unknown, name: str) -> bool:
-    """Whether the daemon takes this host for another node. Its names may then be those of other hosts."""
+    """Returns whether the daemon takes this host for another node. Its names may then be those of other
+    hosts."""
     if isinstance(running, Unknown) or running.own is None:
         return False
     return running.own.name != name or runs_sample(running)

@@ -85,7 +85,7 @@ class Install(NamedTuple):
 
     @property
     def only_compares(self) -> bool:
-        """Whether it only requires that the nodes have this text."""
+        """Returns whether it only requires that the nodes have this text."""
         return self.keeps_text and not self.check
 
 
@@ -157,10 +157,10 @@ class Rollout(NamedTuple):
 
 def flattened(actions: Iterable[Action]) -> Iterator[Action]:
     """Each action, followed by those that it contains."""
-    for one in actions:
-        yield one
-        if isinstance(one, (InMaintenance, OnStandby, WhileStopped)):
-            yield from flattened(one.actions)
+    for action in actions:
+        yield action
+        if isinstance(action, (InMaintenance, OnStandby, WhileStopped)):
+            yield from flattened(action.actions)
 
 
 # The actions of a rollout with the numbers that its record uses, and the tasks that undo them.
@@ -192,7 +192,7 @@ def every(tasks: Iterable[Task]) -> Iterator[Task]:
 
 
 def without(tasks: Iterable[Task], numbers: Collection[int]) -> tuple[Task, ...]:
-    kept = (one for one in tasks if one.number not in numbers)
+    kept = (task for task in tasks if task.number not in numbers)
     return tuple(one._replace(inner=without(one.inner, numbers)) for one in kept)
 
 
@@ -204,7 +204,7 @@ def undoing(
     there are such files before these tasks. What was started keeps running."""
     groups: list[_Group] = []
     files: _Group | None = None
-    for task in (one for one in tasks if one.number in begun):
+    for task in (task for task in tasks if task.number in begun):
         action = task.action
         waiting = files is not None and not files.activations
         if isinstance(action, Install):
@@ -310,7 +310,9 @@ def _action(action: Action) -> Iterator[str]:
     if isinstance(action, Install):
         yield from _install(action)
     elif isinstance(action, (Start, WhileStopped)):
-        if not action.nodes or action.units != tuple(one for one in UNITS if one in action.units):
+        if not action.nodes or action.units != tuple(
+            unit for unit in UNITS if unit in action.units
+        ):
             yield f"hadoctor does not start or stop {' '.join(action.units)!a:.80}"
     elif isinstance(action, SetProperty):
         if not re.fullmatch(_PROPERTY, action.name) or not is_value(action.value):
@@ -336,7 +338,7 @@ def _install(action: Install) -> Iterator[str]:
 def _is_among(patterns: tuple[str, ...], command: Argv) -> bool:
     line = " ".join(command)
     plain = tuple(line.split(" ")) == command
-    return plain and any(re.fullmatch(one, line, re.ASCII) for one in patterns)
+    return plain and any(re.fullmatch(pattern, line, re.ASCII) for pattern in patterns)
 
 
 # A run: a rollout and how far it has got. Each of its nodes stores a copy, without any secret.
@@ -436,7 +438,12 @@ def read_record(identity: str, data: bytes) -> Run:
 
 def agreed(stored: Mapping[str, Mapping[str, bytes]]) -> Iterator[Run]:
     """The runs, oldest first. `stored`: the records by node and identity."""
-    names = {one for records in stored.values() for one in records if re.fullmatch(IDENTITY, one)}
+    names = {
+        record
+        for records in stored.values()
+        for record in records
+        if re.fullmatch(IDENTITY, record)
+    }
     for identity in sorted(names):
         copies: dict[str, Run] = {}
         why = ""

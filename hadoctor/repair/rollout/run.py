@@ -330,7 +330,9 @@ class Walk:
             refuse(gate.unmet_conditions([action], (), watch.access, status))
         elif isinstance(action, Reload):
             actions = flattened(self.run.rollout.actions)
-            changed = frozenset(n for a in actions if isinstance(a, Install) for n in a.nodes)
+            changed = frozenset(
+                node for action in actions if isinstance(action, Install) for node in action.nodes
+            )
             nodes = steps.to_reload(watch, action.node, changed)
             self._admit(task)
             self._begin(task, "reloading corosync")
@@ -390,7 +392,8 @@ class Walk:
             steps.begin_maintenance(watch)
 
     def _frozen(self, task: Task) -> bool:
-        """Whether an earlier attempt got beyond the start of maintenance mode, and not to its end."""
+        """Returns whether an earlier attempt got beyond the start of maintenance mode, and not to its
+        end."""
         begun = {*self.run.forward.begun, *self.run.backward.begun}
         return task.number in self.run.held and any(one.number in begun for one in task.inner)
 

@@ -113,7 +113,9 @@ class Watch:
         answer = status.pacemaker()
         if answer is None or not answer[1].cluster.dc:
             return
-        failures = {(f.task, f.resource, f.node) for f in answer[1].cluster.failures}
+        failures = {
+            (failure.task, failure.resource, failure.node) for failure in answer[1].cluster.failures
+        }
         if self._failures is None:
             self._failures = failures
         new = sorted(failures - self._failures)

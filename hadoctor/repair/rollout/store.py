@@ -43,7 +43,7 @@ class Store:
     def records(self) -> dict[str, bytes]:
         with disk.told(self._folder):
             names = os.listdir(self._folder) if os.path.lexists(self._folder) else []
-        latest = sorted(one for one in names if re.fullmatch(IDENTITY, one))[-RUNS_MAX:]
+        latest = sorted(name for name in names if re.fullmatch(IDENTITY, name))[-RUNS_MAX:]
         found = ((one, self._kept(one, _RECORD)) for one in latest)
         return {name: data for name, data in found if data is not None}
 

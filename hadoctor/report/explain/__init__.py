@@ -52,7 +52,7 @@ _NUMBER = re.compile(r"\.\d+(?=\.|$)")
 _SECTIONS = tuple(
     dict.fromkeys(
         ".".join(parts[:depth])
-        for parts in (o.path.split(".") for o in OPTIONS)
+        for parts in (option.path.split(".") for option in OPTIONS)
         for depth in range(1, len(parts))
     )
 )
@@ -64,8 +64,8 @@ def find_corosync(text: str) -> list[Option]:
     path = _NUMBER.sub("", text.strip().strip("."))
     path = re.sub(r"\bring\d+_addr$", "ringX_addr", path)
     path = re.sub(r"\bexec_(?!NAME)\w+$", "exec_NAME", path)
-    rows = [o for o in OPTIONS if o.path == path]
-    return rows or [o for o in OPTIONS if o.key == path]
+    rows = [option for option in OPTIONS if option.path == path]
+    return rows or [option for option in OPTIONS if option.key == path]
 
 
 def sections(word: str) -> Iterator[str]:
@@ -78,7 +78,7 @@ def sections(word: str) -> Iterator[str]:
 
 def _section(path: str) -> Iterator[str]:
     # Of an option with several rows, the last one is for the newest releases.
-    rows = {o.key: o for o in OPTIONS if o.path.rpartition(".")[0] == path}
+    rows = {option.key: option for option in OPTIONS if option.path.rpartition(".")[0] == path}
     inside = [name for name in _SECTIONS if name.startswith(f"{path}.")]
     yield f"section {path}"
     if inside:
@@ -94,17 +94,17 @@ def _section(path: str) -> Iterator[str]:
 def corosync_words() -> Iterator[str]:
     """Everything that can be asked for: sections, paths, then keys."""
     yield from _SECTIONS
-    yield from dict.fromkeys(o.path for o in OPTIONS)
-    yield from sorted({o.key for o in OPTIONS})
+    yield from dict.fromkeys(option.path for option in OPTIONS)
+    yield from sorted({option.key for option in OPTIONS})
 
 
 def corosync_text(rows: list[Option]) -> str:
-    paths = list(dict.fromkeys(o.path for o in rows))
+    paths = list(dict.fromkeys(row.path for row in rows))
     return "\n".join("".join(line + "\n" for line in _corosync_page(rows, path)) for path in paths)
 
 
 def _corosync_page(rows: list[Option], path: str) -> Iterator[str]:
-    mine = [o for o in rows if o.path == path]
+    mine = [row for row in rows if row.path == path]
     yield path
     meaning = ""
     for row in mine:
@@ -188,8 +188,8 @@ def pacemaker_pages(word: str) -> Iterator[str]:
     if place is not None and any(o.place is place for o in PACEMAKER_OPTIONS_OPTIONS):
         yield _lines(_all_of(word, place))
     rows = find_pacemaker(word)
-    for path in dict.fromkeys(o.path for o in rows):
-        yield _lines(_pacemaker_page(path, [o for o in rows if o.path == path]))
+    for path in dict.fromkeys(row.path for row in rows):
+        yield _lines(_pacemaker_page(path, [row for row in rows if row.path == path]))
     if not rows:
         for (place, name), instead in INSTEAD.items():
             if _asks_for(word, place, name):
@@ -248,7 +248,9 @@ def _pacemaker_page(path: str, rows: list[PacemakerOptionOption]) -> Iterator[st
         yield from (margin + line for line in _facts(row))
     if len(rows) == 1 and (rows[0].since or rows[0].until):
         yield f"  known to: pacemaker {release_range(rows[0].since, rows[0].until)}"
-    judged = [name for name, target in PACEMAKERS.items() if any(o.known_to(target) for o in rows)]
+    judged = [
+        name for name, target in PACEMAKERS.items() if any(row.known_to(target) for row in rows)
+    ]
     if len(judged) < len(PACEMAKERS):
         yield f"  for --target pacemaker={'|'.join(judged)}; an unknown, ignored name for the others"
 

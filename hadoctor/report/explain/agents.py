@@ -76,18 +76,18 @@ def _page(found: Agent) -> Iterator[str]:
     parameters = [p for p in found.parameters.values() if not p.deprecated]
     if parameters:
         yield "  parameters:"
-        width = max(len(p.name) for p in parameters)
-        for one in parameters:
-            yield f"    {one.name:{width}}  {summary(one)}"
-            if meaning := description.of(one.name):
+        width = max(len(parameter.name) for parameter in parameters)
+        for parameter in parameters:
+            yield f"    {parameter.name:{width}}  {summary(parameter)}"
+            if meaning := description.of(parameter.name):
                 yield from (f"        {line}" for line in textwrap.wrap(meaning, _WIDTH))
     old = [p.name for p in found.parameters.values() if p.deprecated]
     if old:
         yield f"  deprecated parameters: {', '.join(old)}"
-    actions = [a for a in found.actions if a.name not in _ACTIONS_FOR_TOOLS]
+    actions = [action for action in found.actions if action.name not in _ACTIONS_FOR_TOOLS]
     if actions:
         yield "  actions, with the advised times:"
-        yield from (f"    {_action(a)}" for a in actions)
+        yield from (f"    {_action(action)}" for action in actions)
     for release in releases(*_parts(found.name)):
         file = f" ({' '.join(release.source.split())})" if release.source else ""
         yield f"  source: meta-data of {release.package}{file}"

@@ -75,8 +75,8 @@ def markdown(plan: Rollout) -> Iterator[str]:
     yield from (f"### corosync.conf{_basis(plan)}", "", " ".join(_summary(plan, code)), "")
     if plan.edits:
         rows = (
-            (NEEDS[one.needs][1], _what(one, code), code(_place(one)), "; ".join(_reasons(one)))
-            for one in plan.edits
+            (NEEDS[edit.needs][1], _what(edit, code), code(_place(edit)), "; ".join(_reasons(edit)))
+            for edit in plan.edits
         )
         yield from (*table(("needs", "edit", "place", "why"), rows), "")
     for number, step in enumerate(plan.steps, 1):
@@ -96,27 +96,27 @@ def document(plan: Rollout) -> dict[str, object]:
         "unknown": list(plan.unknown),
         "edits": [
             {
-                "key": one.key,
-                "node": one.node or None,
-                "kind": "changed" if one.old and one.new else "added" if one.new else "removed",
-                "old": None if one.key == NODE else _value(one.old),
-                "new": None if one.key == NODE else _value(one.new),
-                "place": _place(one),
-                "needs": _word(one.needs),
-                "fails_reload": one.fails_reload,
-                "why": "; ".join(_reasons(one)) or None,
+                "key": edit.key,
+                "node": edit.node or None,
+                "kind": "changed" if edit.old and edit.new else "added" if edit.new else "removed",
+                "old": None if edit.key == NODE else _value(edit.old),
+                "new": None if edit.key == NODE else _value(edit.new),
+                "place": _place(edit),
+                "needs": _word(edit.needs),
+                "fails_reload": edit.fails_reload,
+                "why": "; ".join(_reasons(edit)) or None,
             }
-            for one in plan.edits
+            for edit in plan.edits
         ],
         "steps": [
             {
-                "action": one.action.value,
-                "nodes": list(one.nodes),
-                "quorum": one.quorum and one.quorum._asdict(),
+                "action": step.action.value,
+                "nodes": list(step.nodes),
+                "quorum": step.quorum and step.quorum._asdict(),
             }
-            for one in plan.steps
+            for step in plan.steps
         ],
-        "notes": [{"kind": one.kind, "text": _note(one, str)} for one in plan.notes],
+        "notes": [{"kind": note.kind, "text": _note(note, str)} for note in plan.notes],
     }
 
 
@@ -186,6 +186,6 @@ def _summary(plan: Rollout, quote: Quote) -> Iterator[str]:
         yield "No setting of corosync changes."
     if plan.loses_quorum:
         yield "The cluster is without quorum in between."
-    elif plan.needs < Needs.FULL_STOP and any(one.action is Action.STOP for one in plan.steps):
+    elif plan.needs < Needs.FULL_STOP and any(step.action is Action.STOP for step in plan.steps):
         yield "Services on the removed nodes move or stop."
     yield from (f"Not predicted: {quote(why)}" for why in plan.unknown)

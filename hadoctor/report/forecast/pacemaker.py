@@ -46,9 +46,9 @@ class _Row(NamedTuple):
 def _rows(actions: Iterable[Action], cause: Cause | None, most: int) -> list[_Row]:
     """Resources with the same action on the same nodes share a row."""
     places: dict[tuple[Kind, str, bool, str], list[str]] = {}
-    for one in actions:
-        later = cause is not None and one in cause.later
-        places.setdefault((one.kind, one.resource, later, one.to), []).append(one.node)
+    for action in actions:
+        later = cause is not None and action in cause.later
+        places.setdefault((action.kind, action.resource, later, action.to), []).append(action.node)
     names: dict[tuple[Kind, str, str], list[str]] = {}
     for (kind, resource, later, to), nodes in places.items():
         where = f"from {', '.join(nodes)} to {to}" if to else f"on {', '.join(nodes)}"
@@ -67,7 +67,9 @@ def _counts(actions: Sequence[Action]) -> str:
     """Actions on the very same resources share their subject."""
     verbs: dict[tuple[str, frozenset[str]], list[str]] = {}
     for kind in Kind:
-        if names := frozenset(one.resource or one.node for one in actions if one.kind is kind):
+        if names := frozenset(
+            action.resource or action.node for action in actions if action.kind is kind
+        ):
             forms = _VERBS.get(kind, (f"{kind.value}s", kind.value))
             noun = "node" if kind is Kind.FENCE else "resource"
             verbs.setdefault((noun, names), []).append(forms[len(names) > 1])

@@ -60,8 +60,8 @@ def document(account: Account) -> dict[str, Any]:
             "node": history.clock or None,
             "utc_offset": history.zone,
             "skews": [
-                {"node": one.node, "seconds": round(one.seconds, 3), "lines": _lines(one.lines)}
-                for one in history.skews
+                {"node": skew.node, "seconds": round(skew.seconds, 3), "lines": _lines(skew.lines)}
+                for skew in history.skews
             ],
         },
         "incidents": incidents(history),
@@ -74,7 +74,7 @@ def document(account: Account) -> dict[str, Any]:
 
 
 def incidents(history: History) -> list[dict[str, Any]]:
-    return [incident_object(one, history) for one in history.incidents]
+    return [incident_object(incident, history) for incident in history.incidents]
 
 
 def incident_object(incident: Incident, history: History) -> dict[str, Any]:
@@ -88,16 +88,16 @@ def incident_object(incident: Incident, history: History) -> dict[str, Any]:
         "resources": list(incident.resources),
         "events": [
             {
-                "time": _time(one.time, history),
-                "node": one.node,
-                "kind": one.kind,
-                "message": one.text,
-                "decisive": one.decisive,
-                "lines": _lines(one.lines),
+                "time": _time(step.time, history),
+                "node": step.node,
+                "kind": step.kind,
+                "message": step.text,
+                "decisive": step.decisive,
+                "lines": _lines(step.lines),
             }
-            for one in incident.steps
+            for step in incident.steps
         ],
-        "outages": [_outage(one, history) for one in incident.outages],
+        "outages": [_outage(outage, history) for outage in incident.outages],
         "unknown": list(incident.unknown),
         "wanted": list(incident.wanted),
         "advice": list(words.next_steps(incident)),
@@ -123,8 +123,8 @@ def _outage(one: Outage, history: History) -> dict[str, Any]:
 
 def _lines(lines: tuple[Line, ...]) -> list[dict[str, Any]]:
     return [
-        {"node": one.node, "path": one.origin, "line": one.number or None, "text": one.text}
-        for one in lines
+        {"node": line.node, "path": line.origin, "line": line.number or None, "text": line.text}
+        for line in lines
     ]
 
 

@@ -29,9 +29,9 @@ def document(account: Account, *, verbose: bool = False) -> Lines:
     for node, origins in account.origins.items() if verbose else ():
         yield [("dim", printable(f"{node}: ")), HANG, ("dim", printable(", ".join(origins)))]
     yield [HANG, ("dim", printable(words.clock(history)))]
-    for one in history.skews:
-        yield [HANG, ("warning", printable(words.skew(one)))]
-        for line in one.lines if verbose else ():
+    for skew in history.skews:
+        yield [HANG, ("warning", printable(words.skew(skew)))]
+        for line in skew.lines if verbose else ():
             yield from _quoted(line, "  ")
     yield from ([HANG, ("warning", printable(gap))] for gap in account.gaps)
     if not incidents:
@@ -96,7 +96,7 @@ def _list(shown: Sequence[Series], history: History) -> Lines:
 
 def _chain(incident: Incident, history: History, verbose: bool) -> Lines:
     steps = incident.steps
-    names = [printable(one.node) for one in steps]
+    names = [printable(step.node) for step in steps]
     column, hidden = max(map(width, names), default=0), 0
     for number, (step, name) in enumerate(zip(steps, names, strict=True)):
         if not verbose and not step.decisive and STEPS - 4 <= number < len(steps) - 4:
@@ -134,7 +134,7 @@ TITLE = "what happened, according to the logs"
 def lines(history: History, snapshots: Snapshots, *, verbose: bool) -> Lines:
     more = _pointer(history, snapshots)
     yield [("plain", f"{TITLE}:")]
-    yield from ([HANG, ("warning", printable(words.skew(one)))] for one in history.skews)
+    yield from ([HANG, ("warning", printable(words.skew(skew)))] for skew in history.skews)
     for one in history.incidents if verbose else [foremost(history)]:
         yield from (
             short(one, history) if more and not verbose else in_full(one, history, verbose=verbose)
@@ -155,12 +155,12 @@ def _pointer(history: History, snapshots: Snapshots) -> str:
 
 
 def timeline(history: History) -> list[dict[str, str]]:
-    steps = dict.fromkeys(step for one in history.incidents for step in one.steps)
+    steps = dict.fromkeys(step for incident in history.incidents for step in incident.steps)
     return [
         {
-            "time": words.dated(one.time, 0).isoformat(),
-            "node": one.lines[0].node if one.lines else one.node,
-            "message": f"{one.node}: {one.text}",
+            "time": words.dated(step.time, 0).isoformat(),
+            "node": step.lines[0].node if step.lines else step.node,
+            "message": f"{step.node}: {step.text}",
         }
-        for one in sorted(steps, key=lambda one: one.time)
+        for step in sorted(steps, key=lambda one: one.time)
     ]

@@ -33,7 +33,7 @@ def moment(seconds: float, history: History) -> str:
 def clock_time(seconds: float, incident: Incident, history: History) -> str:
     """With the day, if the incident spans several."""
     times = (incident.start, incident.end, seconds)
-    days = {dated(one, history.zone).date() for one in times}
+    days = {dated(time, history.zone).date() for time in times}
     return moment(seconds, history)[7 if len(days) == 1 else 0 :]
 
 
@@ -80,9 +80,9 @@ def duration(seconds: float) -> str:
 
 def by_resource(incident: Incident) -> dict[str, list[Outage]]:
     """The outages of each, oldest first."""
-    found: dict[str, list[Outage]] = {one.resource: [] for one in incident.outages}
-    for one in sorted(incident.outages, key=lambda one: one.earliest):
-        found[one.resource].append(one)
+    found: dict[str, list[Outage]] = {outage.resource: [] for outage in incident.outages}
+    for outage in sorted(incident.outages, key=lambda one: one.earliest):
+        found[outage.resource].append(outage)
     return found
 
 
@@ -188,13 +188,13 @@ def pattern(times: Sequence[float], zone: int | None) -> str:
     """`times` are in order. Empty if they have no pattern."""
     if len(times) < PATTERN:
         return ""
-    local = [one + (zone or 0) for one in times]
+    local = [time + (zone or 0) for time in times]
     gaps = [later - earlier for earlier, later in pairwise(times)]
     usual = statistics.median(gaps)
-    regular = usual >= 1 and all(abs(one - usual) <= usual / 5 for one in gaps)
-    days = {dated(one, zone).date() for one in times}
+    regular = usual >= 1 and all(abs(gap - usual) <= usual / 5 for gap in gaps)
+    days = {dated(time, zone).date() for time in times}
     weekday = ""
-    if len(days) >= PATTERN and len({one.weekday() for one in days}) == 1:
+    if len(days) >= PATTERN and len({day.weekday() for day in days}) == 1:
         weekly = (max(days) - min(days)).days == 7 * (len(days) - 1)
         weekday = f"{'every' if weekly else 'always on a'} {min(days):%A}"
     if (near := _phase(local, DAY, 45 * MINUTE)) is not None:
@@ -209,8 +209,8 @@ def pattern(times: Sequence[float], zone: int | None) -> str:
 
 def _phase(times: Sequence[float], cycle: int, spread: int) -> float | None:
     """The point in a cycle near which all times are, if they are in enough different cycles."""
-    offsets = [(one - times[0] + cycle / 2) % cycle - cycle / 2 for one in times]
-    cycles = {round((one - times[0]) / cycle) for one in times}
+    offsets = [(time - times[0] + cycle / 2) % cycle - cycle / 2 for time in times]
+    cycles = {round((time - times[0]) / cycle) for time in times}
     if len(cycles) < PATTERN or max(offsets) - min(offsets) > spread:
         return None
     return (times[0] + statistics.median(offsets)) % cycle

@@ -54,8 +54,8 @@ def document(
     selected: bool,
 ) -> str:
     """`selected`: whether only some rules ran."""
-    parts = findings.sections(report, live=any(one.witnesses for one in clusters))
-    clusters = [one._replace(troubled=bool(parts.get(findings.NOW))) for one in clusters]
+    parts = findings.sections(report, live=any(cluster.witnesses for cluster in clusters))
+    clusters = [cluster._replace(troubled=bool(parts.get(findings.NOW))) for cluster in clusters]
     gaps = list(_gaps(report, diagnosis))
     incomplete = bool(gaps) or not report.inputs
     (tone, headline), *others = statements(
@@ -81,7 +81,7 @@ def document(
         tag("p", " · ".join(filter(None, about)), class_="dim"),
         tag("a", "Skip to the findings", href="#findings", class_="skip"),
     )
-    pictures = [picture(one, _flagged(report, one)) for one in clusters]
+    pictures = [picture(cluster, _flagged(report, cluster)) for cluster in clusters]
     drawn = tag("div", *pictures, id="pictures") if any(pictures) else ""
     incident = diagnosed(diagnosis.history) if diagnosis and diagnosis.history else ""
     cards, infos = findings.cards(parts)
@@ -100,12 +100,12 @@ def document(
 
 def _flagged(report: Report, cluster: Cluster) -> dict[str, Severity]:
     """The worst finding about each resource of this cluster."""
-    places = (cluster.path, *(one.prefix for one in cluster.witnesses))
+    places = (cluster.path, *(witness.prefix for witness in cluster.witnesses))
     return {
-        name: one.severity
-        for one in sorted(report.findings, key=lambda one: one.severity)
-        if one.finding.at.source.name.startswith(places)
-        for name in findings.resources(one)
+        name: reported.severity
+        for reported in sorted(report.findings, key=lambda one: one.severity)
+        if reported.finding.at.source.name.startswith(places)
+        for name in findings.resources(reported)
     }
 
 
@@ -182,7 +182,7 @@ def _urgent(parts: Sections) -> Piece | None:
                     if set(map(node, one.on)) - set(one.finding.about)
                     else ""
                 )
-                worst = max(each.severity for each in cause.findings)
+                worst = max(reported.severity for reported in cause.findings)
                 return worst.word, f"{label}{where}: {one.finding.message}"
             if one.finding.blocks:
                 return "error", f"{one.finding.at.source.name} does not work: {one.finding.message}"

@@ -48,7 +48,7 @@ class Cluster(NamedTuple):
 
     @property
     def degraded(self) -> bool:
-        """Whether it may be in a worse state than predictions assume."""
+        """Returns whether it may be in a worse state than predictions assume."""
         state = self.state
         if state is None or self.troubled:
             return bool(self.witnesses)
@@ -69,9 +69,13 @@ class Cluster(NamedTuple):
 
     def members(self) -> dict[str, Node | None]:
         """The nodes that run corosync by their names in Pacemaker, with their nodelist entries."""
-        ids = {n.name: n.id for n in self.pacemaker.members if n.name} if self.pacemaker else {}
+        ids = (
+            {member.name: member.id for member in self.pacemaker.members if member.name}
+            if self.pacemaker
+            else {}
+        )
         if self.state:
-            ids |= {n.name: n.id for n in self.state.nodes if n.type == "member"}
+            ids |= {node.name: node.id for node in self.state.nodes if node.type == "member"}
         by_id = {id_: name for name, id_ in ids.items()}
         spelled = {name.lower(): name for name in ids}
         found: dict[str, Node | None] = {}
@@ -88,16 +92,16 @@ def fact(kind: type[T], *subjects: Subject) -> T | None:
 
 
 def clusters_of(subjects: Sequence[Subject]) -> Iterator[Cluster]:
-    nodes = [one for one in subjects if one.language == NODE]
-    files = [one for one in subjects if one.whole]
+    nodes = [subject for subject in subjects if subject.language == NODE]
+    files = [subject for subject in subjects if subject.whole]
     for peers in _peers(nodes):
         witnesses = sorted(peers, key=_knowledge, reverse=True)
-        own = [one for one in files if one.saved == witnesses[0].saved]
+        own = [file for file in files if file.saved == witnesses[0].saved]
         own.sort(key=lambda one: one.language != PACEMAKER)
         yield Cluster(tuple(own), tuple(witnesses))
-    saved = {one.saved for one in nodes}
+    saved = {node.saved for node in nodes}
     seen: set[bytes] = set()
-    for corosync, cib in pairs(one for one in files if one.saved not in saved):
+    for corosync, cib in pairs(file for file in files if file.saved not in saved):
         pair = tuple(one for one in (cib, corosync) if one is not None)
         texts = {one.source.data for one in pair if one.source}
         # Each node has a copy of the same files.
@@ -107,7 +111,7 @@ def clusters_of(subjects: Sequence[Subject]) -> Iterator[Cluster]:
 
 
 def _peers(nodes: Sequence[Subject]) -> Iterator[list[Subject]]:
-    left = {one.saved: one for one in nodes}
+    left = {node.saved: node for node in nodes}
     for peers in gather(nodes).clusters if len(nodes) > 1 else ():
         files = (one.file for one in (*peers.members, *peers.unconfigured))
         yield [left.pop(file) for file in files if file in left]
@@ -175,7 +179,9 @@ def views(cluster: Cluster) -> Iterator[View]:
 def _online(placed: Placement, passive: bool) -> Cells:
     if not placed.nodes:
         return Cells({}, Mark.STOPPED if passive else Mark.DOWN)
-    return Cells({n: Mark.PROMOTED if n in placed.promoted else Mark.RUNS for n in placed.nodes})
+    return Cells(
+        {node: Mark.PROMOTED if node in placed.promoted else Mark.RUNS for node in placed.nodes}
+    )
 
 
 def _without(loss: Loss, verdict: Verdict, passive: set[str]) -> Iterator[tuple[str, Cells]]:
@@ -197,7 +203,11 @@ def _without(loss: Loss, verdict: Verdict, passive: set[str]) -> Iterator[tuple[
 
 def _now(state: ClusterState) -> dict[str, Cells]:
     # The node inside a bundle's container is named like its connection.
-    hosts = {r.id: r.nodes[0] for r in state.resources if r.around == "bundle" and r.nodes}
+    hosts = {
+        resource.id: resource.nodes[0]
+        for resource in state.resources
+        if resource.around == "bundle" and resource.nodes
+    }
     sure = state.sure
     found: dict[str, Cells] = {}
     for copies in by_resource(state):
@@ -209,10 +219,10 @@ def _now(state: ClusterState) -> dict[str, Cells]:
             elif first.agent.endswith(":remote") or name.startswith(f"{bundle}-ip-"):
                 continue
         marks = found[name].nodes if name in found else {}
-        for one in copies.instances:
-            for node in one.nodes:
+        for instance in copies.instances:
+            for node in instance.nodes:
                 host = hosts.get(node, node)
-                marks[host] = _mark(one) if host in sure else Mark.UNKNOWN
+                marks[host] = _mark(instance) if host in sure else Mark.UNKNOWN
         idle = Mark.DOWN if copies.wanted else Mark.STOPPED
         found[name] = Cells(marks, None if marks else idle)
     return found

@@ -36,14 +36,18 @@ def sections(report: Report, *, live: bool) -> Sections:
         found = [Folded(one, ()) for one in fold(report.findings)]
         found.sort(key=lambda c: (not c.findings[0].finding.blocks, -c.findings[0].severity))
         return {"": found}
-    known = {id(one) for cause in report.causes for one in cause.findings}
+    known = {id(reported) for cause in report.causes for reported in cause.findings}
     # `check` may have been given files besides the saved nodes.
-    files = [Cause(r) for r in report.findings if r.severity > Severity.INFO and id(r) not in known]
-    infos = fold(one for one in report.findings if one.severity is Severity.INFO)
+    files = [
+        Cause(reported)
+        for reported in report.findings
+        if reported.severity > Severity.INFO and id(reported) not in known
+    ]
+    infos = fold(reported for reported in report.findings if reported.severity is Severity.INFO)
     parts: Sections = {title: [] for title in TITLES.values()}
     for cause in board.folded((*report.causes, *files)):
         parts[TITLES[section(cause.findings)]].append(cause)
-    return parts | {INFO: [Folded(one, ()) for one in infos]}
+    return parts | {INFO: [Folded(info, ()) for info in infos]}
 
 
 def resources(*findings: Reported) -> list[str]:
@@ -129,8 +133,8 @@ def _card(cause: Folded, number: int) -> Html:
 
 def _leads(cause: Folded) -> Iterator[Html]:
     """Open if they are all that there is, otherwise folded."""
-    for kind in dict.fromkeys(one.kind for one in cause.leads):
-        items = bullets(_lead(board.discreet(one)) for one in cause.leads if one.kind is kind)
+    for kind in dict.fromkeys(lead.kind for lead in cause.leads):
+        items = bullets(_lead(board.discreet(lead)) for lead in cause.leads if lead.kind is kind)
         title = tag("summary", tag("b", board.TITLES[kind].capitalize()))
         yield tag("details", title, items, open=board.unexplained(cause.shown.reported))
 

@@ -53,13 +53,13 @@ class _Axis:
     """Proportional to time, except that marks get room and no wait takes most of the picture."""
 
     def __init__(self, marks: Sequence[Mark], bars: Sequence[Bar]) -> None:
-        ends = {time for one in bars for time in (one.start, one.end) if time is not None}
+        ends = {time for bar in bars for time in (bar.start, bar.end) if time is not None}
         points = sorted(
-            [(m.time, n) for n, m in enumerate(marks)] + [(t, len(marks)) for t in ends]
+            [(m.time, n) for n, m in enumerate(marks)] + [(end, len(marks)) for end in ends]
         )
         gaps = sorted(later[0] - earlier[0] for earlier, later in pairwise(points))
         longest = max(sum(gaps[:-2]) / 2, 8)
-        scale = SPREAD / (sum(min(one, longest) for one in gaps) or 1)
+        scale = SPREAD / (sum(min(gap, longest) for gap in gaps) or 1)
         self.times: dict[float, float] = {}
         self.marks: dict[int, float] = {}
         free: dict[Lane, float] = {}
@@ -120,18 +120,18 @@ def _ticks(axis: _Axis, clock: Callable[[float], str], height: int) -> Iterator[
 def _lanes_bars(bars: Sequence[Bar], axis: _Axis, middle: dict[Lane, int]) -> Iterator[Html]:
     labels: list[Html] = []
     free: dict[Lane, float] = {}
-    for one in bars:
-        left = 0 if one.start is None else axis.times[one.start]
-        right = max(axis.width if one.end is None else axis.times[one.end], left + 2)
-        x, y, width = axis.share(left), middle[one.lane], axis.share(right - left)
-        yield tag("rect", x=x, y=y - 9, width=width, height=18, rx=3, class_=one.style)
-        half = len(one.label) * LETTER / 2
+    for bar in bars:
+        left = 0 if bar.start is None else axis.times[bar.start]
+        right = max(axis.width if bar.end is None else axis.times[bar.end], left + 2)
+        x, y, width = axis.share(left), middle[bar.lane], axis.share(right - left)
+        yield tag("rect", x=x, y=y - 9, width=width, height=18, rx=3, class_=bar.style)
+        half = len(bar.label) * LETTER / 2
         beside = right - left < 2 * half < left - 6
         centre = left - half - 3 if beside else (left + right) / 2
         centre = min(max(centre, half), axis.width - half)
-        if one.label and centre - half >= free.get(one.lane, 0):
-            free[one.lane] = centre + half + 6
-            labels.append(tag("text", one.label, x=axis.share(centre), y=y))
+        if bar.label and centre - half >= free.get(bar.lane, 0):
+            free[bar.lane] = centre + half + 6
+            labels.append(tag("text", bar.label, x=axis.share(centre), y=y))
     yield from labels
 
 
@@ -175,7 +175,7 @@ def document(account: Account) -> str:
     if incidents[1:]:
         parts = [_overview(history, _shown(chosen, history)), _several(chosen, history)]
     logs = (f"{node}: {', '.join(some)}" for node, some in account.origins.items() if some)
-    clocks = (_quoted(line) for one in history.skews for line in one.lines)
+    clocks = (_quoted(line) for skew in history.skews for line in skew.lines)
     parts += folded("Inputs", bullets(logs)), folded("How the clocks were compared", *clocks)
     return page(f"hadoctor: {headline}", header, tag("section", *parts, class_="wide"))
 
@@ -236,7 +236,7 @@ def _overview(history: History, shown: Sequence[int]) -> Html:
     return join(
         bullets(rows, "list"),
         picture(lanes, marks, (), lambda time: words.moment(time, history)[:-3], chained=False),
-        _legend({"decisive": "with fencing"} if any(one.style for one in marks) else {}),
+        _legend({"decisive": "with fencing"} if any(mark.style for mark in marks) else {}),
         tag("p", cut, class_="dim") if len(shown) < len(history.incidents) else "",
     )
 
@@ -276,7 +276,7 @@ def _in_full(number: int, history: History) -> Html:
 
 
 def _lanes(history: History, marks: Sequence[Mark], bars: Sequence[Bar]) -> list[Lane]:
-    used = dict.fromkeys([*(one.lane for one in marks), *(one.lane for one in bars)])
+    used = dict.fromkeys([*(mark.lane for mark in marks), *(bar.lane for bar in bars)])
     return sorted(
         {**dict.fromkeys(map(Lane, history.nodes)), **used}, key=lambda one: one.of_resource
     )

@@ -19,7 +19,9 @@ class Html(str):
 
 
 def join(*parts: str) -> Html:
-    return Html("".join(p if isinstance(p, Html) else escape(printable(p)) for p in parts))
+    return Html(
+        "".join(part if isinstance(part, Html) else escape(printable(part)) for part in parts)
+    )
 
 
 def tag(name: str, /, *children: str, **attributes: str | int | bool) -> Html:

@@ -121,7 +121,9 @@ def _table_row(
         tag("small", "; ".join((row.kind, *row.ties[:TIES], *more))),
         scope="row",
     )
-    marks = (_mark("td", cells.nodes[n]) if n in cells.nodes else EMPTY for n in columns)
+    marks = (
+        _mark("td", cells.nodes[column]) if column in cells.nodes else EMPTY for column in columns
+    )
     return tag("tr", head, *marks, class_="group" if row.heading else "inner" * row.inner)
 
 
@@ -208,23 +210,30 @@ def _cut(cluster: Cluster) -> Iterator[tuple[int, int, int]]:
     for witness in cluster.witnesses:
         links, running = fact(KnetLinks, witness), fact(RunningMap, witness)
         if links and running and running.own:
-            for one in links.links:
-                if one.enabled and not one.connected:
-                    yield one.link, running.own.nodeid, one.nodeid
-                    yield one.link, one.nodeid, running.own.nodeid
+            for link in links.links:
+                if link.enabled and not link.connected:
+                    yield link.link, running.own.nodeid, link.nodeid
+                    yield link.link, link.nodeid, running.own.nodeid
 
 
 def _state(cluster: Cluster, name: str, node: Node | None) -> Html:
-    quorums = [fact(QuorumState, one) for one in cluster.witnesses]
-    own = next((n for n in cluster.state.nodes if n.name == name), None) if cluster.state else None
+    quorums = [fact(QuorumState, witness) for witness in cluster.witnesses]
+    own = (
+        next((node for node in cluster.state.nodes if node.name == name), None)
+        if cluster.state
+        else None
+    )
     if own is None and node and node.nodeid and quorums[0] and quorums[0].voters:
-        own = NodeState(name, any(one.nodeid == node.nodeid for one in quorums[0].voters))
+        own = NodeState(name, any(voter.nodeid == node.nodeid for voter in quorums[0].voters))
     if own is None:
         return tag("td", "unknown", class_="dim")
     errors = {
         "unclean": own.unclean,
         "offline": not own.online and not own.unclean,
-        "no quorum": any(q and node and q.nodeid == node.nodeid and not q.quorate for q in quorums),
+        "no quorum": any(
+            quorum and node and quorum.nodeid == node.nodeid and not quorum.quorate
+            for quorum in quorums
+        ),
     }
     warnings = {"pending": own.pending, "standby": own.standby, "maintenance": own.maintenance}
     words = [word for word, holds in (errors | warnings).items() if holds]

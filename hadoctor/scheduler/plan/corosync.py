@@ -204,13 +204,17 @@ class State(NamedTuple):
 def state_of(current: Current) -> State | None:
     if current.snapshots is None:
         nodes: list[Facts] = []
-        given = [one.facts for one in current.subjects if one.language == COROSYNC and one.whole]
+        given = [
+            subject.facts
+            for subject in current.subjects
+            if subject.language == COROSYNC and subject.whole
+        ]
     else:
-        nodes = given = [one.facts for one in current.snapshots.members]
+        nodes = given = [member.facts for member in current.snapshots.members]
     files = [(file, one) for one in given if isinstance(file := one.get(Corosync), Corosync)]
     if not files:
         return None
-    proxmox = any(one.get(Proxmox) == Proxmox(present=True) for one in nodes)
+    proxmox = any(node.get(Proxmox) == Proxmox(present=True) for node in nodes)
     daemons = [
         (
             in_use(file, running, one.get(Sockets), one.get(QuorumState)),
@@ -222,20 +226,22 @@ def state_of(current: Current) -> State | None:
     ]
     if not daemons:
         first = files[0][0]
-        down = sum(isinstance(s := one.get(Stack), Stack) and s.corosync is None for one in nodes)
+        down = sum(isinstance(s := node.get(Stack), Stack) and s.corosync is None for node in nodes)
         # A node that was not asked may well be running.
         stopped = down >= max(1, len(first.nodes))
         before = Before(first, () if stopped else first.nodes, stopped)
         return State(first, tuple(file for file, _ in files), before, proxmox=proxmox)
     file, running, quorum = max(daemons, key=lambda one: len(one[1].joined))
     joined = running.joined
-    members = tuple(n for n in file.nodes if not joined or n.nodeid is None or n.nodeid in joined)
+    members = tuple(
+        node for node in file.nodes if not joined or node.nodeid is None or node.nodeid in joined
+    )
     votes = True
     if isinstance(quorum, QuorumState) and quorum.voters:
-        votes = quorum.total > sum(one.votes for one in quorum.voters if one.nodeid)
+        votes = quorum.total > sum(voter.votes for voter in quorum.voters if voter.nodeid)
     before = Before(file, members, device_votes=votes)
     return State(
-        files[0][0], tuple(one[0] for one in daemons), before, running=True, proxmox=proxmox
+        files[0][0], tuple(daemon[0] for daemon in daemons), before, running=True, proxmox=proxmox
     )
 
 
@@ -371,16 +377,16 @@ def notes(before: Before, new: Corosync, plan: Rollout, *, proxmox: bool) -> Ite
                 " and constraints and fencing must use the new name."
             )
             yield Note("renamed", text, (after.label,), disrupts=node in before.members)
-    if any(one.fails_reload for one in plan.edits):
+    if any(edit.fails_reload for edit in plan.edits):
         text = (
             "To change a link without a restart, remove it and add it again, with a reload after"
             " each step. Another link must work meanwhile."
         )
         yield from [Note("link", text)] * (new.transport == "knet")
-    if any(one.key == "totem.cluster_name" for one in plan.edits):
+    if any(edit.key == "totem.cluster_name" for edit in plan.edits):
         text = "DLM and GFS2 use the name of the cluster. With them, stop all nodes instead."
         yield from [Note("cluster-name", text)] * (plan.needs is not Needs.FULL_STOP)
-    if plan.loses_quorum and sum(one.key == NODE for one in plan.edits) > 1:
+    if plan.loses_quorum and sum(edit.key == NODE for edit in plan.edits) > 1:
         yield Note("one-at-a-time", "Add or remove one node at a time, with a reload for each.")
     if new.votes.wait_for_all and plan.needs >= Needs.ROLLING_RESTART:
         text = "With wait_for_all, a node that starts has no quorum until it has seen all others."

@@ -44,7 +44,7 @@ class Loss(NamedTuple):
 
     @property
     def survived(self) -> bool:
-        """Whether everything that ran before runs again."""
+        """Returns whether everything that ran before runs again."""
         return not self.down and not self.unchecked
 
 

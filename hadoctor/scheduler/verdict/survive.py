@@ -168,7 +168,7 @@ class _Judge:
         return down(gone, after.state, self.pacemaker, search, cause)
 
     def _placement(self, state: ClusterState) -> tuple[Placement, ...]:
-        hosts = {replica(one): host for one in state.resources for host in one.nodes}
+        hosts = {replica(resource): host for resource in state.resources for host in resource.nodes}
 
         def on(nodes: Iterable[str]) -> tuple[str, ...]:
             return tuple(sorted({hosts.get(node, node) for node in nodes}))
@@ -339,7 +339,7 @@ def rest(lost: str, nodes: int, corosync: Corosync | None) -> Rest:
 
 
 def _breaks_ties(lost: Node | None, corosync: Corosync) -> bool:
-    """Whether the lost node is the tie breaker, whose partition needs only half of the votes."""
+    """Returns whether the lost node is the tie breaker, whose partition needs only half of the votes."""
     entry = corosync.entry("quorum.auto_tie_breaker_node")
     word = entry.text if entry is not None else "lowest"
     ids = sorted(node.nodeid for node in corosync.nodes if node.nodeid is not None)
@@ -408,7 +408,10 @@ def _needed_output(pacemaker: Pacemaker) -> str:
         return "pcs node utilization"
     if Hidden.NODE_ATTRIBUTES not in pacemaker.hidden:
         return ""
-    names = [*readers(pacemaker), *(one.get("target-attribute") for one in pacemaker.elements)]
+    names = [
+        *readers(pacemaker),
+        *(element.get("target-attribute") for element in pacemaker.elements),
+    ]
     measured = writers(pacemaker)
     own = any(name and name not in measured and not name.startswith("#") for name in names)
     return "pcs node attribute" if own else ""

@@ -91,7 +91,7 @@ class _ResourceQuestion:
     def answer(self, state: str, text: str, *asked: tuple[str, Goal], well: bool = False) -> Answer:
         head = Answer(self.resource.id, "resource", state, text, well)
         found = _answer(self.search, head, asked, remedies=not (well and asked[1:]))
-        explained = any(one.explanation.reasons for one in found.topics)
+        explained = any(topic.explanation.reasons for topic in found.topics)
         notes = () if well else tuple(dict.fromkeys(self._notes(explained=explained)))
         return found._replace(notes=notes[:NOTES])
 
@@ -113,8 +113,12 @@ class _ResourceQuestion:
         yield from map(_planned, sorted(others, key=lambda one: related[one.resource]))
 
     def _active(self, *, failed: bool = False) -> list[str]:
-        states = (one for one in self.outcome.state.resources if plain(one.id) in self.own)
-        return sorted({node for one in states if one.failed or not failed for node in one.nodes})
+        states = (
+            resource for resource in self.outcome.state.resources if plain(resource.id) in self.own
+        )
+        return sorted(
+            {node for state in states if state.failed or not failed for node in state.nodes}
+        )
 
     def on(self, node: str) -> Answer:
         aim = Aim.PROMOTED if self.promotable and self.has(Aim.RUNS, node) else Aim.RUNS
@@ -149,16 +153,22 @@ class _ResourceQuestion:
 
     def _down(self) -> Answer:
         state, text, claim = "stopped", f"{self.name} is stopped", ""
-        states = [one for one in self.outcome.state.resources if plain(one.id) in self.own]
-        lost = [n.name for n in self.outcome.state.nodes if n.unclean and n.name in self._active()]
+        states = [
+            resource for resource in self.outcome.state.resources if plain(resource.id) in self.own
+        ]
+        lost = [
+            node.name
+            for node in self.outcome.state.nodes
+            if node.unclean and node.name in self._active()
+        ]
         if failed := self._active(failed=True):
-            state = "blocked" if any(one.blocked for one in states) else "failed"
+            state = "blocked" if any(state.blocked for state in states) else "failed"
             text = f"{self.name} has failed on {listed(failed)}"
             claim = f"{self.name} is {'blocked' if state == 'blocked' else 'not recovered'}"
         elif lost:
             state, text = "unclean", f"{self.name} may still run on the unclean node {listed(lost)}"
             claim = f"{self.name} is not recovered"
-        elif any(one.role == "Starting" for one in states):
+        elif any(state.role == "Starting" for state in states):
             state, text = "starting", f"the start of {self.name} has not finished"
         elif nodes_of(self.resource, self.outcome.now):
             down = [id_ for id_ in parts(self.resource) if id_ not in self.outcome.now]
@@ -205,7 +215,7 @@ class _ResourceQuestion:
         claim = f"{self.name} is about to restart"
         found = self.answer("restarting", self.is_now, (claim, self.goal(Aim.UNDISTURBED)))
         # The search cannot undo a changed parameter, but the scheduler names it.
-        if any(one.explanation.reasons for one in found.topics):
+        if any(topic.explanation.reasons for topic in found.topics):
             return found._replace(notes=tuple(dict.fromkeys(self._notes(explained=False)))[:NOTES])
         how = "an instance is about to stop or" if self.resource.clone else "is about to"
         return found._replace(text=f"{self.is_now}, but {how} restart", topics=())
@@ -228,7 +238,7 @@ class _ResourceQuestion:
 
 def question_about_node(search: Search, name: str) -> Answer:
     scene = search.scene
-    node = next((one for one in scene.outcome.state.nodes if one.name == name), None)
+    node = next((node for node in scene.outcome.state.nodes if node.name == name), None)
     if node is None:
         text = f"{name} is in the CIB, but the scheduler does not use it as a node"
         return _answer(search, Answer(name, "node", "unknown", text, False))
@@ -240,7 +250,14 @@ def question_about_node(search: Search, name: str) -> Answer:
         state = "fencing" if name in scene.outcome.fenced else trouble(node)
         text = f"{name} {_TROUBLES.get(state, 'cannot run resources')}"
         claim = text
-        behind = next((one for one in scene.pacemaker.primitives if remote_name(one) == name), None)
+        behind = next(
+            (
+                primitive
+                for primitive in scene.pacemaker.primitives
+                if remote_name(primitive) == name
+            ),
+            None,
+        )
         if behind and not node.online:
             goal, claim = Goal(Aim.RUNS, behind.id), f"'{behind.id}' does not run"
             text = f"the remote node {name} is {trouble(node)}; it needs {scene.which(behind.id)}"
@@ -248,10 +265,10 @@ def question_about_node(search: Search, name: str) -> Answer:
             search, Answer(name, "node", state, text, False, tuple(notes)), [(claim, goal)]
         )
     tops = [one for one in scene.pacemaker.top if not all(p.is_fencing for p in one.primitives())]
-    if here := [one.id for one in tops if name in nodes_of(one, scene.outcome.now)]:
+    if here := [top.id for top in tops if name in nodes_of(top, scene.outcome.now)]:
         text = f"{name} is online and runs {quoted(here, 8)}"
         return _answer(search, Answer(name, "node", "online", text, True, tuple(notes)))
-    others = [one for one in tops if node.type != "remote" or not any(map(remote_name, one.walk()))]
+    others = [top for top in tops if node.type != "remote" or not any(map(remote_name, top.walk()))]
     others.sort(key=lambda one: not nodes_of(one, scene.outcome.now))
     asked = [(f"'{one.id}' is not there", Goal(Aim.RUNS, one.id, name)) for one in others]
     notes += [_planned(one) for one in scene.outcome.planned if name in (one.destination, one.node)]
@@ -299,16 +316,16 @@ def fallback_about_resource(
     if down:
         text += f": {Explanation(pacemaker, state, NOT_SEARCHED).why(down[0])}"
     failures = (
-        f"the {one.task} of '{one.resource}' failed on {one.node} ({one.meaning or one.status})"
-        for one in state.failures
-        if plain(one.resource) in parts(resource)
+        f"the {failure.task} of '{failure.resource}' failed on {failure.node} ({failure.meaning or failure.status})"
+        for failure in state.failures
+        if plain(failure.resource) in parts(resource)
     )
     well = word in ("running", "promoted")
     return Answer(name, "resource", word, text, well, (*failures, *_notes(error)))
 
 
 def fallback_about_node(state: ClusterState, name: str, error: str) -> Answer:
-    node = next((one for one in state.nodes if one.name == name), None)
+    node = next((node for node in state.nodes if node.name == name), None)
     word = "unknown" if node is None else "online" if available(node) else trouble(node)
     return Answer(
         name, "node", word, f"the state of {name} is: {word}", word == "online", _notes(error)

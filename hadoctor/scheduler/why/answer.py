@@ -68,7 +68,7 @@ class Kind(IntEnum):
 
     @property
     def link(self) -> bool:
-        """Whether it only ties a resource to something else. Such a fact is usually intended."""
+        """Returns whether it only ties a resource to something else. Such a fact is usually intended."""
         return self >= Kind.NEEDS_TICKET
 
 
@@ -162,7 +162,7 @@ def distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
         for one in tied:
             ties.setdefault(one.id, []).append(tied)
     own = pacemaker.resources.get(goal.resource)
-    remotes = [one.top for one in pacemaker.primitives if remote_name(one)]
+    remotes = [primitive.top for primitive in pacemaker.primitives if remote_name(primitive)]
     found: dict[str, int] = {}
     seen: set[int] = set()
     distance = 0
@@ -201,7 +201,7 @@ def _linked(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Iterator
 
 def _in_group(known: Resource, other: Resource) -> Fact:
     group = other.parent or other
-    members = [one.id for one in group.children]
+    members = [child.id for child in group.children]
     after = known.id in members and members.index(known.id) > members.index(other.id)
     text = (
         f"group '{group.id}': '{known.id}' {'starts after' if after else 'runs with'} '{other.id}'"
@@ -210,15 +210,15 @@ def _in_group(known: Resource, other: Resource) -> Fact:
 
 
 def _summary(goal: Goal, facts: Sequence[Fact]) -> str:
-    causes = [one for one in facts if not one.kind.link]
+    causes = [fact for fact in facts if not fact.kind.link]
     if not causes:
         kind = "constraints" if facts[1:] else "constraint"
-        return f"of the {kind} {quoted([one.id for one in facts])}"
-    if not causes[1:] or goal.node or any(one.kind in _EVERYWHERE for one in causes):
-        return listed((one.text for one in causes), 2)
-    whom = {id_ for one in causes for id_ in one.resources}
+        return f"of the {kind} {quoted([fact.id for fact in facts])}"
+    if not causes[1:] or goal.node or any(cause.kind in _EVERYWHERE for cause in causes):
+        return listed((cause.text for cause in causes), 2)
+    whom = {id_ for cause in causes for id_ in cause.resources}
     name = f"'{whom.pop()}'" if len(whom) == 1 and facts != causes else "it"
-    if goal.aim is Aim.PROMOTED or any(one.kind is Kind.PROMOTION_SCORE for one in causes):
+    if goal.aim is Aim.PROMOTED or any(cause.kind is Kind.PROMOTION_SCORE for cause in causes):
         return f"no node is left on which {name} can be promoted"
     return f"no node is left for {name}"
 
@@ -240,7 +240,7 @@ def nodes_of(resource: Resource, places: Places, *, promoted: bool = False) -> l
 def where(resource: Resource, places: Places) -> str:
     """`runs on alpha`, `is stopped`"""
     nodes, promoted = nodes_of(resource, places), nodes_of(resource, places, promoted=True)
-    others = [one for one in nodes if one not in promoted]
+    others = [node for node in nodes if node not in promoted]
     if promoted:
         return f"is promoted on {listed(promoted)}"
     if not nodes:
@@ -254,7 +254,7 @@ def available(node: NodeState) -> bool:
 
 
 def placed(goal: Goal, pacemaker: Pacemaker, places: Places) -> bool:
-    """Whether the resource has the role and the node of the goal."""
+    """Returns whether the resource has the role and the node of the goal."""
     promoted = goal.aim is Aim.PROMOTED
     found = (
         any(
@@ -268,14 +268,14 @@ def placed(goal: Goal, pacemaker: Pacemaker, places: Places) -> bool:
 
 def reached(goal: Goal, pacemaker: Pacemaker, outcome: Outcome) -> bool:
     if goal.aim is Aim.AVAILABLE:
-        usable = (one.name for one in outcome.state.nodes if available(one))
+        usable = (node.name for node in outcome.state.nodes if available(node))
         return goal.node in usable and goal.node not in outcome.fenced
     own = set(parts(pacemaker.resources[goal.resource]))
     if goal.aim is Aim.MANAGED:
         return all(
-            one.managed and not one.blocked
-            for one in outcome.state.resources
-            if plain(one.id) in own or goal.resource in one.parents
+            resource.managed and not resource.blocked
+            for resource in outcome.state.resources
+            if plain(resource.id) in own or goal.resource in resource.parents
         )
     if goal.aim is Aim.UNDISTURBED and not own.isdisjoint(outcome.stopping):
         return False

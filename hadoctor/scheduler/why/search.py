@@ -87,7 +87,7 @@ class _Case:
         return reached(self.goal, self.pacemaker, outcome)
 
     def without(self, obstacles: Sequence[Obstacle]) -> bool:
-        return self.holds([one.lift for one in obstacles])
+        return self.holds([obstacle.lift for obstacle in obstacles])
 
     def met(self) -> bool:
         """Some goals take several transitions; in a loop of orders, the planned actions never run."""
@@ -100,9 +100,9 @@ class _Case:
     # Reasons
 
     def lasting(self) -> bool:
-        """Whether the goal still holds when the cluster has come to rest without these reasons. If
+        """Returns whether the goal still holds when the cluster has come to rest without these reasons. If
         not, every further trial runs until then."""
-        lasts = self.holds([one.lift for one in self.reasons], settled=self._lasts)
+        lasts = self.holds([reason.lift for reason in self.reasons], settled=self._lasts)
         self.settled = self.settled or not lasts
         return lasts
 
@@ -172,7 +172,7 @@ class _Case:
             for way in ways[::-1] if ways[1:] else ():
                 rest = [one for one in ways if one is not way]
                 ways = rest if rest and self.holds([one.edit for one in rest]) else ways
-            edits, steps = [one.edit for one in ways], tuple(one.step for one in ways)
+            edits, steps = [way.edit for way in ways], tuple(way.step for way in ways)
             if steps not in seen and self.holds(edits, settled=self._lasts):
                 seen.add(steps)
                 yield self._remedy(ways)
@@ -205,7 +205,7 @@ class _Case:
                     yield way
 
     def _remedy(self, ways: Sequence[Way]) -> Remedy:
-        edits, goal = [one.edit for one in ways], self.goal
+        edits, goal = [way.edit for way in ways], self.goal
         first, last = (self.trials.outcome(edits, settled=one) for one in (False, self._lasts))
         if goal.aim is Aim.AVAILABLE:
             result = f"{goal.node} can run resources"
@@ -213,14 +213,14 @@ class _Case:
             result = f"the cluster manages '{goal.resource}'"
         else:
             result = listed(f"'{one.id}' {where(one, last.after)}" for one in self._freed(last))
-        steps = tuple(one.step for one in ways)
+        steps = tuple(way.step for way in ways)
         return Remedy(steps, result, tuple(self._effects(first)), self.trials.relied_on(last))
 
     def _freed(self, outcome: Outcome) -> list[Resource]:
         """The resource of the goal, after the others in the reasons that start with it."""
         resources, now = self.pacemaker.resources, self.trials.scene.outcome.now
         own = resources[self.goal.resource]
-        named = dict.fromkeys(resources[id_] for one in self.reasons for id_ in one.resources)
+        named = dict.fromkeys(resources[id_] for reason in self.reasons for id_ in reason.resources)
         down = (one for one in named if one.top is not own.top and not nodes_of(one, now))
         return [*[one for one in down if nodes_of(one, outcome.after)][:2], own]
 
@@ -315,5 +315,7 @@ class Trials:
         if not settled:
             return foresee(self._scheduler, cib)
         rest = settle(self._scheduler, cib, steps=TRANSITIONS)
-        stopping = (one.resource for one in rest.actions if one.task not in ("start", "promote"))
+        stopping = (
+            action.resource for action in rest.actions if action.task not in ("start", "promote")
+        )
         return at_rest(rest.state)._replace(stopping=frozenset(stopping), fenced=rest.fenced)

@@ -57,7 +57,7 @@ def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
             continue
         other = next(iter(written), None)
         moved = placed_by(pacemaker, places)
-        stops = any((one.get("operation") or "") == "not_defined" for one in places)
+        stops = any((place.get("operation") or "") == "not_defined" for place in places)
         yield Finding(
             f"a rule uses the node attribute '{name}', but "
             + (f"the ping resource sets '{other}'" if other else "no resource sets it"),

@@ -59,7 +59,10 @@ def sbd_without_disk(
 ) -> Findings:
     devices = sbd_devices(pacemaker)
     if devices and not settings.sbd.devices:
-        own = next((p for d in devices for n in DISKS if (p := d.param(n)) is not None), None)
+        own = next(
+            (p for device in devices for disk in DISKS if (p := device.param(disk)) is not None),
+            None,
+        )
         yield Finding(
             f"'{devices[0].id}' is an SBD device, but SBD_DEVICE is not set"
             + (f" (the fence device uses '{own.value}')" if own is not None else ""),

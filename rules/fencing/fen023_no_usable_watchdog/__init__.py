@@ -12,7 +12,7 @@ FOLDER = "/sys/class/watchdog"
 
 
 def starts(services: Services) -> bool:
-    """Whether sbd starts at boot."""
+    """Returns whether sbd starts at boot."""
     unit = services.get("sbd")
     return unit is not None and bool(unit.enabled)
 

@@ -60,7 +60,9 @@ def sbd_headers_differ(disks: SbdDisks) -> Findings:
     for disk in disks.usable:
         names = differing(disk, first)
         if names:
-            times = ", ".join(f"{n} {disk.times[n]} s and {first.times[n]} s" for n in names)
+            times = ", ".join(
+                f"{name} {disk.times[name]} s and {first.times[name]} s" for name in names
+            )
             yield Finding(
                 f"SBD disks '{disk.path}' and '{first.path}' have different timeouts: {times}",
                 at=place(disk, names[0]),

@@ -11,4 +11,4 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 def remote_user(pacemaker: Pacemaker) -> str:
     """A resource that needs the key; empty if there is none."""
-    return next((one.id for one in pacemaker.primitives if remote_name(one)), "")
+    return next((primitive.id for primitive in pacemaker.primitives if remote_name(primitive)), "")

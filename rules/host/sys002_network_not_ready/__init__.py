@@ -25,7 +25,7 @@ def at_boot(services: Services) -> Service | None:
 
 
 def waits(corosync: Service | None) -> bool:
-    """Whether it starts at boot, but not before the network is up."""
+    """Returns whether it starts at boot, but not before the network is up."""
     return corosync is not None and (not corosync.after or TARGET in corosync.after)
 
 

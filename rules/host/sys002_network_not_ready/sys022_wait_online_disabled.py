@@ -60,7 +60,9 @@ def wait_online_disabled(services: Services, network: NetworkSetup) -> Findings:
         return
     late = unawaited(network)  # SYS021 reports them.
     for manager, unit in UNITS.items():
-        names = [n.interface for n in network.links if n.manager == manager and n not in late]
+        names = [
+            link.interface for link in network.links if link.manager == manager and link not in late
+        ]
         if names and unit not in network.waits:
             yield Finding(
                 f"the boot does not wait for {listed(names)}: {unit} is disabled",

@@ -30,7 +30,7 @@ def refuses(
 
 
 def writes(state: FileState) -> bool:
-    """Whether the user hacluster, whose group is haclient, can create files there."""
+    """Returns whether the user hacluster, whose group is haclient, can create files there."""
     if state.owner == "hacluster":
         return state.mode & 0o300 == 0o300
     return (
@@ -39,7 +39,7 @@ def writes(state: FileState) -> bool:
 
 
 def enters(state: FileState) -> bool:
-    """Whether hacluster can enter a folder."""
+    """Returns whether hacluster can enter a folder."""
     if state.owner == "hacluster":
         return bool(state.mode & 0o100)
     return bool(state.mode & (0o010 if state.group == "haclient" else 0o001))

@@ -51,7 +51,7 @@ from . import PACEMAKER
 def account_missing(files: ClusterFiles) -> Findings:
     # The account may come from LDAP. If it was deleted, its files belong to a number, or to the user
     # who has that number now.
-    owners = {f.owner for f in files.files if f.path.startswith(PACEMAKER)} - {"root"}
+    owners = {file.owner for file in files.files if file.path.startswith(PACEMAKER)} - {"root"}
     orphaned = bool(owners) and "hacluster" not in owners
     missing = [one for one in ("user hacluster", "group haclient") if one not in files.users]
     if orphaned and missing:

@@ -56,7 +56,8 @@ def stored_cib_ignored(files: ClusterFiles) -> Findings:
 
 
 def _accepted(state: FileState) -> bool:
-    """Whether pacemaker-based accepts a stored file: by its owner or its group, as its library checks."""
+    """Returns whether pacemaker-based accepts a stored file: by its owner or its group, as its library
+    checks."""
     return (state.owner == "hacluster" and bool(state.mode & 0o600)) or (
         state.group == "haclient" and bool(state.mode & 0o060)
     )

@@ -64,8 +64,8 @@ def cluster_name_shared(fleet: Fleet) -> Findings:
         mine, theirs = cluster.files[0], other.files[0]
         devices = (mine.votes.device, theirs.votes.device) == ("net", "net")
         here, there = ([g for g in groups(f) if g.derived] for f in (mine, theirs))
-        shared = {(g.what, p) for g in here for p in g.ports}
-        if shared & {(g.what, p) for g in there for p in g.ports} and not devices:
+        shared = {(g.what, port) for g in here for port in g.ports}
+        if shared & {(g.what, port) for g in there for port in g.ports} and not devices:
             continue  # CLU015
         entry, before = mine.entry("totem.cluster_name"), theirs.entry("totem.cluster_name")
         if entry and before:

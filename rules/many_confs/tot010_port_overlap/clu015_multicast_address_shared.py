@@ -75,7 +75,12 @@ from hadoctor.rule import Findings, rule
 
 @rule("CLU015", severity=Severity.WARNING)
 def multicast_address_shared(fleet: Fleet) -> Findings:
-    claims = ((c, claim) for c in fleet.clusters for file in c.files for claim in groups(file))
+    claims = (
+        (cluster, claim)
+        for cluster in fleet.clusters
+        for file in cluster.files
+        for claim in groups(file)
+    )
     seen = set()
     for mine, cluster, other, owner in clashes(claims, by_port=True):
         if (cluster, owner) not in seen:

@@ -14,7 +14,9 @@ def disks(peers: Peers) -> dict[Peer, frozenset[str]]:
     """The names of the disks on each node whose settings are known."""
     found = {peer: frozenset(file.sbd.devices) for peer, file in peers.each(SbdFile)}
     # Without a file there are no disks; a file that was not readable may name some.
-    return found | {p: frozenset() for p in peers.members if not p.facts.applies_to(SbdFile)}
+    return found | {
+        member: frozenset() for member in peers.members if not member.facts.applies_to(SbdFile)
+    }
 
 
 def place(peer: Peer, file: SbdFile | None, name: str) -> Span:

@@ -71,7 +71,7 @@ def sbd_disks_differ(peers: Peers) -> Findings:
 
 def _uuids(found: SbdDisks, names: frozenset[str] | None) -> frozenset[str]:
     """The UUIDs of all disks of a node; none if one of the disks cannot be read."""
-    uuids = frozenset(one.uuid for one in found.disks if one.uuid and not one.trouble)
+    uuids = frozenset(disk.uuid for disk in found.disks if disk.uuid and not disk.trouble)
     return (
         uuids if names is not None and len(found.disks) == len(names) == len(uuids) else frozenset()
     )

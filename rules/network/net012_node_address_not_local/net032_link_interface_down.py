@@ -68,7 +68,9 @@ def link_interface_down(
         local = interfaces.own(literal)
         if local is None:
             continue  # NET031
-        interface = next(i for i in interfaces.interfaces if i.name == local.interface)
+        interface = next(
+            interface for interface in interfaces.interfaces if interface.name == local.interface
+        )
         if interface.up and "NO-CARRIER" not in interface.flags:
             continue
         state = "has no carrier" if interface.up else "is down"

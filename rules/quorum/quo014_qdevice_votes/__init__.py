@@ -28,7 +28,7 @@ class Device(NamedTuple):
 
     @property
     def incalculable(self) -> bool:
-        """Whether corosync would have to calculate its votes but cannot."""
+        """Returns whether corosync would have to calculate its votes but cannot."""
         return self.votes.device_votes is None and (
             self.expected is not None or self.votes.nodes != self.votes.node_votes
         )
@@ -39,7 +39,7 @@ class Device(NamedTuple):
 
     @property
     def lets_start(self) -> bool:
-        """Whether corosync starts with its votes."""
+        """Returns whether corosync starts with its votes."""
         return not (self.incalculable or self.starves_nodes)
 
     @property
@@ -74,5 +74,5 @@ def one_vote(corosync: Corosync, applicability: Applicability) -> Fix | None:
 
 def uneven(corosync: Corosync) -> tuple[Note, ...]:
     """The nodes that don't have one vote."""
-    entries = [n.keys["quorum_votes"] for n in corosync.nodes if n.votes != 1]
-    return tuple(Note(e.span, f"votes: {e.text}") for e in entries[:3])
+    entries = [node.keys["quorum_votes"] for node in corosync.nodes if node.votes != 1]
+    return tuple(Note(entry.span, f"votes: {entry.text}") for entry in entries[:3])

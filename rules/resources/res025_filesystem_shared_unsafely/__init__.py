@@ -12,11 +12,11 @@ from hadoctor.model.pacemaker.resources import Resource
 
 def file_systems(pacemaker: Pacemaker) -> Iterator[Resource]:
     """The resources that mount a file system. Not those whose device depends on a rule."""
-    for one in pacemaker.services:
-        if is_agent(one, "ocf:heartbeat:Filesystem") and not any(
-            each.own_params.depends("device") for each in one.lineage
+    for service in pacemaker.services:
+        if is_agent(service, "ocf:heartbeat:Filesystem") and not any(
+            each.own_params.depends("device") for each in service.lineage
         ):
-            yield one
+            yield service
 
 
 def kind(one: Resource) -> str:

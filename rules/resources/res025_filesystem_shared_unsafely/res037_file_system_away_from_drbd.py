@@ -49,7 +49,7 @@ from . import file_systems, kind
 
 @rule("RES037", severity=Severity.ERROR)
 def file_system_away_from_drbd(pacemaker: Pacemaker) -> Findings:
-    replicas = [r for r in pacemaker.services if is_agent(r, "ocf:linbit:drbd")]
+    replicas = [service for service in pacemaker.services if is_agent(service, "ocf:linbit:drbd")]
     if not replicas or not pacemaker.whole:
         return
     tied = named(pacemaker, Colocation)

@@ -103,7 +103,7 @@ def _drop_ins(unit: Service) -> Iterator[Note]:
         or unit.unmet_condition
     )
     for path in unit.drop_ins if tried else ():
-        if settings := [one.line for one in unit.overrides if one.path == path]:
+        if settings := [override.line for override in unit.overrides if override.path == path]:
             yield Note(evidence(path, "; ".join(settings)), "a drop-in changes its unit")
 
 
@@ -167,6 +167,7 @@ def _state(unit: Service, *, told: bool) -> str:
 
 
 def lacks_certificates(stack: Stack, corosync: Corosync) -> bool:
-    """Whether the daemon of the quorum device would have to show certificates that are not there."""
+    """Returns whether the daemon of the quorum device would have to show certificates that are not
+    there."""
     encrypted = not off(corosync.text("quorum.device.net.tls") or "")
     return encrypted and not stack.device_certified

@@ -64,7 +64,9 @@ def corosync_silent(
     if corosync is None or corosync.stopped or not isinstance(running, Unknown):
         return
     unit = None if isinstance(services, Unknown) else services.get("corosync")
-    isolating = [one for one in unit.overrides if ISOLATED.match(one.line)] if unit else []
+    isolating = (
+        [override for override in unit.overrides if ISOLATED.match(override.line)] if unit else []
+    )
     if isolating and running.kind is not Missing.NO_PERMISSION:
         yield Finding(
             f"corosync runs (process {corosync.pid}), but in a network namespace of its own",

@@ -119,8 +119,8 @@ def _added(corosync: Corosync, running: RunningMap) -> tuple[str, ...]:
     """The nodes that are only in the file."""
     if corosync.transport == "udp" or not running.nodes:
         return ()
-    ids, names = {one.nodeid for one in running.nodes}, {one.name for one in running.nodes}
-    new = (one for one in corosync.nodes if one.nodeid and one.nodeid not in ids)
+    ids, names = {node.nodeid for node in running.nodes}, {node.name for node in running.nodes}
+    new = (node for node in corosync.nodes if node.nodeid and node.nodeid not in ids)
     return tuple(one.name.text for one in new if one.name and one.name.text not in names)
 
 

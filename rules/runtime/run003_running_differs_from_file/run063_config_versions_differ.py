@@ -51,7 +51,9 @@ from . import MAP
 def config_versions_differ(running: RunningMap) -> Findings:
     members = [member for member in running.members if member.status == "joined"]
     if len({member.config_version for member in members}) > 1:
-        versions = ", ".join(f"{running.name(m.nodeid)} {m.config_version}" for m in members)
+        versions = ", ".join(
+            f"{running.name(member.nodeid)} {member.config_version}" for member in members
+        )
         yield Finding(
             f"the nodes have read files with different config_version: {versions}",
             at=evidence(MAP, "runtime.members.*.config_version"),

@@ -58,10 +58,10 @@ def fenced(gone: Absent, history: FenceHistory | Unknown, log: Log | Unknown) ->
     """Only within the period of the log, which also shows whether the node was back meanwhile."""
     if isinstance(history, Unknown) or isinstance(log, Unknown):
         return None
-    last = next((one for one in history.events if one.target == gone.name), None)
+    last = next((event for event in history.events if event.target == gone.name), None)
     if last is None or not last.took_down or last.time is None or last.time < log.since:
         return None
-    if any((one.last or 0) > last.time + NOTICED for one in log.downs):
+    if any((down.last or 0) > last.time + NOTICED for down in log.downs):
         return None
     return Reason(
         f"the cluster has fenced {gone.name} ({last.action}, {last.completed})",
@@ -94,7 +94,9 @@ class Case(NamedTuple):
         because of another one is left out."""
         running, names = self.running, {one.name for one in gone}
         peers = {
-            one.name: one.nodeid in running.joined for one in running.nodes if one != running.own
+            node.name: node.nodeid in running.joined
+            for node in running.nodes
+            if node != running.own
         }
         members = [name for name, joined in peers.items() if joined and name not in names]
         each = [(one, self.about(one)) for one in gone]
@@ -161,7 +163,7 @@ def _notes(verdict: Verdict, seen: Evidence, names: Sequence[str]) -> list[Note]
         *verdict.ruled_out.values(),
         "" if seen.alive else seen.deaf,
     ]
-    told = (one for one in signs if one and not (seen.late and one == seen.answers))
+    told = (sign for sign in signs if sign and not (seen.late and sign == seen.answers))
     who = f"each of {listed(names)}" if names[1:] else names[0]
     notes = [*_lines(who, dict.fromkeys(told), "; ")]
     if seen.witness:

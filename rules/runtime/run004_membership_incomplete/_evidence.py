@@ -75,7 +75,7 @@ class Evidence(NamedTuple):
 
     @property
     def runs(self) -> str:
-        """Why its corosync must be running."""
+        """Returns why its corosync must be running."""
         return self.answers or self.accepted or self.arrive or self.astray
 
     @property
@@ -84,17 +84,17 @@ class Evidence(NamedTuple):
 
     @property
     def mute(self) -> str:
-        """Why nothing above the link can be to blame."""
+        """Returns why nothing above the link can be to blame."""
         return "" if self.alive else self.nobody or self.no_route
 
     @property
     def only_udp(self) -> bool:
-        """Whether corosync's packets suffer, but pings do not."""
+        """Returns whether corosync's packets suffer, but pings do not."""
         return bool(self.late and self.clean)
 
     @property
     def translated(self) -> bool:
-        """Whether the router on the way to it sends to our corosync in its place."""
+        """Returns whether the router on the way to it sends to our corosync in its place."""
         return bool(self.router) and self.router == self.stranger
 
     @property
@@ -104,7 +104,7 @@ class Evidence(NamedTuple):
 
     @property
     def down(self) -> str:
-        """Why nothing between the daemons can be to blame."""
+        """Returns why nothing between the daemons can be to blame."""
         return self.mute or ("" if self.runs else self.closed)
 
 
@@ -121,11 +121,15 @@ def gathered(gone: Absent, trails: Trails, pings: Pings | Unknown, group: str) -
     peers = dict.fromkeys(route.peer for route in (*gone.routes, *(one.route for one in own)))
     paths = [] if isinstance(pings, Unknown) else [p for p in map(pings.to, peers) if p]
     # Some clouds answer the kernel's ARP requests, but no ARP probes.
-    reachable = [one.peer for one in gone.routes if one.neighbour == "REACHABLE"]
-    empty = {one.peer for one in paths if one.macs == () and one.peer not in reachable}
+    reachable = [route.peer for route in gone.routes if route.neighbour == "REACHABLE"]
+    empty = {path.peer for path in paths if path.macs == () and path.peer not in reachable}
     refusals = [one.refusal for one in own if one.refusal]
     # Errors of other kinds are findings of their own.
-    closed = (r for r in refusals if r.kind == CLOSED and r.sender == r.target)
+    closed = (
+        refusal
+        for refusal in refusals
+        if refusal.kind == CLOSED and refusal.sender == refusal.target
+    )
     return Evidence(
         answers=_if(gone.connected or any(one.answered for one in own), "its corosync answers"),
         accepted=_if(gone.one_way or any(o.accepted for o in own), "knet accepts its packets"),
@@ -135,44 +139,50 @@ def gathered(gone: Absent, trails: Trails, pings: Pings | Unknown, group: str) -
         silent=_if(own and all(one.silent for one in own), "nothing comes from its address"),
         closed=_first(f"it says that port {one.port} is closed" for one in closed),
         no_route=_first(
-            f"the router {r.sender} cannot reach it" for r in refusals if r.kind == UNREACHABLE
+            f"the router {refusal.sender} cannot reach it"
+            for refusal in refusals
+            if refusal.kind == UNREACHABLE
         ),
         host=_first(
-            f"its host answers {'pings' if one.answered else 'ARP'}"
-            for one in paths
-            if one.answered or one.macs
+            f"its host answers {'pings' if path.answered else 'ARP'}"
+            for path in paths
+            if path.answered or path.macs
         ),
         recent=_first(reachable),
         nobody=_if(
-            gone.routes and all(one.unanswered or one.peer in empty for one in gone.routes),
+            gone.routes and all(route.unanswered or route.peer in empty for route in gone.routes),
             "nobody answers for its address",
         ),
         unhindered=_if(own and all(map(_unhindered, own)), "this node drops none of the packets"),
         hindered=_if(any(o.dropped > 1 or o.left == 0 for o in own), "this node drops packets"),
         clean=_if(paths and all(map(_clean, paths)), "pings of all sizes come back at once"),
         disturbed=_if(any(map(_disturbed, paths)), "pings suffer too"),
-        single=_if(paths and all(len(p.macs or ()) == 1 for p in paths), "only one host answers"),
-        contested=_if(any(one.contested for one in paths), "several hosts answer"),
+        single=_if(
+            paths and all(len(path.macs or ()) == 1 for path in paths), "only one host answers"
+        ),
+        contested=_if(any(path.contested for path in paths), "several hosts answer"),
         group=group,
         multicast=_if(any(one.multicast for one in own), "its multicast arrives here"),
         router=_first(one.route.gateway for one in own if one.route.gateway),
-        stranger=_first(one.source for one in trails.strangers),
+        stranger=_first(stranger.source for stranger in trails.strangers),
         late=_if(
             not gone.connected and any(one.answered for one in own),
             "its corosync answers, but knet keeps the link down",
         ),
-        deaf=_if(paths and all(p.macs == () for p in paths), "it answers neither pings nor ARP"),
+        deaf=_if(
+            paths and all(path.macs == () for path in paths), "it answers neither pings nor ARP"
+        ),
     )
 
 
 def twin(gone: Absent, trails: Trails, interfaces: Interfaces | Unknown) -> str:
     """Another node with its hardware address. If there are more, a router answers for them."""
     own = () if isinstance(interfaces, Unknown) else interfaces.interfaces
-    for route in (one for one in gone.routes if one.mac and one.mac != AZURE):
+    for route in (route for route in gone.routes if route.mac and route.mac != AZURE):
         same = {
-            one.name
-            for one in trails.trails
-            if one.name != gone.name and one.route.mac == route.mac and not one.route.gateway
+            trail.name
+            for trail in trails.trails
+            if trail.name != gone.name and trail.route.mac == route.mac and not trail.route.gateway
         }
         if any(one.mac == route.mac and one.name == route.interface for one in own):
             same.add("this node")
@@ -204,7 +214,7 @@ def doubted(gone: Absent, hosts: Hosts | Unknown) -> tuple[str, tuple[Note, ...]
                 return "its address in the hosts file is out of date", (note,)
     for line, route in product(hosts.mappings(gone.name), gone.routes):
         other = str(line.literal)
-        if _beside(other, route) and all(other != one.peer for one in gone.routes):
+        if _beside(other, route) and all(other != route.peer for route in gone.routes):
             text = f"it is {route.peer} in corosync.conf, but {other} in the hosts file"
             return text, (Note(line.address, "the other address"),)
     return "", ()

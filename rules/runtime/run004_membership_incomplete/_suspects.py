@@ -265,7 +265,7 @@ class Verdict(NamedTuple):
 
 
 def eliminate(seen: Evidence) -> Verdict:
-    possible = [one for one in SUSPECTS if one.weight(seen)]
+    possible = [suspect for suspect in SUSPECTS if suspect.weight(seen)]
     left = sorted((o for o in possible if not o.against(seen)), key=lambda o: -o.weight(seen))
     out = {one.label: why for one in possible if one.label and (why := one.against(seen))}
     return Verdict(tuple(left), out)

@@ -74,7 +74,9 @@ def qdevice_unreachable(
             why="the cluster survives fewer failures than planned",
             about=(daemon("corosync-qnetd"), port("tcp", server, out=True)),
         )
-    silent = Voter(0, 0) in voters and all(v.device.startswith("A,NV") for v in voters if v.nodeid)
+    silent = Voter(0, 0) in voters and all(
+        voter.device.startswith("A,NV") for voter in voters if voter.nodeid
+    )
     if device is None and silent:
         yield Finding(
             "the quorum device gives no vote, although corosync-qdevice runs",

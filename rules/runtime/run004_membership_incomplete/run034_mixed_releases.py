@@ -51,9 +51,18 @@ def mixed_releases(cluster: ClusterState) -> Findings:
     # Pacemaker keeps what a node says of its release as a transient attribute, which is gone while it joins
     # and after the halves of a cluster have met again; crm_mon shows "<3.15.1" then, and a mixed cluster.
     # Releases older than that never say theirs: nothing is reported for them.
-    members = [n for n in cluster.nodes if n.type == "member"]
-    sets = sorted({n.feature_set for n in members if n.online and n.feature_set[:1].isdigit()})
-    silent = any(n.pending or (n.online and n.feature_set.startswith("<")) for n in members)
+    members = [node for node in cluster.nodes if node.type == "member"]
+    sets = sorted(
+        {
+            member.feature_set
+            for member in members
+            if member.online and member.feature_set[:1].isdigit()
+        }
+    )
+    silent = any(
+        member.pending or (member.online and member.feature_set.startswith("<"))
+        for member in members
+    )
     if not cluster.starting and (len(sets) > 1 or (cluster.mixed and not silent)):
         which = f" (feature sets {', '.join(sets)})" if len(sets) > 1 else ""
         yield Finding(

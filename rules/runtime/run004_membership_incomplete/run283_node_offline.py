@@ -45,8 +45,8 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
     # Before there is a DC, all nodes count as offline.
     if isinstance(membership, Membership) or not (cluster.dc or "dc" in cluster.unshown):
         return
-    offline = [one for one in cluster.nodes if one.type == "member" and not one.online]
-    online = {one.name for one in cluster.nodes if one.online}
+    offline = [node for node in cluster.nodes if node.type == "member" and not node.online]
+    online = {node.name for node in cluster.nodes if node.online}
     for one in offline:
         if one.name in online:
             yield Finding(
@@ -58,7 +58,7 @@ def node_offline(cluster: ClusterState, membership: Membership | Unknown) -> Fin
                 causes=Condition.NODE_UNCLEAN,
             )
     gone = [one.name for one in offline if one.name not in online]
-    harmless = cluster.quorate and not any(one.unclean for one in cluster.nodes)
+    harmless = cluster.quorate and not any(node.unclean for node in cluster.nodes)
     if gone:
         yield Finding(
             f"node {quoted(gone)} is offline"

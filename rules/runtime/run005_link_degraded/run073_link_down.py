@@ -62,10 +62,14 @@ from . import STATS, own
 def link_down(health: LinkHealth, pings: Pings | Unknown) -> Findings:
     running, knet, rings = health
     # All links to a node that is not a member are down: that is RUN029.
-    members = [one for one in knet.links if one.nodeid in (running.joined or knet.reached)]
-    up = [one.nodeid for one in members if one.connected and one.enabled]
-    for link in sorted({one.link for one in members}):
-        down = [one for one in members if one.link == link and not (one.connected and one.enabled)]
+    members = [link for link in knet.links if link.nodeid in (running.joined or knet.reached)]
+    up = [member.nodeid for member in members if member.connected and member.enabled]
+    for link in sorted({member.link for member in members}):
+        down = [
+            member
+            for member in members
+            if member.link == link and not (member.connected and member.enabled)
+        ]
         if down:
             names = [running.name(one.nodeid) for one in down]
             others = min(up.count(one.nodeid) for one in down)
@@ -114,7 +118,7 @@ def _silent(ring: int, running: RunningMap, pings: Pings | Unknown) -> list[Ping
 
 def _arp_works(pings: Pings | Unknown) -> bool:
     """Some networks answer no ARP probes."""
-    return not isinstance(pings, Unknown) and any(one.macs for one in pings.pings)
+    return not isinstance(pings, Unknown) and any(ping.macs for ping in pings.pings)
 
 
 def _not_marked_yet(ping: Ping) -> Finding:
@@ -140,7 +144,7 @@ def _faulty(ring: int, health: LinkHealth, silent: list[Ping]) -> Finding:
             for one in silent
         ),
         why="no ring works"
-        if all(one.faulty for one in rings.links)
+        if all(link.faulty for link in rings.links)
         else "only the other ring still works: the cluster has no redundancy",
         fix=guided(
             f"check the cables and switch ports of that ring at {', '.join(names)} and here"

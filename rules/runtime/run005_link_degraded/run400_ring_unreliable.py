@@ -76,7 +76,7 @@ def _unreliable(ring: RingAddress, health: LinkHealth, log: Log) -> Findings:
     elif len(missed) >= LEAST or ring.problems >= LEAST:
         senders = _predecessor(health.running)
         yield Finding(
-            f"tokens{''.join(f' from {one}' for one in senders)} get lost on {name}",
+            f"tokens{''.join(f' from {sender}' for sender in senders)} get lost on {name}",
             at=evidence(missed[-1].origin, missed[-1].line)
             if missed
             else evidence("corosync-cfgtool -s", f"problem counter {ring.problems}"),
@@ -88,10 +88,10 @@ def _unreliable(ring: RingAddress, health: LinkHealth, log: Log) -> Findings:
 def _predecessor(running: RunningMap) -> list[str]:
     """The member that passes the token to this node, if it is known."""
     order = {
-        one.nodeid: address.value
-        for one in running.members
-        if one.status == "joined"
-        and isinstance(address := parse(one.addresses.get(0, "")), Literal)
+        member.nodeid: address.value
+        for member in running.members
+        if member.status == "joined"
+        and isinstance(address := parse(member.addresses.get(0, "")), Literal)
     }
     if order.keys() != running.joined or running.own_id not in order or len(order) < 2:
         return []

@@ -34,11 +34,11 @@ class Still(NamedTuple):
 
 
 def explicable(cluster: ClusterState, pacemaker: Pacemaker) -> bool:
-    """Whether enough is known to say why a resource does not run. Pasted text may be an excerpt."""
+    """Returns whether enough is known to say why a resource does not run. Pasted text may be an excerpt."""
     if not cluster.unshown:
         return True
     listed = {one.id for one in by_resource(cluster) if one.first.role}
-    complete = pacemaker.whole and listed == {one.id for one in pacemaker.primitives}
+    complete = pacemaker.whole and listed == {primitive.id for primitive in pacemaker.primitives}
     return complete and "nodes" not in cluster.unshown
 
 
@@ -71,7 +71,7 @@ def weighed(
     out = (one for one in by_resource(cluster) if _failed(one) or not one.wanted)
     partly_out = {sets.get(one.id) for one in out if not one.first.orphaned}
     doubts = {sets[name]: doubt for name, doubt in _doubts(pacemaker)}
-    intended = {one.id for one in pacemaker.constraints if _purpose(one)}
+    intended = {constraint.id for constraint in pacemaker.constraints if _purpose(constraint)}
     by_capacity = bool(pacemaker.properties.get("placement-strategy"))
     for copies in still:
         resource = pacemaker.resources.get(copies.id)
@@ -82,7 +82,9 @@ def weighed(
         if (aside and answer.starts) or (related in unsettled and not answer.reasons):
             continue
         purpose = doubts.get(related, "")
-        if purpose and (not answer.reasons or any(one.ids & intended for one in answer.reasons)):
+        if purpose and (
+            not answer.reasons or any(reason.ids & intended for reason in answer.reasons)
+        ):
             yield Still(copies, Severity.INFO, purpose)
         elif aside or (not purpose and not copies.nodes and (related in doubts or by_capacity)):
             yield Still(copies, Severity.WARNING)
@@ -101,12 +103,13 @@ def _related(pacemaker: Pacemaker) -> dict[str, str]:
     """Resources that depend on each other in any way get the same name: that of one of them."""
     sets = {id_: [id_] for id_ in pacemaker.resources}
     named = (
-        [r for m in c.members() for r in pacemaker.named(m.name)] for c in pacemaker.constraints
+        [r for m in constraint.members() for r in pacemaker.named(m.name)]
+        for constraint in pacemaker.constraints
     )
     for resources in (*([*top.walk()] for top in pacemaker.top), *named):
-        whole = max((sets[one.id] for one in resources), key=len, default=[])
-        for one in resources:
-            if (part := sets[one.id]) is not whole:
+        whole = max((sets[resource.id] for resource in resources), key=len, default=[])
+        for resource in resources:
+            if (part := sets[resource.id]) is not whole:
                 whole += part
                 sets.update(dict.fromkeys(part, whole))
     return {id_: members[0] for id_, members in sets.items()}
@@ -114,11 +117,13 @@ def _related(pacemaker: Pacemaker) -> dict[str, str]:
 
 def _doubts(pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
     """The resources that have tickets, rules or patterns, each with its `purpose`."""
-    for one in pacemaker.constraints:
-        conditional = isinstance(one, Location) and (one.rules or one.pattern or one.has_lifetime)
-        if conditional or isinstance(one, Ticket):
-            named = [r.id for member in one.members() for r in pacemaker.named(member.name)]
-            yield from ((id_, _purpose(one)) for id_ in named or pacemaker.resources)
+    for constraint in pacemaker.constraints:
+        conditional = isinstance(constraint, Location) and (
+            constraint.rules or constraint.pattern or constraint.has_lifetime
+        )
+        if conditional or isinstance(constraint, Ticket):
+            named = [r.id for member in constraint.members() for r in pacemaker.named(member.name)]
+            yield from ((id_, _purpose(constraint)) for id_ in named or pacemaker.resources)
 
 
 def _purpose(one: Constraint) -> str:

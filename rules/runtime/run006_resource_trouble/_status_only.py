@@ -52,8 +52,8 @@ def idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[Idle
             entry.waiting.append(one.id)
     for entry in first.values():
         one = entry.copies
-        demoted = any(each.target_role in ("Slave", "Unpromoted") for each in one.instances)
-        failed = any(each.failed for each in one.instances)
+        demoted = any(instance.target_role in ("Slave", "Unpromoted") for instance in one.instances)
+        failed = any(instance.failed for instance in one.instances)
         if (
             one.wanted
             and not (demoted or failed)
@@ -64,9 +64,9 @@ def idle(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> Iterator[Idle
 
 def obstacle(cluster: ClusterState) -> str:
     """What keeps the cluster from starting any resource; empty if the status shows nothing."""
-    online = [one for one in cluster.nodes if one.online]
+    online = [node for node in cluster.nodes if node.online]
     # With no-quorum-policy=ignore, others run without quorum.
-    running = any(cluster.sure.intersection(one.nodes) for one in cluster.resources)
+    running = any(cluster.sure.intersection(resource.nodes) for resource in cluster.resources)
     if not cluster.dc and "dc" not in cluster.unshown:
         return "there is no designated controller"
     if not cluster.quorate and not running:
@@ -75,6 +75,6 @@ def obstacle(cluster: ClusterState) -> str:
         return "fencing is enabled, but there is no fence device"
     if online and all(one.standby or one.maintenance for one in online):
         return "every node that is online is in standby or maintenance"
-    if cluster.quorate and any(one.unclean for one in cluster.nodes):
+    if cluster.quorate and any(node.unclean for node in cluster.nodes):
         return "a node has to be fenced first"
     return ""

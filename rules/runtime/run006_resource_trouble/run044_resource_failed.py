@@ -57,7 +57,7 @@ def resource_failed(
     cluster: ClusterState, pacemaker: Pacemaker | Unknown, reasons: Reasons, log: Log | Unknown
 ) -> Findings:
     primitives = () if isinstance(pacemaker, Unknown) else pacemaker.primitives
-    agents = {one.id: one.agent.name for one in primitives if one.agent}
+    agents = {primitive.id: primitive.agent.name for primitive in primitives if primitive.agent}
     notes = {} if isinstance(pacemaker, Unknown) else _notes(cluster, pacemaker, reasons)
     for trouble in troubles(cluster, State.FAILED, State.STOPPED, State.UNLISTED):
         one = trouble._replace(agent=agents.get(trouble.copies.id, ""))
@@ -87,7 +87,7 @@ def _notes(cluster: ClusterState, pacemaker: Pacemaker, reasons: Reasons) -> dic
         return found
     explanation = Explanation(pacemaker, cluster, reasons)
     for name in stopped:
-        if any(one.ids for one in reasons.of(Question(name)).reasons):
+        if any(reason.ids for reason in reasons.of(Question(name)).reasons):
             said = f"it starts nowhere: {explanation.why(Question(name))}"
             found[name] = [Note(shown(f'id="{name}" role="Stopped"'), said)]
     for name, first in explanation.waiting.firsts(stopped).items():

@@ -90,4 +90,6 @@ def _should_be(copies: Instances, pacemaker: Pacemaker) -> bool:
     if resource is None or not copies.wanted:
         return False
     settings = map(resource.meta, ("target-role", "promoted-max", "master-max"))
-    return not any((one.value or "").lower() in ("0", *UNPROMOTED) for one in settings if one)
+    return not any(
+        (setting.value or "").lower() in ("0", *UNPROMOTED) for setting in settings if setting
+    )

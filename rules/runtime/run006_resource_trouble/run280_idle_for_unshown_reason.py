@@ -60,10 +60,10 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
             why="without -r, crm_mon does not list stopped resources",
         )
     troubled = [one.id for one in by_resource(cluster) if not one.is_fencing and _holds_up(one)]
-    cut_off = [one for one in cluster.attributes if one.value == "0"][:8]
+    cut_off = [attribute for attribute in cluster.attributes if attribute.value == "0"][:8]
     unfit = {plain(one.resource): one for one in reversed(cluster.unfit)}
     for one in idle(cluster, pacemaker):
-        refused = (f for f in one.copies.failures if f.task == "promote")
+        refused = (failure for failure in one.copies.failures if failure.task == "promote")
         down = [name for name in troubled[:5] if name != one.copies.id]
         if failure := next(refused, unfit.get(one.copies.id)):
             cleanup = sh("crm_resource --refresh --resource={}", one.copies.id)
@@ -87,7 +87,7 @@ def idle_for_unshown_reason(cluster: ClusterState, pacemaker: Pacemaker | Unknow
 
 
 def _holds_up(one: Instances) -> bool:
-    """Whether it is not available to the resources that need it."""
+    """Returns whether it is not available to the resources that need it."""
     if one.nodes:
-        return one.unpromoted or any(each.failed for each in one.instances)
+        return one.unpromoted or any(instance.failed for instance in one.instances)
     return bool(one.first.role and (one.stopped or one.failures or one.counts))

@@ -63,11 +63,14 @@ def switched_off_in_status(cluster: ClusterState, pacemaker: Pacemaker | Unknown
     found = [one for one in by_resource(cluster) if not one.first.orphaned]
     if disabled := [one.id for one in found if one.stopped]:
         yield _finding(disabled, "disabled", 'target_role="Stopped"', "target-role")
-    kept = {one.name for one in cluster.nodes if one.maintenance}
+    kept = {node.name for node in cluster.nodes if node.maintenance}
     unmanaged = [
         one.id
         for one in found
-        if not any(c.managed or c.failed or c.blocked or kept & {*c.nodes} for c in one.instances)
+        if not any(
+            instance.managed or instance.failed or instance.blocked or kept & {*instance.nodes}
+            for instance in one.instances
+        )
     ]
     if unmanaged:
         state = "unmanaged or in maintenance"

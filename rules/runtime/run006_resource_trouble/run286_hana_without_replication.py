@@ -45,12 +45,12 @@ from .._trouble import shown
     causes=Condition.RESOURCE_DOWN,
 )
 def hana_without_replication(cluster: ClusterState) -> Findings:
-    roles = [one for one in cluster.attributes if one.name.endswith("_roles")]
-    off = [one for one in roles if one.value.split(":")[1:2] == ["N"]]
+    roles = [attribute for attribute in cluster.attributes if attribute.name.endswith("_roles")]
+    off = [role for role in roles if role.value.split(":")[1:2] == ["N"]]
     if not off:
         return
     sid = off[0].name.split("_")[1]
-    primary = any(":P:" in one.value for one in roles if one.name == off[0].name)
+    primary = any(":P:" in role.value for role in roles if role.name == off[0].name)
     # Most clones are listed without their agent.
     databases = [
         one.id

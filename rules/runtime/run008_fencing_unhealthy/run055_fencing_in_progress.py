@@ -48,7 +48,7 @@ from . import by_target, shown
 )
 def fencing_in_progress(history: FenceHistory) -> Findings:
     for target, events in by_target(history).items():
-        event = next((one for one in events if one.status == "pending"), None)
+        event = next((event for event in events if event.status == "pending"), None)
         if event is not None:
             by = f", requested by {event.client}" if event.client else ""
             yield Finding(

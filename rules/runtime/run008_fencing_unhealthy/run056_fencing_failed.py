@@ -64,11 +64,15 @@ def fencing_failed(
     running: RunningMap | Unknown,
     log: Log | Unknown,
 ) -> Findings:
-    nodes = {} if isinstance(cluster, Unknown) else {one.name: one for one in cluster.nodes}
-    agents = {} if isinstance(cluster, Unknown) else {r.id: r.agent for r in cluster.resources}
+    nodes = {} if isinstance(cluster, Unknown) else {node.name: node for node in cluster.nodes}
+    agents = (
+        {}
+        if isinstance(cluster, Unknown)
+        else {resource.id: resource.agent for resource in cluster.resources}
+    )
     coverage = () if isinstance(devices, Unknown) else devices.coverage
     for target, events in by_target(history).items():
-        last = next((one for one in events if one.status != "pending"), None)
+        last = next((event for event in events if event.status != "pending"), None)
         if last is None or last.status != "failed":
             continue
         state = nodes.get(target)

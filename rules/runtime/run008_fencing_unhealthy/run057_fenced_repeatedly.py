@@ -61,9 +61,9 @@ WITHIN = 3600
 def fenced_repeatedly(
     history: FenceHistory, cluster: ClusterState | Unknown, log: Log | Unknown
 ) -> Findings:
-    known = {} if isinstance(cluster, Unknown) else {one.name: one for one in cluster.nodes}
+    known = {} if isinstance(cluster, Unknown) else {node.name: node for node in cluster.nodes}
     for target, events in by_target(history).items():
-        downs = [e for e in events if e.took_down]
+        downs = [event for event in events if event.took_down]
         times = sorted(filter(None, (event.time for event in downs)))
         if len(times) < TIMES or times[-1] - times[-TIMES] > WITHIN:
             continue
@@ -92,7 +92,7 @@ def fenced_repeatedly(
 
 
 def _logged(log: Log | Unknown, target: str) -> Iterator[Note]:
-    """Why Pacemaker decided to fence the node; only the log of the node that decided it has that."""
+    """Yields why Pacemaker decided to fence the node; only the log of the node that decided it has that."""
     for one in () if isinstance(log, Unknown) else log.symptoms:
         if one.kind in REASONS and one.values.get("target") == target:
             yield Note(evidence(one.origin, one.line), "the reason")

@@ -65,8 +65,8 @@ def fence_device_not_registered(
     if not cluster.fencing or not pacemaker.whole:
         return
     # The fencer leaves out devices that a constraint bans from this node, or that are stopped on purpose.
-    located = {member.name for one in pacemaker.locations for member in one.members()}
-    if any(one.pattern for one in pacemaker.locations):
+    located = {member.name for location in pacemaker.locations for member in location.members()}
+    if any(location.pattern for location in pacemaker.locations):
         return
     for device in fence_devices(pacemaker):
         names = {one.id for one in device.resource.lineage}

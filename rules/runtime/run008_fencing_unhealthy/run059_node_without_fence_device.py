@@ -76,7 +76,7 @@ def node_without_fence_device(
     usable = {device.id for device in fence_devices(pacemaker) if not device.disabled}
     if not usable or not usable.issubset(devices.registered):
         return
-    members = {one.name for one in cluster.nodes if one.type == "member"}
+    members = {node.name for node in cluster.nodes if node.type == "member"}
     for one in devices.coverage:
         if one.node in members and one.node != own and not one.devices:
             yield Finding(

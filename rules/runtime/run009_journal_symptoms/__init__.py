@@ -33,7 +33,7 @@ def logged(log: Log, *kinds: str, layer: str = "", earlier: bool = False) -> Ite
                 found = finding(one, meant, log)
                 yield found._replace(layer=layer or found.layer)
         return
-    current = {one.kind for one in log.symptoms}
+    current = {symptom.kind for symptom in log.symptoms}
     over = [one for one in log.counted(0, log.since) if one.kind not in current] if earlier else []
     for symptom in (*log.symptoms, *over):
         kind = known(symptom.kind)

@@ -52,9 +52,9 @@ QUIET = 10.0
     advice="compare the key and the crypto settings of all nodes, and look for another cluster on this port",
 )
 def packets_rejected_logged(log: Log, running: RunningMap | Unknown) -> Findings:
-    listed = set() if isinstance(running, Unknown) else {one.nodeid for one in running.nodes}
+    listed = set() if isinstance(running, Unknown) else {node.nodeid for node in running.nodes}
     complete = isinstance(running, RunningMap) and bool(listed) and listed <= running.joined
-    times = [one.last for one in log.symptoms if one.kind == "key-differs"]
-    over = complete and not log.pasted and all(one and log.now - one > QUIET for one in times)
+    times = [symptom.last for symptom in log.symptoms if symptom.kind == "key-differs"]
+    over = complete and not log.pasted and all(time and log.now - time > QUIET for time in times)
     for found in logged(log, "key-differs"):
         yield found._replace(severity=Severity.INFO) if over else found

@@ -53,11 +53,13 @@ PROCESSES = {"corosync": "corosync", "pacemaker": "pacemakerd", "sbd": "sbd"}
 )
 def daemon_crashed_logged(log: Log, stack: Stack) -> Findings:
     # RUN040 reports these.
-    starved = [one.time for one in log.events if one.kind == "out-of-memory"]
+    starved = [event.time for event in log.events if event.kind == "out-of-memory"]
     last = {
-        one.values.get("daemon"): one
-        for one in log.events
-        if one.kind == "killed" and one.time and all(abs(one.time - at) > ECHO for at in starved)
+        event.values.get("daemon"): event
+        for event in log.events
+        if event.kind == "killed"
+        and event.time
+        and all(abs(event.time - at) > ECHO for at in starved)
     }
     for unit, process in PROCESSES.items():
         if (one := last.get(unit)) and stack.process(process):

@@ -24,7 +24,7 @@ def own_name(settings: SbdFile | Unknown, identity: Identity) -> str:
 
 
 def watches(stack: Stack) -> bool:
-    """Whether sbd runs and has had the time to look at its disks: Pacemaker starts after it."""
+    """Returns whether sbd runs and has had the time to look at its disks: Pacemaker starts after it."""
     return stack.sbd is not None and stack.pacemaker is not None
 
 

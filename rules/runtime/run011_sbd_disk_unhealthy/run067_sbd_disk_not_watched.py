@@ -97,7 +97,14 @@ def _targets(cluster: ClusterState | Unknown, pacemaker: Pacemaker | Unknown) ->
     if isinstance(cluster, Unknown) or isinstance(pacemaker, Unknown):
         return
     devices = fence_devices(pacemaker)
-    device = next((d for d in devices if d.is_sbd and not d.disabled and not d.map.ports), None)
+    device = next(
+        (
+            device
+            for device in devices
+            if device.is_sbd and not device.disabled and not device.map.ports
+        ),
+        None,
+    )
     for node in cluster.nodes if device is not None else ():
         member = node.online and not node.pending and node.type == "member"
         if member and device and (device.targets is None or node.name.lower() in device.targets):

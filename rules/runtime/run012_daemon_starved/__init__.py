@@ -14,8 +14,10 @@ RECENT = 600.0
 
 
 def paused(log: Log | Unknown) -> bool:
-    """Whether corosync has logged of late that it was not scheduled."""
+    """Returns whether corosync has logged of late that it was not scheduled."""
     return not isinstance(log, Unknown) and any(
-        s.kind == "not-scheduled" and s.last is not None and log.now - s.last <= RECENT
-        for s in log.symptoms
+        symptom.kind == "not-scheduled"
+        and symptom.last is not None
+        and log.now - symptom.last <= RECENT
+        for symptom in log.symptoms
     )

@@ -39,6 +39,7 @@ def remaining(cluster: ClusterState, pacemaker: Pacemaker | Unknown) -> tuple[in
     """How many nodes can run resources, and that in words."""
     ill = unhealthy(cluster, pacemaker)
     left = sum(
-        n.online and not (n.standby or n.maintenance or n.name in ill) for n in cluster.nodes
+        node.online and not (node.standby or node.maintenance or node.name in ill)
+        for node in cluster.nodes
     )
     return left, f"{left} of {len(cluster.nodes)} nodes left"

@@ -106,7 +106,7 @@ def _is(node: NodeState, state: str, cluster: ClusterState) -> bool:
 
 
 def _configured(node: NodeState, state: str, pacemaker: Pacemaker | Unknown) -> bool:
-    """Whether the configuration may say so: PCM004 and PCM005 report that."""
+    """Returns whether the configuration may say so: PCM004 and PCM005 report that."""
     if isinstance(pacemaker, Unknown):
         return False
     return any(

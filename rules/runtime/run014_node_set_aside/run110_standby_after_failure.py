@@ -54,17 +54,19 @@ def standby_after_failure(cluster: ClusterState, pacemaker: Pacemaker | Unknown)
     left, in_words = remaining(cluster, pacemaker)
     for node in cluster.nodes:
         if node.steady and node.on_fail:
-            failures = [one for one in cluster.failures if one.node == node.name]
+            failures = [failure for failure in cluster.failures if failure.node == node.name]
             cleanup = sh("crm_resource --cleanup --node={}", node.name)
             yield Finding(
                 f"node '{node.name}' is in standby after a failure (on-fail=standby): {in_words}",
                 at=shown(f'name="{node.name}" standby_onfail="true"'),
-                notes=tuple(Note(shown(f'id="{one.resource}"'), told(one)) for one in failures),
+                notes=tuple(
+                    Note(shown(f'id="{failure.resource}"'), told(failure)) for failure in failures
+                ),
                 why="the cluster runs no resources there until the failure is cleaned up",
                 severity=None if left else Severity.ERROR,
                 fix=guided(f"correct the cause; then: {cleanup}"),
                 about=(
                     thing.node(node.name),
-                    *thing.resources(*(plain(one.resource) for one in failures)),
+                    *thing.resources(*(plain(failure.resource) for failure in failures)),
                 ),
             )

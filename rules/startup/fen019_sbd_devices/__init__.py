@@ -9,5 +9,5 @@ from hadoctor.model.pacemaker.fencing import Sbd
 
 
 def joined(sbd: Sbd) -> bool:
-    """Whether SBD takes several disks for one, because nothing but `;` separates them."""
+    """Returns whether SBD takes several disks for one, because nothing but `;` separates them."""
     return any(re.search(r"[,\s]\s*/dev/", device) for device in sbd.devices)

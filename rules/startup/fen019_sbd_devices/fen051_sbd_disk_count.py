@@ -43,7 +43,11 @@ def sbd_disk_count(sbd: SbdFile) -> Findings:
     written, devices = sbd.sbd.get("SBD_DEVICE"), sbd.sbd.devices
     if written is None or joined(sbd.sbd):
         return
-    repeated = next((d for d in devices if devices.count(d) > 1), None) if devices[:9] else None
+    repeated = (
+        next((device for device in devices if devices.count(device) > 1), None)
+        if devices[:9]
+        else None
+    )
     if repeated is not None:
         yield Finding(
             f"SBD_DEVICE contains '{repeated}' twice",

@@ -49,7 +49,7 @@ def time_service_down(clock: Clock) -> Findings:
     if clock.helpers:
         words = listed(clock.helpers)
         yield Unchecked(f"whether {words} sets the clock", evidence("/proc", words))
-    elif clock.container and all(one.kind == "timesyncd" for one in clock.daemons):
+    elif clock.container and all(daemon.kind == "timesyncd" for daemon in clock.daemons):
         # timesyncd comes with the image, and systemd never starts it in a container.
         yield Unchecked("whether the host of this container sets the clock", evidence("/proc"))
     elif clock.daemons:

@@ -90,10 +90,10 @@ def clock_unsynchronised(clock: Clock, interfaces: Interfaces | Unknown) -> Find
 def _ways(servers: tuple[str, ...], interfaces: Interfaces) -> tuple[Thing, ...]:
     """The interfaces in the networks of the servers; for distant ones, all that work."""
     literals = [one for one in map(parse, servers) if isinstance(one, Literal)]
-    near = [local.interface for one in literals for local in interfaces.near(one)]
+    near = [local.interface for literal in literals for local in interfaces.near(literal)]
     working = (
-        one.name
-        for one in interfaces.interfaces
-        if one.up and one.addresses and not one.flags & {"LOOPBACK", "NO-CARRIER"}
+        interface.name
+        for interface in interfaces.interfaces
+        if interface.up and interface.addresses and not interface.flags & {"LOOPBACK", "NO-CARRIER"}
     )
     return tuple(map(interface, dict.fromkeys(near or working)))

@@ -9,5 +9,5 @@ from hadoctor.model.corosync import Corosync
 
 
 def excluded(corosync: Corosync, entry: Entry) -> bool:
-    """Whether corosync cannot use the IP version of an address."""
+    """Returns whether corosync cannot use the IP version of an address."""
     return isinstance(parse(entry.text), Literal) and corosync.usable(entry.text) is False

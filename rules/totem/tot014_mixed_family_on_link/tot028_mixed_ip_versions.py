@@ -62,7 +62,7 @@ from hadoctor.rule import Findings, rule
 @rule("TOT028", severity=Severity.ERROR)
 def mixed_ip_versions(corosync: Corosync) -> Findings:
     for link in corosync.links if corosync.target.since("3.0") else ():
-        known = [(m, m.address) for m in link.members]
+        known = [(member, member.address) for member in link.members]
         literals = [
             (m, a) for m, a in known if isinstance(a, Literal) and a.family in corosync.families
         ]

@@ -74,7 +74,7 @@ def parts_or_whole(source: Source, kind: str) -> list[Part]:
 
 
 def has_markup(source: Source) -> bool:
-    """Whether it is a document or a playbook, of which only the reader knows what to check."""
+    """Returns whether it is a document or a playbook, of which only the reader knows what to check."""
     return bool(_is_document(source) or _is_playbook(source))
 
 
@@ -88,7 +88,7 @@ def _is_playbook(source: Source) -> object:
 
 
 def is_script(source: Source) -> bool:
-    """Whether a text is for a shell to run, rather than a session or notes."""
+    """Returns whether a text is for a shell to run, rather than a session or notes."""
     return source.data.startswith(b"#!") or source.name.endswith((".sh", ".bash"))
 
 

@@ -43,7 +43,7 @@ def commands(source: Source, *, any_script: bool = False) -> Commands | None:
         unread.append(source.file.span(0, 0))
 
     def is_followed(call: Call) -> bool:
-        """Whether its own commands are in the list."""
+        """Returns whether its own commands are in the list."""
         name, arguments, _ = call.program
         if name == SHELL:
             return bool(arguments or call.input)

@@ -93,7 +93,7 @@ def _code(source: Source, blocks: Sequence[Block]) -> tuple[Source, list[Step], 
 
 def _of_blocks(source: Source, blocks: Sequence[Block]) -> list[Part]:
     code, steps, examples = _code(source, blocks)
-    places = [(one.pieces[0].start, one.pieces[-1].end) for one in blocks]
+    places = [(block.pieces[0].start, block.pieces[-1].end) for block in blocks]
     fits = compatible(source, places)
 
     def keeps(code: str, finding: Finding) -> bool:
@@ -117,9 +117,13 @@ def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part
     prompts = _prompts(list(map(text, lines)))
     if not any(prompts):
         example = _example(code, lines, cut=False)
-        return ([], [example]) if example else ([n for n in lines if not _is_synopsis(text(n))], [])
+        return (
+            ([], [example])
+            if example
+            else ([line for line in lines if not _is_synopsis(text(line))], [])
+        )
     starts = [number for number, prompt in enumerate(prompts) if prompt]
-    commands, examples = [one for one in lines[: starts[0]] if _NO_OUTPUT.match(text(one))], []
+    commands, examples = [line for line in lines[: starts[0]] if _NO_OUTPUT.match(text(line))], []
     for number, following in pairwise((*starts, len(lines))):
         command = lines[number][0] + prompts[number], lines[number][1]
         typed, output = text(command), lines[number + 1 : following]
@@ -127,7 +131,7 @@ def _in_block(code: Source, start: int, end: int) -> tuple[list[Line], list[Part
         commands += (one for one in output if "<<" in typed or _NO_OUTPUT.match(text(one)))
         if "<<" not in typed and _SHOWS.search(typed):
             examples.append(_example(code, output, cut=bool(_CUTS.search(typed))))
-    return commands, [one for one in examples if one]
+    return commands, [example for example in examples if example]
 
 
 def _logical_lines(source: Source, start: int, end: int) -> Iterator[Line]:
@@ -151,7 +155,7 @@ def _prompts(lines: Sequence[str]) -> list[int]:
 
 
 def _is_synopsis(line: str) -> bool:
-    """Whether a command shows its syntax, as in `pcs resource create <id> <agent> [options]`."""
+    """Returns whether a command shows its syntax, as in `pcs resource create <id> <agent> [options]`."""
     if not re.match(rf"\s*(?:{_TOOL}|crm\()", line):
         return False
     line = re.sub(_QUOTED, "x", line)
@@ -190,7 +194,7 @@ def _example(code: Source, lines: Sequence[Line], *, cut: bool) -> Part | None:
 
 
 def _closes(xml: str) -> bool:
-    """Whether each element is closed: a guide often shows only the beginning."""
+    """Returns whether each element is closed: a guide often shows only the beginning."""
     tags = re.findall(r"<(/?)[a-z][^<>]*?(/?)>", xml)
     return sum(-1 if closing else 0 if empty else 1 for closing, empty in tags) == 0
 

@@ -81,7 +81,7 @@ class Flow:
             if isinstance(node, Line):
                 self.found.append(Other(node.kind, self.scope.text.piece(node.start, node.end)))
                 continue
-            may_fail = any(one.after == "||" for one in steps[at + 1 : at + 2])
+            may_fail = any(step.after == "||" for step in steps[at + 1 : at + 2])
             with self._perhaps(runs=after not in ("&&", "||"), succeeds=not may_fail):
                 if isinstance(node, Compound):
                     self._compound(node)
@@ -202,7 +202,7 @@ class Flow:
         elif found.name in self.functions and found.name not in _READ:
             self._call(found.name, found.arguments)
         elif found.name in _CHANGES:
-            self._forget([one.text.partition("=")[0] for one in found.arguments])
+            self._forget([argument.text.partition("=")[0] for argument in found.arguments])
         elif found.name == "shift":
             rest = None if found.arguments or self.doubts else self.scope.parameters
             self.scope = self.scope._replace(parameters=rest and rest[1:])
@@ -211,7 +211,9 @@ class Flow:
             Call(found, lead, comment, given, outputs, self.branches, not self.doubts)
         )
         if found.name == "echo" and found.arguments:
-            pieces = _joined([one for one in found.arguments if one.text not in ("-e", "-n")])
+            pieces = _joined(
+                [argument for argument in found.arguments if argument.text not in ("-e", "-n")]
+            )
             return Input(Argument(pieces, pieces), literal=True, line=lead)
         return given if found.name in ("cat", "tee") else None
 
@@ -267,7 +269,11 @@ class Flow:
 
 
 def _joined(arguments: Sequence[Argument]) -> list[Piece]:
-    pieces = (piece for one in arguments for piece in (*one.value, added(" ", one.written[-1].end)))
+    pieces = (
+        piece
+        for argument in arguments
+        for piece in (*argument.value, added(" ", argument.written[-1].end))
+    )
     return list(pieces)
 
 
@@ -369,8 +375,8 @@ class Scope(NamedTuple):
             given = (self.parameters or ())[int(name) - 1]
             value = Value(given.text, given.known)
         elif name in "@*" and self.parameters is not None:
-            known = all(one.known for one in self.parameters)
-            value = Value(" ".join(one.text for one in self.parameters), known)
+            known = all(parameter.known for parameter in self.parameters)
+            value = Value(" ".join(parameter.text for parameter in self.parameters), known)
         if value is None or (found[2] and not value.text):
             return None
         if not bit.quoted and "IFS" in self.variables:
@@ -466,7 +472,7 @@ def program(words: Sequence[Argument]) -> Program:
         if name in _SHELLS:
             return _shell(words[at:])
         if wrapper := _WRAPPERS.get(name):
-            if wrapper is _CONTAINER and [one.text for one in words[at : at + 1]] != ["exec"]:
+            if wrapper is _CONTAINER and [word.text for word in words[at : at + 1]] != ["exec"]:
                 return Program(name, words[at:], word)
             at, wrapped = _after_options(words, at, wrapper), name in ("sudo", "chroot")
             if wrapper.shell:

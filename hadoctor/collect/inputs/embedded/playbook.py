@@ -57,7 +57,7 @@ def parts(source: Source) -> list[Part]:
         return []
     tasks = [task for root in roots for task in (*_tasks(root, conditional=False), *_states(root))]
     steps, size = [], 0
-    for pieces, task in ((own, one) for one in tasks for own in _playbook_commands(one)):
+    for pieces, task in ((own, task) for task in tasks for own in _playbook_commands(task)):
         text = _playbook_text(pieces)
         if (size := size + len(text)) > MOST_BYTES:
             return []
@@ -78,7 +78,7 @@ def commands(source: Source) -> tuple[list[Step], list[Span]]:
     tasks = [task for root in roots for task in (*_tasks(root, conditional=False), *_states(root))]
     steps: list[Step] = []
     size = 0
-    for own, task in ((own, one) for one in tasks for own in _playbook_commands(one)):
+    for own, task in ((own, task) for task in tasks for own in _playbook_commands(task)):
         if (size := size + len(_playbook_text(own))) > MOST_BYTES:
             return steps, [task.at]
         steps.append((own, task.conditional))
@@ -110,7 +110,7 @@ def _tasks(node: Node | None, *, conditional: bool) -> Iterator[Task]:
         for key, (_, value) in task.entries.items():
             if module := _MODULE.fullmatch(key):
                 arguments = (one for one in (value, task.get("args")) if isinstance(one, Mapping))
-                named = (one.get("cmd") or one.get("argv") for one in arguments)
+                named = (argument.get("cmd") or argument.get("argv") for argument in arguments)
                 loop = task.get("loop") or task.get("with_items") or task.get("with_list")
                 command = next(filter(None, named), value)
                 yield Task(task.at, command, module[1] != "command", maybe, loop, command is value)
@@ -128,15 +128,17 @@ def _playbook_commands(task: Task) -> Iterator[list[Piece]]:
     """The text for a shell that does what a task does, once for each item of its loop."""
     listed = isinstance(task.command, Sequence)
     words = task.command.items if isinstance(task.command, Sequence) else (task.command,)
-    scalars = [one for one in words if isinstance(one, Scalar)]
-    repeats = isinstance(task.loop, Sequence) and any(_ITEM.search(one.text) for one in scalars)
+    scalars = [word for word in words if isinstance(word, Scalar)]
+    repeats = isinstance(task.loop, Sequence) and any(
+        _ITEM.search(scalar.text) for scalar in scalars
+    )
     for item in task.loop.items if repeats and isinstance(task.loop, Sequence) else (None,):
-        texts = [_with_item(one.pieces, item) for one in scalars]
+        texts = [_with_item(scalar.pieces, item) for scalar in scalars]
         if listed:
-            pieces = [piece for one in texts for piece in _quoted(one)]
+            pieces = [piece for text in texts for piece in _quoted(text)]
         else:
-            texts = [_joined(one) for one in texts] if task.split else texts
-            pieces = [piece for one in texts for piece in _free_form(one, shell=task.shell)]
+            texts = [_joined(text) for text in texts] if task.split else texts
+            pieces = [piece for text in texts for piece in _free_form(text, shell=task.shell)]
         if pieces:
             yield pieces
 
@@ -304,7 +306,7 @@ def _word(node: Node | None, *path: str, prefix: str = "") -> Word:
     pieces = found.pieces
     start, end = pieces[0].start, pieces[-1].end
     if not re.fullmatch(r"[\w.:/,+-]+", found.text, re.ASCII):
-        inner = (one._replace(text=one.text.replace("'", "'\\''")) for one in pieces)
+        inner = (piece._replace(text=piece.text.replace("'", "'\\''")) for piece in pieces)
         pieces = [added("'", start), *inner, added("'", end)]
     return [added(prefix, start), *pieces]
 
@@ -429,8 +431,12 @@ def _rule(node: Node, keyword: str = "") -> Words:
 def _scored(one: Node) -> tuple[Word | str, Words]:
     """The score of a constraint, and its other options."""
     options = _items(one, "options")
-    scores = [_word(x, "value") for x in options if _ha_cluster_text(x, "name") == "score"]
-    others = list(_pairs(x for x in options if _ha_cluster_text(x, "name") != "score"))
+    scores = [
+        _word(option, "value") for option in options if _ha_cluster_text(option, "name") == "score"
+    ]
+    others = list(
+        _pairs(option for option in options if _ha_cluster_text(option, "name") != "score")
+    )
     return scores[0] if scores else "INFINITY", others
 
 

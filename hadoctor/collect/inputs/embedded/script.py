@@ -123,8 +123,8 @@ def _retyped(
 
 
 def _has_root_prompts(text: str, *, comments: bool, alone: bool) -> bool:
-    """Whether `#` before a command is a prompt. It is a comment where other commands do without it, and
-    in a configuration. `comments`: the file's own language has such comments."""
+    """Returns whether `#` before a command is a prompt. It is a comment where other commands do without it,
+    and in a configuration. `comments`: the file's own language has such comments."""
     marked = re.findall(rf"(?m)^[ \t]*#[ \t]+({_RUNS})", text)
     if not marked or text.startswith("#!"):
         return False
@@ -242,7 +242,7 @@ class _Found:
             self.programs[CRM].line([call.lead])  # It may be a misspelt statement.
 
     def _pcs(self, call: Call) -> None:
-        texts = [one.text for one in call.program.arguments]
+        texts = [argument.text for argument in call.program.arguments]
         words = " ".join(
             text
             for before, text in zip(("", *texts), texts, strict=False)
@@ -262,7 +262,9 @@ class _Found:
     def _crm(self, call: Call) -> None:
         self.runs_crm = True
         pieces = list(self._line(CRM, call, call.lead.start))
-        words = statement_of(" ".join((CRM, *(one.text for one in call.program.arguments))))
+        words = statement_of(
+            " ".join((CRM, *(argument.text for argument in call.program.arguments)))
+        )
         if words.startswith("- "):
             return  # A list of commands, each with its description.
         changes = bool(words) and words.split()[0].lower() not in COMMANDS
@@ -298,7 +300,7 @@ class _Found:
     def _files(self, call: Call) -> None:
         name, given, outputs = call.program.name, call.input, call.outputs
         if name == "tee":
-            texts = [one.text for one in call.program.arguments]
+            texts = [argument.text for argument in call.program.arguments]
             appends = "-a" in texts or "--append" in texts
             outputs = [(text, appends) for text in texts if not text.startswith("-")]
         content = given.content if given and name in ("cat", "tee") else None
@@ -364,7 +366,10 @@ def compatible(source: Source, ranges: Sequence[tuple[int, int]]) -> Callable[[s
     def keeps(code: str, finding: Finding) -> bool:
         places = (finding.at, *(note.at for note in finding.notes))
         numbers = {bisect_right(borders, at.start) for at in places}
-        return code not in CONTRADICTIONS or len({n if n % 2 else 0 for n in numbers}) == 1
+        return (
+            code not in CONTRADICTIONS
+            or len({number if number % 2 else 0 for number in numbers}) == 1
+        )
 
     return keeps
 

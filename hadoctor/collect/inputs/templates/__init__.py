@@ -102,7 +102,7 @@ class _Text:
 
     @cached_property
     def finished(self) -> bool:
-        """Whether it claims to be a configuration that can be used as it is."""
+        """Returns whether it claims to be a configuration that can be used as it is."""
         source = self.source
         plain = self.kind in (CONF, CRM, CIB) and source.file is source
         steered = any(map(self._is_statement, self.control))
@@ -110,7 +110,7 @@ class _Text:
 
     @cached_property
     def declared(self) -> bool:
-        """Whether its name or a Salt state says that it is a template."""
+        """Returns whether its name or a Salt state says that it is a template."""
         name = self.source.name
         if is_template(name):
             return True
@@ -139,7 +139,8 @@ class _Text:
         return not _is_secret(hole, self.kind) or whole
 
     def _is_certain(self, hole: Hole) -> bool:
-        """Whether no real configuration has such a word. Agents take commands, patterns and prose."""
+        """Returns whether no real configuration has such a word. Agents take commands, patterns and
+        prose."""
         text = self.written(hole)
         if _is_secret(hole, self.kind):
             return False
@@ -204,7 +205,7 @@ class _Text:
         return f"{word}=1" if hole.role is Role.PAIRS else word
 
     def is_defined(self, hole: Hole) -> bool:
-        """Whether a word refers to an id with the same placeholders."""
+        """Returns whether a word refers to an id with the same placeholders."""
         name = re.sub(r"(?:-clone|-master)?(?::\w+)?$", "", self.written(hole)[:200])
         return hole.role is Role.WORD and _plain(name) in self._ids
 
@@ -214,7 +215,11 @@ class _Text:
 
     def may_define(self) -> Callable[[str], bool]:
         """Returns a function that tells whether a name may be an id that has placeholders."""
-        masks = (self.mask[h.start : h.end].split(UNKNOWN) for h in self.holes if h.role is Role.ID)
+        masks = (
+            self.mask[hole.start : hole.end].split(UNKNOWN)
+            for hole in self.holes
+            if hole.role is Role.ID
+        )
         ends = {(parts[0], parts[-1]) for parts in masks}
         return lambda name: (
             len(ends) > 200
@@ -278,7 +283,9 @@ def _subject(
         Facts(known),
         language=COROSYNC if kind == CONF else PACEMAKER,
         source=source,
-        remarks=tuple(r for one in parts if isinstance(one, Subject) for r in one.remarks),
+        remarks=tuple(
+            remark for part in parts if isinstance(part, Subject) for remark in part.remarks
+        ),
         targets=readings[0].subject.targets if readings else None,
         allows=changes_words,
     )
@@ -287,9 +294,9 @@ def _subject(
 def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]], bool]:
     """The undefined names that a placeholder may define, and whether the text may have more in it
     than the readings show."""
-    more = any(one.role is Role.LINES for one in text.holes)
+    more = any(hole.role is Role.LINES for hole in text.holes)
     more |= any(tag.kind == "include" for tag in text.control)
-    strangers = any(_reaches_out(one, text) for one in text.holes)
+    strangers = any(_reaches_out(hole, text) for hole in text.holes)
     if text.kind == CONF:
         return [], more or strangers
     from hadoctor.facts.kinds import PacemakerFile
@@ -299,11 +306,11 @@ def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]]
         file = reading.subject.facts.get(PacemakerFile)
         if isinstance(file, Unknown):
             continue
-        lost = [one.at for one in file.refusals if not one.missing]
+        lost = [refusal.at for refusal in file.refusals if not refusal.missing]
         for at in filter(None, map(reading.place, (*lost, *(x.at for x in file.not_understood)))):
             # A stand-in that does not fit costs its statement, and what that defines.
             more |= UNKNOWN in text.mask[at.start : min(at.end, at.start + 1000)]
-        names = (*file.elsewhere, *(one.at for one in file.refusals if one.missing))
+        names = (*file.elsewhere, *(refusal.at for refusal in file.refusals if refusal.missing))
         undefined += filter(None, map(reading.place, names))
     may_define = text.may_define()
     doubtful = [(at.start, at.end) for at in undefined if more or may_define(at.text)]
@@ -311,7 +318,7 @@ def _doubts(text: _Text, readings: list[Reading]) -> tuple[list[tuple[int, int]]
 
 
 def _reaches_out(hole: Hole, text: _Text) -> bool:
-    """Whether the value of a placeholder can change the meaning of other statements."""
+    """Returns whether the value of a placeholder can change the meaning of other statements."""
     if hole.role is Role.WORD:
         return not text.is_defined(hole)
     if hole.role is Role.PAIRS:
@@ -363,7 +370,7 @@ _HEAD = 65536
 
 
 def is_rendered(path: str) -> bool:
-    """Whether a state next to the file or above it names the file, and has Jinja render files."""
+    """Returns whether a state next to the file or above it names the file, and has Jinja render files."""
     name = os.fsencode(os.path.basename(path))
     for state in islice(_states(path), _MOST):
         with suppress(OSError):

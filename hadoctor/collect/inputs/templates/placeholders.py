@@ -136,16 +136,26 @@ def _in_xml(mask: str) -> Iterator[Hole]:
         if UNKNOWN not in tag[0]:
             continue
         start, attributes = tag.start(), list(re.finditer(_ATTRIBUTE, tag[0]))
-        name = next((one[2][1:-1] for one in attributes if one[1] == "name"), "")
+        name = next((attribute[2][1:-1] for attribute in attributes if attribute[1] == "name"), "")
         resource = _end_of_resource(mask, tag) if _NEXT_RESOURCE.match(tag[0]) else 0
-        for one in attributes:
-            role = Role.ID if one[1] == "id" else Role.WORD if one[1] in _REFERS else Role.VALUE
+        for attribute in attributes:
+            role = (
+                Role.ID
+                if attribute[1] == "id"
+                else Role.WORD
+                if attribute[1] in _REFERS
+                else Role.VALUE
+            )
             role = Role.WORD if role is Role.ID and tag[0].startswith("<resource_ref") else role
-            key = name if one[1] == "value" else one[1]
-            around = tag.span() if one[1] == "value" else (start + one.start(), start + one.end())
+            key = name if attribute[1] == "value" else attribute[1]
+            around = (
+                tag.span()
+                if attribute[1] == "value"
+                else (start + attribute.start(), start + attribute.end())
+            )
             if role is Role.WORD and resource:
                 around = start, resource
-            yield Hole(start + one.start(2), start + one.end(2), role, around, key)
+            yield Hole(start + attribute.start(2), start + attribute.end(2), role, around, key)
         rest = re.sub(_ATTRIBUTE, lambda one: " " * len(one[0]), tag[0])
         for one in re.finditer(f"{UNKNOWN}+", rest):
             yield Hole(start + one.start(), start + one.end(), Role.LINES, tag.span())
@@ -451,7 +461,9 @@ def _of_corosync(key: str) -> Sequence[str]:
     from hadoctor.model.option import Kind
     from hadoctor.model.options import OPTIONS
 
-    option = next((one for one in reversed(OPTIONS) if one.key == key and not one.dead), None)
+    option = next(
+        (option for option in reversed(OPTIONS) if option.key == key and not option.dead), None
+    )
     if option is None or option.words:
         return option.words if option else ()
     if option.kind.bounds is None:
@@ -465,7 +477,7 @@ def _of_corosync(key: str) -> Sequence[str]:
 def _of_pacemaker(key: str) -> Sequence[str]:
     from hadoctor.model.pacemaker.options import OPTIONS
 
-    option = next((one for one in OPTIONS if key in (one.name, *one.legacy)), None)
+    option = next((option for option in OPTIONS if key in (option.name, *option.legacy)), None)
     return (option.words or _BY_TYPE.get(option.type.name, ())) if option else ()
 
 

@@ -81,11 +81,11 @@ def _cmap(part: Part) -> Iterator[Answers]:
     ends = all(any(line.startswith(end) for line in lines) for end in _ENDS)
     if ends and running.joined and "|" not in part.command and not shortened(part):
         yield Answers(outputs={"corosync-cmapctl": text})
-    elif members := tuple(one for one in running.members if one.status):
+    elif members := tuple(member for member in running.members if member.status):
         # The rules take a key that the map lacks for one that is not set.
         yield Answers(facts={Members: Members(members)})
         # No other node can have a loopback address.
-        own = (RingAddress(*pair) for one in members for pair in one.addresses.items())
+        own = (RingAddress(*pair) for member in members for pair in member.addresses.items())
         if looped := tuple(one for one in own if one.address.startswith("127.")):
             yield Answers(facts={RingAddresses: RingAddresses(looped)})
     elif running.rings:
@@ -94,9 +94,9 @@ def _cmap(part: Part) -> Iterator[Answers]:
     links = read_links(text) or KnetLinks(())
     keys = {line.partition(" ")[0] for line in lines}
     shown = tuple(
-        one
-        for one in links.links
-        if f"stats.knet.node{one.nodeid}.link{one.link}.connected" in keys
+        link
+        for link in links.links
+        if f"stats.knet.node{link.nodeid}.link{link.link}.connected" in keys
     )
     if shown:
         yield Answers(facts={KnetLinks: KnetLinks(shown)})

@@ -63,7 +63,7 @@ def _drbd_status(text: str) -> Iterator[DrbdResource]:
     for resource, peers, words in found:
         # On a terminal, only the colour tells that a node has no disk on purpose. It has two peers then.
         client = "client:yes" in words or (len(peers) > 1 and "client:no" not in words)
-        disks = tuple(CLIENT if client and one == "Diskless" else one for one in resource.disks)
+        disks = tuple(CLIENT if client and disk == "Diskless" else disk for disk in resource.disks)
         yield resource._replace(disks=disks, peers=tuple(peers))
 
 
@@ -126,8 +126,10 @@ def _addresses(part: Part) -> Iterator[Answers]:
         return
     yield Answers(facts={SomeInterfaces: SomeInterfaces(found.interfaces)})
     # The rules take an address that is on no interface for one that the host lacks.
-    numbers = [one.number for one in found.interfaces]
-    begins = numbers[:2] == [1, 2] and any(not one.literal.loopback for one in found.addresses)
+    numbers = [interface.number for interface in found.interfaces]
+    begins = numbers[:2] == [1, 2] and any(
+        not address.literal.loopback for address in found.addresses
+    )
     ends = re.findall(r"(?m)^(?:\d+:|inet|link/|valid_lft)", text)[-1] in ("valid_lft", "link/")
     # People replace addresses that they do not want to show.
     readable = len(found.addresses) == len(re.findall(r"(?m)^inet6? ", text))

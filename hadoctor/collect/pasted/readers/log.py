@@ -92,11 +92,11 @@ def by_host(part: Part) -> Iterator[Answers]:
 def pasted_log(text: str, now: float, node: str = "") -> Log:
     """The fact for all lines of one host. Times are as the lines have them, whatever their zone.
     `node`: the name by which findings call it."""
-    wanted = {one.clue: 0 for kind in causes().values() for one in kind.wordings}
+    wanted = {wording.clue: 0 for kind in causes().values() for wording in kind.wordings}
     every = _records(text, {**wanted, **clues()}, now)
     records = [one for one in every if not one.shared or _OURS.match(one.line)]
     found = tuple(events(ORIGIN, records, 0))
-    end = max((one.time for one in records), default=0) or now
+    end = max((record.time for record in records), default=0) or now
     log = Log(read=(ORIGIN,), now=end, events=found, running=False, pasted=True)
     said = (one._replace(values={**one.values, HERE: node}) for one in complaints(records, found))
     return log.summarized()._replace(complaints=tuple(said))
@@ -104,7 +104,7 @@ def pasted_log(text: str, now: float, node: str = "") -> Log:
 
 def logged(node: str, text: str, now: float) -> NodeLog:
     """People paste a selection, so it covers no time in which silence would mean anything."""
-    wanted = {one.clue: 0 for kind in kinds(history=True).values() for one in kind.wordings}
+    wanted = {wording.clue: 0 for kind in kinds(history=True).values() for wording in kind.wordings}
     records = [one._replace(number=0) for one in _records(text, wanted, now)]
     found = (one for one in events(ORIGIN, records, 0, history=True) if one.time)
     return NodeLog(node, tuple(sorted(found, key=lambda one: one.time)))

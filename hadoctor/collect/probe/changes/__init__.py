@@ -52,7 +52,7 @@ def changes(
     model = parsed if isinstance(parsed := facts.get(Pacemaker), Pacemaker) else None
     uses = Uses(world, model)
     events = logged.read(world, node) if events is None else events
-    installs = [one.time for one in events if one.kind == "package"]
+    installs = [event.time for event in events if event.kind == "package"]
     versions, boot = cib.versions(world, since, zone), _booted(world)
     sources = {
         "the CIB": versions
@@ -124,13 +124,13 @@ def _booted(world: World) -> float | None:
 
 def _with_boot(found: list[Change], boot: float | None, events: Sequence[Event]) -> list[Change]:
     """The boot takes the place of all that it starts and writes."""
-    boot = boot or max((one.time for one in events if one.kind == "boot"), default=None)
+    boot = boot or max((event.time for event in events if event.kind == "boot"), default=None)
     if boot is None:
         return found
-    ends = (one.time for one in events if one.kind == "booted" and one.time > boot)
+    ends = (event.time for event in events if event.kind == "booted" and event.time > boot)
     end = min(ends, default=boot + STARTING)
-    downs = (one.time for one in events if one.kind == "host-stopping" and one.time < boot)
-    down = max((one for one in downs if one > boot - 3600), default=boot - STARTING)
+    downs = (event.time for event in events if event.kind == "host-stopping" and event.time < boot)
+    down = max((down for down in downs if down > boot - 3600), default=boot - STARTING)
     automatic = (Sort.FILE, Sort.FOLDER, Sort.UNIT, Sort.SETTING)
     kept = [one for one in found if one.sort not in automatic or not down <= one.time <= end]
     if down < boot - STARTING:
@@ -164,8 +164,8 @@ def onsets(node: NodeSnapshot, cib: bytes, events: Sequence[Event]) -> Iterator[
             if one.nodeid not in running.joined:
                 yield from _missing(one, events)
     elif isinstance(cluster, ClusterState):
-        offline = {one.name for one in cluster.nodes if not one.online}
-        lost = {one.values["peer"]: one.time for one in events if one.kind == "lost"}
+        offline = {node.name for node in cluster.nodes if not node.online}
+        lost = {event.values["peer"]: event.time for event in events if event.kind == "lost"}
         for name in sorted(offline & lost.keys()):
             yield Onset(Trouble.NODE, name, lost[name], f"{name} went missing")
     for link in links.links if isinstance(links, KnetLinks) else ():
@@ -183,9 +183,9 @@ def _down(
 ) -> Iterator[Onset]:
     """The first failure since it last worked, as later ones are attempts to start it again."""
     unit = f"{daemon.value}.service"
-    worked = max((one.time for one in events if one.kind in working), default=0.0)
+    worked = max((event.time for event in events if event.kind in working), default=0.0)
     # Lines of the same second may be in any order.
-    later = [one for one in events if one.time >= worked - 1]
+    later = [event for event in events if event.time >= worked - 1]
     failed = [
         one.time
         for one in later
@@ -204,18 +204,22 @@ def _missing(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
     nothing, unless the node had only left because the whole cluster was stopped."""
     since: float | None = None
     known, crashed, worked, nodeid = False, 0.0, 0.0, str(node.nodeid)
-    for one in events:
-        if one.kind == "left":
-            crashed = one.time
-        elif one.kind == "corosync":
+    for event in events:
+        if event.kind == "left":
+            crashed = event.time
+        elif event.kind == "corosync":
             known = True
-        elif one.kind == "ring-members" and nodeid in one.values["ids"].split():
-            since, known, worked = None, True, one.time
-        elif one.kind == "ring-members" and known:
-            since = since or one.time
-        elif one.kind == "stopped" and since and crashed < since - ECHO:
-            since = None if one.time - since < SHUTDOWN else since
-    lost = (one.time for one in events if one.kind == "left" and nodeid in one.values["id"].split())
+        elif event.kind == "ring-members" and nodeid in event.values["ids"].split():
+            since, known, worked = None, True, event.time
+        elif event.kind == "ring-members" and known:
+            since = since or event.time
+        elif event.kind == "stopped" and since and crashed < since - ECHO:
+            since = None if event.time - since < SHUTDOWN else since
+    lost = (
+        event.time
+        for event in events
+        if event.kind == "left" and nodeid in event.values["id"].split()
+    )
     if since := since or max(lost, default=None):
         yield Onset(Trouble.NODE, node.name, since, f"{node.name} went missing", worked)
 
@@ -223,8 +227,10 @@ def _missing(node: RunningNode, events: Sequence[Event]) -> Iterator[Onset]:
 def _link_down(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
     """A link that has never come up is down since the start of corosync."""
     wanted = "link", {"id": str(link.nodeid), "link": str(link.link)}
-    start = max((one.time for one in events if one.kind == "corosync"), default=0.0)
-    down = max((one.time for one in events if (one.kind, one.values) == wanted), default=0.0)
+    start = max((event.time for event in events if event.kind == "corosync"), default=0.0)
+    down = max(
+        (event.time for event in events if (event.kind, event.values) == wanted), default=0.0
+    )
     if start or down:
         text, worked = f"link {link.link} went down", start + ECHO if down > start + ECHO else 0.0
         yield Onset(Trouble.LINK, str(link.link), max(start, down), text, worked)
@@ -232,7 +238,7 @@ def _link_down(link: LinkState, events: Sequence[Event]) -> Iterator[Onset]:
 
 def _resources(cluster: ClusterState, cib: bytes, events: Sequence[Event]) -> Iterator[Onset]:
     failed = {plain(one.resource) for one in (*cluster.failures, *cluster.unfit)}
-    stopped = {plain(one.id) for one in cluster.resources if not one.active}
+    stopped = {plain(resource.id) for resource in cluster.resources if not resource.active}
     failures: dict[str, list[float]] = {}
     stops: dict[str, list[float]] = {}
     for tag in re.findall(rb"<lrm_rsc_op [^<>]*", cib):
@@ -245,7 +251,7 @@ def _resources(cluster: ClusterState, cib: bytes, events: Sequence[Event]) -> It
             elif given.get("operation") == "stop":
                 stops.setdefault(plain(name), []).append(float(time))
     for name in sorted((failed & failures.keys()) | ((stopped - failed) & stops.keys())):
-        own = [one for one in events if one.values.get("resource") == name]
+        own = [event for event in events if event.values.get("resource") == name]
         began = _first(failures[name], own) if name in failed else max(stops[name])
         starts = (one.time for one in own if one.kind == "started" and one.time < began + 1)
         text = f"'{name}' {'failed' if name in failed else 'stopped'}"
@@ -255,10 +261,10 @@ def _resources(cluster: ClusterState, cib: bytes, events: Sequence[Event]) -> It
 def _first(recorded: Sequence[float], events: Sequence[Event]) -> float:
     """The first of the latest series of failures. The CIB has only the last one on each node."""
     first = max(recorded)
-    logged = (one.time for one in events if one.kind == "failed" and one.time < first)
-    starts = [one.time for one in events if one.kind == "started"]
+    logged = (event.time for event in events if event.kind == "failed" and event.time < first)
+    starts = [event.time for event in events if event.kind == "started"]
     for time in sorted((*recorded, *logged), reverse=True):
-        if first - time > GAP or any(time <= one < first - RECOVERED for one in starts):
+        if first - time > GAP or any(time <= start < first - RECOVERED for start in starts):
             break
         first = time
     return first

@@ -52,7 +52,7 @@ def changes(versions: Sequence[Version], model: Pacemaker | None) -> Iterator[Ch
         edits = [one for one in split(old, new) if not _automatic(one, own)]
         if not edits:
             continue
-        said = [quotable(describe(one, old, new), 110) for one in edits[:SHOWN]]
+        said = [quotable(describe(edit, old, new), 110) for edit in edits[:SHOWN]]
         said += [f"and {len(edits) - SHOWN} more"] if edits[SHOWN:] else []
         about = dict.fromkeys(one for edit in edits for one in _about(edit, old, new, model))
         author = "" if own else _author(after)
@@ -99,7 +99,7 @@ def _latest(world: World, folder: str, pattern: str) -> list[tuple[str, FileStat
     if isinstance(names, Unknown):
         return names if names.kind in (Missing.NO_ANSWER, Missing.NO_PERMISSION) else []
     matches = filter(None, map(re.compile(pattern).fullmatch, names))
-    numbers = {f"{folder}/{one[0]}": _count(one[1]) for one in matches}
+    numbers = {f"{folder}/{match[0]}": _count(match[1]) for match in matches}
     states = zip(numbers, world.stats(list(numbers)), strict=True)
     found = [(path, one) for path, one in states if not isinstance(one, Unknown)]
     return sorted(found, key=lambda one: (one[1].modified, numbers[one[0]]), reverse=True)

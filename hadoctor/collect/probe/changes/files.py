@@ -106,7 +106,11 @@ def changes(
 
 def _settings_in(world: World, folders: Sequence[str]) -> Iterator[str]:
     for folder, names in zip(folders, world.listings(folders), strict=True):
-        found = [] if isinstance(names, Unknown) else [n for n in names if n.endswith(SETTINGS)]
+        found = (
+            []
+            if isinstance(names, Unknown)
+            else [name for name in names if name.endswith(SETTINGS)]
+        )
         yield from (f"{folder}/{name}" for name in found[:MANY])
 
 
@@ -222,7 +226,7 @@ class _Copies:
         self._repaired: dict[str, list[str]] = {}
         names = world.names(REPAIRS)
         folders = [f"{REPAIRS}/{one}" for one in (() if isinstance(names, Unknown) else names[-5:])]
-        entries = world.reads([f"{one}/entry.json" for one in folders], 1 << 20)
+        entries = world.reads([f"{folder}/entry.json" for folder in folders], 1 << 20)
         for folder, data in zip(folders, entries, strict=True):
             for path, copy in () if isinstance(data, Unknown) else _saved(data):
                 self._repaired.setdefault(path, []).append(f"{folder}/{copy}")
@@ -249,8 +253,8 @@ def _saved(entry: bytes) -> list[tuple[str, str]]:
     """The files that a repair has changed, with the names of their copies."""
     try:
         records = json.loads(entry)["records"]
-        files = (file for one in records for file in one.get("touched", [one]))
-        saved = (one for one in files if isinstance(one.get("before"), dict))
+        files = (file for record in records for file in record.get("touched", [record]))
+        saved = (file for file in files if isinstance(file.get("before"), dict))
         return [(str(one["path"]), os.path.basename(one["before"]["copy"])) for one in saved]
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
         return []

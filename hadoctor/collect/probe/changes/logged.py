@@ -51,7 +51,7 @@ def _kinds() -> list[catalogue.Kind]:
 
 
 def clues() -> dict[str, int]:
-    return {one.clue: 0 for kind in _kinds() for one in kind.wordings}
+    return {wording.clue: 0 for kind in _kinds() for wording in kind.wordings}
 
 
 def read(world: World, node: NodeSnapshot) -> list[Event]:
@@ -62,17 +62,17 @@ def read(world: World, node: NodeSnapshot) -> list[Event]:
     asked += [(journal, since, 0, one, LINES) for one in JOURNALS if "journalctl" in sources]
     every = world.each(lambda one: world.on_node(one[0], *one[1:], clues()), asked)
     answers = (one for one in every if isinstance(one, Excerpt))
-    return events((record for one in answers for record in one.records), node)
+    return events((record for answer in answers for record in answer.records), node)
 
 
 def events(records: Iterable[Record], node: NodeSnapshot) -> list[Event]:
     """In order of time, with those of the fact `Log`."""
     log = node.facts.get(Log)
     found = list(log.events if isinstance(log, Log) else ())
-    for one in records:
+    for record in records:
         for kind in _kinds():
-            if (values := kind.values(one.line)) is not None:
-                found.append(Event(kind.event, one.time, "", "", values))
+            if (values := kind.values(record.line)) is not None:
+                found.append(Event(kind.event, record.time, "", "", values))
                 break
     return sorted((one for one in found if one.time), key=lambda one: one.time)
 
@@ -153,8 +153,9 @@ def _units(every: Sequence[Event], uses: Uses) -> Iterator[Change]:
 
 
 def _surprises(every: Sequence[Event], stop: float, users: Sequence[thing.Thing]) -> bool:
-    """Whether a monitor noticed that a unit had stopped, which Pacemaker thus has not done itself."""
-    names = {one.name for one in users}
+    """Returns whether a monitor noticed that a unit had stopped, which Pacemaker thus has not done
+    itself."""
+    names = {user.name for user in users}
     later = (o for o in every if names and o.time > stop and o.values.get("resource") in names)
     following = next((one for one in later if one.kind in ("failed", "started")), None)
     return following is not None and following.values.get("task") == "monitor"

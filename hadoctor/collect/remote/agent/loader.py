@@ -85,6 +85,6 @@ def _type(node: "typing.Any", scope: "dict[str, typing.Any]") -> "typing.Any":
         found = _type(inner.value if type(inner).__name__ == "Index" else inner, scope)
         return _Generic(_type(node.value, scope), found if isinstance(found, tuple) else (found,))
     if isinstance(node, (ast.Tuple, ast.List)):
-        return tuple(_type(one, scope) for one in node.elts)
+        return tuple(_type(elt, scope) for elt in node.elts)
     found = eval(compile(ast.Expression(node), "a type", "eval"), scope)
     return type(None) if found is None else found

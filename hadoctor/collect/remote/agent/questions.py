@@ -43,7 +43,7 @@ class Node:
                 if not isinstance(state, Unknown) and not name.endswith((".sig", ".last")):
                     dated.append((name == "cib.xml", state.modified, name))
         cibs = (self.system.read(f"{CIBS}/{one[2]}") for one in sorted(dated)[-CIBS_MAX:])
-        self._masks = Masks((one for one in cibs if isinstance(one, bytes)), vocabulary.split())
+        self._masks = Masks((cib for cib in cibs if isinstance(cib, bytes)), vocabulary.split())
         return self.system.root, sys.version_info[:2]
 
     def reads(self, paths: list[str], size: int) -> list[bytes | Unknown]:
@@ -81,7 +81,7 @@ class Node:
         return tuple(masked)
 
     def task(self, name: str, arguments: list[Any]) -> Any:
-        tasks: dict[str, Callable[..., Any]] = {one.__name__: one for one in TASKS}
+        tasks: dict[str, Callable[..., Any]] = {task.__name__: task for task in TASKS}
         with self._running():
             found = tasks[name](self.system, *arguments)
         if tasks[name] is excerpts:
@@ -93,10 +93,12 @@ class Node:
             earlier = Masks(one.text for one in found)
             return [one._replace(text=self._masks.text(earlier.text(one.text))) for one in found]
         if isinstance(found, OldLogs):
-            scans = (one._replace(text=self._masks.messages(one.text)) for one in found.scans)
+            scans = (scan._replace(text=self._masks.messages(scan.text)) for scan in found.scans)
             return found._replace(scans=tuple(scans))
         if isinstance(found, Excerpt):
-            records = tuple(one._replace(line=self._masks.line(one.line)) for one in found.records)
+            records = tuple(
+                record._replace(line=self._masks.line(record.line)) for record in found.records
+            )
             return found._replace(records=records)
         return found
 

@@ -70,7 +70,7 @@ def _parameters(root: Element) -> Iterator[tuple[str | None, Element]]:
 
 
 def _needs_secrets(cib: bytes) -> bool:
-    """Whether a parameter is masked that the cluster has used. Only its own history has digests of
+    """Returns whether a parameter is masked that the cluster has used. Only its own history has digests of
     the real values: the saved CIB of a stopped cluster can be simulated with stars."""
     try:
         root = fromstring(cib)

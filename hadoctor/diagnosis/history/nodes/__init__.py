@@ -81,15 +81,17 @@ def _account(index: Index, absence: Absence) -> Account:
         found = _fate(case)
     steps = [*found.steps, *_loss_steps(case, found), *fencing.steps(fenced), *_return_steps(case)]
     steps.sort(key=lambda one: (one.time, one.kind != "command"))
-    if steps and not any(one.decisive for one in steps):
-        steps = [one._replace(decisive=True) if one.lines else one for one in steps[:3]] + steps[3:]
+    if steps and not any(step.decisive for step in steps):
+        steps = [
+            step._replace(decisive=True) if step.lines else step for step in steps[:3]
+        ] + steps[3:]
     cause = f"{lead} {found.link} {found.text}" if lead else found.text
     incident = Incident(
         found.trigger,
         cause + fencing.trouble(fenced) + _aftermath(case, found),
         None if found.blamed is None else found.blamed or node,
         found.start,
-        max([absence.end, *(one.time for one in steps)]),
+        max([absence.end, *(step.time for step in steps)]),
         tuple(steps),
         unknown=found.unknown,
         wanted=found.wanted,
@@ -100,9 +102,9 @@ def _account(index: Index, absence: Absence) -> Account:
 
 
 def _fate(case: Case) -> Fate:
-    return next(filter(None, (one(case) for one in _EXPLANATIONS)), None) or causes.unexplained(
-        case
-    )
+    return next(
+        filter(None, (explanation(case) for explanation in _EXPLANATIONS)), None
+    ) or causes.unexplained(case)
 
 
 def _lead(case: Case, found: Fate) -> str:
@@ -173,7 +175,7 @@ def _loss_steps(case: Case, found: Fate) -> Iterator[Step]:
         if token and token.kind == "token" and found.trigger is not Trigger.SHUT_DOWN:
             after = f" after {duration(seconds(token))}" if seconds(token) else ""
             yield token.step(f"the token timed out{after}")
-        view = next((one for one in split.views if node in one.lost), None)
+        view = next((view for view in split.views if node in view.lost), None)
         if view and not (view.minority and split.view(node)):
             verb = "saw {} leave" if found.trigger is Trigger.SHUT_DOWN else "lost contact with {}"
             text = verb.format(node) + (", and lost quorum" if view.minority else "")
@@ -215,7 +217,7 @@ def _return_steps(case: Case) -> Iterator[Step]:
 def _flaps(case: Case) -> int:
     """How often the node was lost, without the losses that its fencing caused."""
     if ordered := case.fencing.ordered:
-        return sum(one.time <= ordered + ROUNDED for one in case.absence.splits)
+        return sum(split.time <= ordered + ROUNDED for split in case.absence.splits)
     return len(case.absence.splits) - bool(case.absence.first(*STARTS))
 
 
@@ -229,9 +231,9 @@ def _aftermath(case: Case, found: Fate) -> str:
     if is_alive and case.it == case.node and case.absence.first(*STARTS):
         return f"{text}; {case.node} was then reset, probably by fencing"
     views = case.split.views if case.split else ()
-    inquorate = sorted(one.node for one in views if one.minority and case.node in one.lost)
-    if inquorate and len(inquorate) == len([one for one in views if one.node != case.node]):
-        voteless = any(one.minority and device_lost(case.logs, one.minority) for one in views)
+    inquorate = sorted(view.node for view in views if view.minority and case.node in view.lost)
+    if inquorate and len(inquorate) == len([view for view in views if view.node != case.node]):
+        voteless = any(view.minority and device_lost(case.logs, view.minority) for view in views)
         why = ", as the quorum device was out of reach" if voteless else ""
         return f"{text}; {listed(inquorate)} lost quorum{why}"
     if case.fencing.ordered and not (case.fencing.success or case.fencing.failures):
@@ -240,11 +242,11 @@ def _aftermath(case: Case, found: Fate) -> str:
 
 
 def _is_unfenced(case: Case, found: Fate) -> bool:
-    """Whether Pacemaker went on without the node, and did not try to fence it."""
+    """Returns whether Pacemaker went on without the node, and did not try to fence it."""
     split = case.split
     if not split or case.fencing.ordered or found.trigger is Trigger.SHUT_DOWN:
         return False
-    survivors = {one.node for one in split.views if case.node in one.lost and not one.minority}
+    survivors = {view.node for view in split.views if case.node in view.lost and not view.minority}
     until = case.absence.back.time if case.absence.back else split.time + 60
     acted = case.logs.find("calculated", "started", since=split.time, until=until)
     return any(one.node in survivors for one in acted) and not case.absence.first("fenced-alive")
@@ -275,12 +277,12 @@ class Account(NamedTuple):
 
 def shared(accounts: Sequence[Account]) -> Iterator[tuple[Account, Incident]]:
     groups: list[list[Account]] = []
-    for one in accounts:
-        group = next((some for some in groups[:-4:-1] if _belongs(some, one)), None)
+    for account in accounts:
+        group = next((some for some in groups[:-4:-1] if _belongs(some, account)), None)
         if group:
-            group.append(one)
+            group.append(account)
         else:
-            groups.append([one])
+            groups.append([account])
     for group in groups:
         incident = _joint(group) if len(group) > 1 else _race(group[0])
         yield from ((one, incident) for one in group)
@@ -308,11 +310,14 @@ def _joint(group: Sequence[Account]) -> Incident:
     incidents = [one.incident for one in group]
     names = named(sorted(one.case.node for one in group))
     trigger, first = incidents[0].trigger, group[0]
-    fenced = tuple(node for one in incidents for node in one.fenced)
-    unknown = tuple(dict.fromkeys(text for one in incidents for text in one.unknown))
-    advice = tuple(dict.fromkeys(text for one in incidents for text in one.advice))
-    steps = sorted(dict.fromkeys(s for one in incidents for s in one.steps), key=lambda s: s.time)
-    start, node = min(one.start for one in incidents), None
+    fenced = tuple(node for incident in incidents for node in incident.fenced)
+    unknown = tuple(dict.fromkeys(text for incident in incidents for text in incident.unknown))
+    advice = tuple(dict.fromkeys(text for incident in incidents for text in incident.advice))
+    steps = sorted(
+        dict.fromkeys(step for incident in incidents for step in incident.steps),
+        key=lambda s: s.time,
+    )
+    start, node = min(incident.start for incident in incidents), None
     if trigger is Trigger.CUT_OFF:
         cause, node = _split(group, names)
         if len(group) == 2 and all(one.case.fencing.ordered for one in group):
@@ -321,18 +326,18 @@ def _joint(group: Sequence[Account]) -> Incident:
             advice = ("check what the nodes share: a switch, a VLAN or a busy network", *advice)
     elif trigger is Trigger.SHUT_DOWN:
         cause, advice = f"the cluster was stopped on {names} in an orderly way", ()
-        if command := next((one for one in steps if one.kind == "command"), None):
+        if command := next((step for step in steps if step.kind == "command"), None):
             cause, unknown = f"{cause}, after {command.text}", ()
     elif trigger is Trigger.WENT_SILENT:
         cause = f"{names} stopped at the same time, and their logs end without a reason"
         advice = ("check what these nodes share: power, a hypervisor or storage",)
-        start = max(one.start for one in incidents)
+        start = max(incident.start for incident in incidents)
     elif trigger is Trigger.UNKNOWN:
         cause = f"{names} dropped out of the cluster; these logs do not show why"
         if all(one.case.fencing.because("unseen") for one in group):
             cause = f"{names} were missing when the cluster started"
     else:
-        cause = "; ".join(one.cause for one in incidents)
+        cause = "; ".join(incident.cause for incident in incidents)
     if trigger in (Trigger.CUT_OFF, Trigger.WENT_SILENT, Trigger.UNKNOWN):
         cause += _consequence(group, fenced) + trouble(first.case.fencing)
     return Incident(
@@ -340,21 +345,21 @@ def _joint(group: Sequence[Account]) -> Incident:
         cause,
         node,
         start,
-        max(one.end for one in incidents),
+        max(incident.end for incident in incidents),
         tuple(steps),
-        tuple(outage for one in incidents for outage in one.outages),
+        tuple(outage for incident in incidents for outage in incident.outages),
         unknown,
-        tuple(dict.fromkeys(wanted for one in incidents for wanted in one.wanted)),
+        tuple(dict.fromkeys(wanted for incident in incidents for wanted in incident.wanted)),
         advice,
         fenced,
-        tuple(resource for one in incidents for resource in one.resources),
+        tuple(resource for incident in incidents for resource in incident.resources),
     )
 
 
 def _split(group: Sequence[Account], names: str) -> tuple[str, str | None]:
     split, nodes = group[0].case.split, {one.case.node for one in group}
     views = [one for one in (split.views if split else ()) if one.node in nodes]
-    lost = {node for one in views for node in one.lost}
+    lost = {node for view in views for node in view.lost}
     if lost & nodes:
         text = f"{names} lost each other on the network while they were running"
     else:
@@ -369,12 +374,12 @@ def _split(group: Sequence[Account], names: str) -> tuple[str, str | None]:
 def _consequence(group: Sequence[Account], fenced: Sequence[str]) -> str:
     reset = [one.case.node for one in group if one.case.absence.first("watchdog-reset")]
     split = group[0].case.split
-    text = "; quorum was lost" if split and all(one.minority for one in split.views) else ""
+    text = "; quorum was lost" if split and all(view.minority for view in split.views) else ""
     if reset:
         return f"{text}; the watchdog reset {listed(reset)}"
     if fenced:
         return f"{text}; {listed(fenced)} {'was' if len(fenced) == 1 else 'were'} fenced"
-    if not text and split and {one.node for one in split.views} <= split.lost:
+    if not text and split and {view.node for view in split.views} <= split.lost:
         if all(one.case.absence.first(*STARTS) for one in group):
             return "; all of them were then reset, so they probably fenced each other"
         if any(one.case.fencing.ordered for one in group):

@@ -86,14 +86,14 @@ class Absence(NamedTuple):
 
     @property
     def splits(self) -> list[Split]:
-        return [one.split for one in self.marks if one.split]
+        return [mark.split for mark in self.marks if mark.split]
 
     @property
     def end(self) -> float:
         return max(self.marks[-1].time, self.back.time if self.back else 0)
 
     def find(self, *kinds: str) -> list[Seen]:
-        return [one.seen for one in self.marks if one.kind in kinds]
+        return [mark.seen for mark in self.marks if mark.kind in kinds]
 
     def first(self, *kinds: str) -> Seen | None:
         return next(iter(self.find(*kinds)), None)
@@ -165,7 +165,7 @@ def _restarts(index: Index) -> Iterator[tuple[str, Mark]]:
 
 
 def _took_over(index: Index, node: str, start: float) -> bool:
-    """Whether a new pacemakerd found the other daemons running."""
+    """Returns whether a new pacemakerd found the other daemons running."""
     found = index.find("daemon-died", on=node, since=start, until=start + ROUNDED)
     return any(one.get("daemon") == "pacemakerd" for one in found)
 
@@ -173,20 +173,20 @@ def _took_over(index: Index, node: str, start: float) -> bool:
 def _is_expected(
     index: Index, node: str, marks: Sequence[Mark], back: Sequence[Seen], split: Split
 ) -> bool:
-    """Whether the node was being stopped or fenced, or had died, before it was lost."""
+    """Returns whether the node was being stopped or fenced, or had died, before it was lost."""
     begin, end = (
         bisect_left(marks, time, key=lambda one: one.time)
         for time in (split.time - FENCING, split.time - 0.001)
     )
-    for one in marks[begin:end]:
-        if one.kind in (*ATTEMPTS, *SUCCESSES):
-            counts = one.time < split.onset + TOGETHER and one.time < split.time - ROUNDED
+    for mark in marks[begin:end]:
+        if mark.kind in (*ATTEMPTS, *SUCCESSES):
+            counts = mark.time < split.onset + TOGETHER and mark.time < split.time - ROUNDED
         else:
-            counts = one.kind in (*STOPS, *DEATHS, *RESETS) and one.kind != "daemon-died"
-        is_over = between(back, one.time, split.time - 2) or _has_started(
-            index, node, one.time, split.time
+            counts = mark.kind in (*STOPS, *DEATHS, *RESETS) and mark.kind != "daemon-died"
+        is_over = between(back, mark.time, split.time - 2) or _has_started(
+            index, node, mark.time, split.time
         )
-        if counts and (one.until >= split.time or not is_over):
+        if counts and (mark.until >= split.time or not is_over):
             return True
     return False
 
@@ -210,7 +210,7 @@ def _absences(
         groups[-1].append(mark)
         kinds.add(mark.kind)
         until = max(until, mark.until)
-    limits = [one[0].time for one in groups[1:]]
+    limits = [group[0].time for group in groups[1:]]
     for group, limit in zip(groups, [*limits, NEVER], strict=False):
         gone = [one.time for one in group if one.kind in ("split", *STOPS, *DEATHS, *RESETS)]
         restart = next((one.time for one in group if one.kind in STARTS), -NEVER)
@@ -219,7 +219,7 @@ def _absences(
 
 
 def _is_lost_anew(group: Sequence[Mark], mark: Mark, back: Sequence[Seen]) -> bool:
-    """Whether a loss soon after a restart began only when the node had rejoined."""
+    """Returns whether a loss soon after a restart began only when the node had rejoined."""
     last, split = group[-1], mark.split
     if not split or last.kind not in STARTS:
         return False
@@ -227,14 +227,15 @@ def _is_lost_anew(group: Sequence[Mark], mark: Mark, back: Sequence[Seen]) -> bo
 
 
 def _dies_after_restart(index: Index, node: str, group: Sequence[Mark], mark: Mark) -> bool:
-    """Whether a corosync is killed that started after an orderly stop. The stop cannot explain that."""
+    """Returns whether a corosync is killed that started after an orderly stop. The stop cannot explain
+    that."""
     if mark.kind not in DEATHS:
         return False
     # Pacemaker may be the first to notice.
     kills = index.find(
         "killed", "out-of-memory", on=node, since=mark.time, until=mark.time + ROUNDED
     )
-    if not any(one.get("daemon") == "corosync" for one in kills):
+    if not any(kill.get("daemon") == "corosync" for kill in kills):
         return False
     stop = next((one for one in reversed(group) if one.kind == "corosync-ending"), None)
     return bool(
@@ -245,7 +246,7 @@ def _dies_after_restart(index: Index, node: str, group: Sequence[Mark], mark: Ma
 def _goes_on(
     index: Index, node: str, kinds: set[str], last: Mark, mark: Mark, back: Sequence[Seen]
 ) -> bool:
-    """Whether `mark` belongs to the absence that has these kinds of marks, and ends with `last`."""
+    """Returns whether `mark` belongs to the absence that has these kinds of marks, and ends with `last`."""
     apart = mark.time - last.time
     if apart <= ROUNDED:
         return True
@@ -311,7 +312,7 @@ def with_guests(index: Index, absence: Absence, incident: Incident, off: float) 
     missing = {one.after for one in outages.values() if one.end is None} - {"", *index.logs}
     return incident._replace(
         steps=tuple(sorted((*incident.steps, *steps), key=lambda one: one.time)),
-        end=max([incident.end, *(one.time for one in steps)]),
+        end=max([incident.end, *(step.time for step in steps)]),
         outages=(*incident.outages, *outages.values()),
         resources=(*incident.resources, *outages),
         wanted=(*incident.wanted, *sorted(missing - set(incident.wanted))),
@@ -325,7 +326,11 @@ def migrations(index: Index) -> Iterator[Incident]:
         tasks = index.find("pve-task", since=move.time - REQUEST, until=move.time + 1)
         number = guest.partition(":")[2]
         task = next(
-            (s for s in tasks[::-1] if (s.get("task"), s.get("number")) == ("hamigrate", number)),
+            (
+                task
+                for task in tasks[::-1]
+                if (task.get("task"), task.get("number")) == ("hamigrate", number)
+            ),
             None,
         )
         if not task:
@@ -353,4 +358,4 @@ def migrations(index: Index) -> Iterator[Incident]:
 
 def _started(index: Index, guest: str, since: float, until: float) -> Seen | None:
     starts = index.find("guest-started", since=since, until=until)
-    return next((one for one in starts if one.get("guest") == guest), None)
+    return next((start for start in starts if start.get("guest") == guest), None)

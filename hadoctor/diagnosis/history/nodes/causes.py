@@ -44,7 +44,7 @@ def stood_still(case: Case) -> Fate | None:
     if not split:
         return None
     signs = suspects.strain(case.logs, node, split.onset, case.last)
-    signs = [one for one in signs if one.kind != "retransmits"]
+    signs = [sign for sign in signs if sign.kind != "retransmits"]
     stuck = case.logs.first("kernel-stalled", on=node, since=split.onset, until=case.last)
     advice = [f"check the hypervisor, the memory and the storage of {node} at that time"]
     if paused := pause(case.logs, node, split):
@@ -58,7 +58,7 @@ def stood_still(case: Case) -> Fate | None:
         start, time = split.onset, duration(float(stuck.get("seconds")))
         text = f"{case.it} stood still: a CPU was stuck for {time} (soft lockup)"
         step = stuck.step("a CPU got stuck", decisive=True)
-        signs = [one for one in signs if one.kind != stuck.kind]
+        signs = [sign for sign in signs if sign.kind != stuck.kind]
     else:
         return None
     unknown = ("why it stood still; typical causes are a snapshot, a live migration or swapping",)
@@ -75,13 +75,13 @@ def cut_off(case: Case) -> Fate | None:
     # It may have been reset before it formed a ring of its own.
     if not view and not signs:
         return None
-    witnesses = {one.node for one in split.views if node in one.lost}
+    witnesses = {view.node for view in split.views if node in view.lost}
     lost = view.lost if view else witnesses
     peers = sorted(witnesses if len(witnesses) == len(lost) else lost)
     race = view and not view.minority and len(view.lost) == 1 and not split.lost - {node, *peers}
-    steps = [one.step(f"lost its links to {named(peers)}") for one in signs if one.kind == "link"][
-        :1
-    ]
+    steps = [
+        sign.step(f"lost its links to {named(peers)}") for sign in signs if sign.kind == "link"
+    ][:1]
     if view:
         text = (
             "formed a ring without them" if len(peers) > 1 else f"formed a ring without {peers[0]}"
@@ -93,9 +93,9 @@ def cut_off(case: Case) -> Fate | None:
     text = f"{case.it} was alive but cut off from {named(peers)} on the network"
     unknown = ["whether a cable, a switch or a filter dropped the packets, and in which direction"]
     advice, blamed = [_SECOND_LINK], ""
-    if len({one.get("link") for one in signs if one.kind == "link"}) > 1:
+    if len({sign.get("link") for sign in signs if sign.kind == "link"}) > 1:
         advice = [f"all links failed together: check what they share on {node} (firewall, card)"]
-    unseen = [one for one in peers if not index.covers(one, split.time)]
+    unseen = [peer for peer in peers if not index.covers(peer, split.time)]
     if unseen == peers and view:
         text = f"{case.it} lost contact with {named(peers)}"
         unknown = ["whether the network or the other side failed"]
@@ -203,7 +203,7 @@ def last_words(case: Case) -> Fate | None:
     since, until = case.onset - suspects.BEFORE, min(case.onset + ROUNDED, case.last)
     # What came before a new ring was over by then.
     rings = case.logs.find("ring", on=case.node, since=since, until=min(until, case.onset))
-    since = max([since, *(one.time + 0.001 for one in rings)])
+    since = max([since, *(ring.time + 0.001 for ring in rings)])
     for kinds, trigger, what in (
         (("paused", "kernel-stalled"), Trigger.STOOD_STILL, "stood still"),
         (("token",), Trigger.CUT_OFF, "lost contact with another node"),
@@ -272,12 +272,14 @@ def unexplained(case: Case) -> Fate:
         return Fate(Trigger.UNKNOWN, text, case.onset, wanted=wanted)
     text = f"{case.it} dropped out of the cluster; these logs do not show why"
     unknown = (f"whether {case.node} crashed, stood still or was cut off",)
-    witnesses = sorted({one.node for one in split.views}) if split else []
+    witnesses = sorted({view.node for view in split.views}) if split else []
     if witnesses and case.it == case.node:
         text = f"{listed(witnesses)} lost contact with {case.node}; these logs do not show why"
     # Without a majority, either side may be the one that failed.
     is_pair = len(witnesses) == 1 and case.logs.peers(witnesses[0]) == {case.node}
-    alone = split and not fencing.ordered and (is_pair or all(v.minority for v in split.views))
+    alone = (
+        split and not fencing.ordered and (is_pair or all(view.minority for view in split.views))
+    )
     fate = Fate(Trigger.UNKNOWN, text, case.onset, (), unknown, (), wanted, link="after")
     return fate._replace(blamed=None) if alone or not case.logs.is_name(case.node) else fate
 
@@ -311,8 +313,8 @@ def stopped_or_died(case: Case) -> Fate | None:
 
 def _root(deaths: Sequence[Seen]) -> Seen:
     """Pacemaker's daemons exit when they lose corosync."""
-    lost = min((one.time for one in deaths if one.kind == "corosync-lost"), default=NEVER)
-    own = [one for one in deaths if one.kind != "daemon-died" or one.time < lost - ROUNDED]
+    lost = min((death.time for death in deaths if death.kind == "corosync-lost"), default=NEVER)
+    own = [death for death in deaths if death.kind != "daemon-died" or death.time < lost - ROUNDED]
     return min(own, key=lambda one: DEATHS.index(one.kind))
 
 
@@ -350,7 +352,7 @@ def _stopped(case: Case, first: Seen) -> Fate:
         unknown = ("who or what requested it",)
     steps[0] = steps[0]._replace(decisive=True)
     advised = () if absence.first("ha-shutdown") else (advice,)
-    start = min(one.time for one in steps)
+    start = min(step.time for step in steps)
     wanted = case.wanted if unknown and begun.node != node else ()
     if begun.kind != "corosync-ending" and (ending := absence.first("corosync-ending")):
         steps.append(ending.step("corosync stopped"))
@@ -391,5 +393,5 @@ def _died(case: Case, best: Seen, first: Seen) -> Fate:
     if command := suspects.last_command(case.logs, suspects.kills, since, first.time + 1, node):
         text, unknown, advice = f"{text}, after {command.user} ran '{command.text}'", "", ""
         steps.append(command.step())
-    start = min(first.time, *(one.time for one in steps))
+    start = min(first.time, *(step.time for step in steps))
     return Fate(Trigger.DAEMON_DIED, text, start, tuple(steps), some(unknown), some(advice))

@@ -59,7 +59,7 @@ class Fencing(NamedTuple):
         return self.reason.get(branch) if self.reason else ""
 
     def detail(self, kind: str) -> Seen | None:
-        return next((one for one in self.details if one.kind == kind), None)
+        return next((detail for detail in self.details if detail.kind == kind), None)
 
 
 def fencing(index: Index, absence: Absence) -> Fencing:
@@ -67,10 +67,12 @@ def fencing(index: Index, absence: Absence) -> Fencing:
     done = absence.first("fenced") or absence.first(*SUCCESSES)
     until = done.time + ROUNDED if done else min(absence.limit, absence.end + FENCING)
     attempts = [one for one in absence.find(*ATTEMPTS) if one.time <= until]
-    results = [one for one in attempts if one.kind == "fence-device-result"]
-    off = next((one for one in reversed(results) if one.get("status") == "0"), None)
-    failures = [one for one in attempts if one.kind in ("not fenced", "fence-device-result")]
-    failures = [one for one in failures if one.get("status") != "0"]
+    results = [attempt for attempt in attempts if attempt.kind == "fence-device-result"]
+    off = next((result for result in reversed(results) if result.get("status") == "0"), None)
+    failures = [
+        attempt for attempt in attempts if attempt.kind in ("not fenced", "fence-device-result")
+    ]
+    failures = [failure for failure in failures if failure.get("status") != "0"]
     kinds = ("fence-reason", "fence-delayed", "fence-confirmed", "fence-abandoned")
     details = [
         one
@@ -84,7 +86,14 @@ def fencing(index: Index, absence: Absence) -> Fencing:
         details += [one for one in said if one.node != node and one.get("text")][-1:]
     decided = absence.first("decided") or absence.first(*DECISIONS)
     at = decided.time if decided else NEVER
-    reason = next((s for s in details if s.kind == "fence-reason" and abs(s.time - at) < 1), None)
+    reason = next(
+        (
+            detail
+            for detail in details
+            if detail.kind == "fence-reason" and abs(detail.time - at) < 1
+        ),
+        None,
+    )
     request = absence.first("fence-requested")
     # With fencing levels, one device may succeed although the fencing fails.
     off = off if done or not absence.first("not fenced") else None
@@ -101,7 +110,7 @@ def steps(one: Fencing) -> Iterator[Step]:
         yield one.request.step(f"{text} for the fencing of {target}", decisive=bool(one.client))
     if one.failures:
         failure, said = one.failures[0], one.detail("fence-agent")
-        results = sum(s.kind == "fence-device-result" for s in one.failures)
+        results = sum(failure.kind == "fence-device-result" for failure in one.failures)
         text = f"could not fence {target}{_device(failure)}{_complaint(one)}"
         step = failure.step(text + (f"; {results} attempts failed" if results > 1 else ""))
         yield step._replace(lines=((said or failure).line,), decisive=True)
@@ -156,7 +165,11 @@ def _device(seen: Seen) -> str:
 def _complaint(one: Fencing) -> str:
     if said := one.detail("fence-agent"):
         return f' ("{said.get("text")}")'
-    return " (no device can fence it)" if any(s.get("missing") for s in one.failures) else ""
+    return (
+        " (no device can fence it)"
+        if any(failure.get("missing") for failure in one.failures)
+        else ""
+    )
 
 
 # An absence that is to be explained, and the form of an explanation.
@@ -229,7 +242,7 @@ class Case(NamedTuple):
 
     @property
     def by_watchdog(self) -> bool:
-        """Whether the node reset itself after it had lost the others."""
+        """Returns whether the node reset itself after it had lost the others."""
         if self.absence.first("sbd") or not (self.split and self.split.view(self.node)):
             return False
         signs = ("ha-lockless", "watchdog-warning")
@@ -317,13 +330,13 @@ def failed_stop(case: Case) -> Fate | None:
         return None
     end = min(last_line(case) or case.last, case.noticed)
     failures = case.logs.find("failed", since=end - _STOP_TO_RESET, until=end + ROUNDED)
-    for one in failures:
-        if one.get("task") == "stop" and one.get("where") == case.node:
-            resource = one.get("resource")
+    for failure in failures:
+        if failure.get("task") == "stop" and failure.get("where") == case.node:
+            resource = failure.get("resource")
             text = f"'{resource}' could not be stopped {case.there}"
             if not case.fencing.success:
                 text = f"{case.node} was probably fenced because '{resource}' could not be stopped"
-            step = one.step(f"could not stop '{resource}'", case.node, decisive=True)
-            fate = Fate(Trigger.FAILURE, text, one.time, (step,), link="probably because")
+            step = failure.step(f"could not stop '{resource}'", case.node, decisive=True)
+            fate = Fate(Trigger.FAILURE, text, failure.time, (step,), link="probably because")
             return fate._replace(reason=f"{resource} failed there")
     return None

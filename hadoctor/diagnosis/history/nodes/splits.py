@@ -32,11 +32,11 @@ class Index:
         self._origins: dict[tuple[str, str], set[str]] = defaultdict(set)
         for log in logs:
             events = defaultdict(list)
-            for one in log.events:
-                events[one.kind].append(one)
-                self._origins[log.node, one.kind].add(one.origin)
-                if one.kind in ("result", "initiated"):
-                    self.resources.add(one.values.get("resource", ""))
+            for event in log.events:
+                events[event.kind].append(event)
+                self._origins[log.node, event.kind].add(event.origin)
+                if event.kind in ("result", "initiated"):
+                    self.resources.add(event.values.get("resource", ""))
             for kind, same in events.items():
                 self._by_kind[kind].append(log._replace(events=tuple(same)))
 
@@ -82,7 +82,7 @@ class Index:
         return near[-1] if near else time
 
     def covers(self, node: str, time: float) -> bool:
-        """Whether the logs of a node would show what it did at this time."""
+        """Returns whether the logs of a node would show what it did at this time."""
         events = self.logs[node].events if node in self.logs else ()
         times = [one.time for one in (*events[:1], *events[-1:])] + self._firsts.get(node, [])[:1]
         times += [one.last for one in self._stretches.get(node, [])[-1:]]
@@ -90,7 +90,8 @@ class Index:
         return bool(times) and min(times) - QUIET <= time <= max(times) + QUIET
 
     def would_show(self, node: str, time: float) -> bool:
-        """Whether silence means anything: the node's log is whole, and goes as far back as others."""
+        """Returns whether silence means anything: the node's log is whole, and goes as far back as
+        others."""
         own = self._firsts.get(node)
         others = [firsts[0] for firsts in self._firsts.values() if firsts]
         return bool(own and (own[0] <= time or min(others) > time - QUIET))
@@ -150,26 +151,30 @@ class Split(NamedTuple):
         return {node for view in self.views for node in view.lost}
 
     def view(self, node: str) -> View | None:
-        return next((one for one in self.views if one.node == node), None)
+        return next((view for view in self.views if view.node == node), None)
 
 
 def splits(index: Index) -> list[Split]:
     groups: list[list[View]] = []
     for view in sorted(_views(index), key=lambda one: one.seen.time):
-        group = next((one for one in groups[:-4:-1] if _same_split(index, one, view)), None)
+        group = next((group for group in groups[:-4:-1] if _same_split(index, group, view)), None)
         if group:
             group.append(view)
         else:
             groups.append([view])
-    return [_split(index, one) for one in groups]
+    return [_split(index, group) for group in groups]
 
 
 def victims(index: Index, split: Split, expected: set[str]) -> set[str]:
     """The nodes that dropped out of the cluster. `expected`: were being stopped or fenced."""
     if split.orderly:
         return split.lost
-    views = [v._replace(lost=v.lost - expected) for v in split.views if v.node not in expected]
-    rest = split._replace(views=tuple(one for one in views if one.lost))
+    views = [
+        view._replace(lost=view.lost - expected)
+        for view in split.views
+        if view.node not in expected
+    ]
+    rest = split._replace(views=tuple(view for view in views if view.lost))
     return expected | (_unexpected(index, rest) if rest.views else set())
 
 
@@ -205,7 +210,9 @@ def _views(index: Index) -> Iterator[View]:
             elif lost:
                 views.append(View(one, lost))
         voting = index.origins(node, "qdevice-asked", "qdevice-lost")
-        for view, following in zip(views, [*(v.seen.time for v in views[1:]), NEVER], strict=False):
+        for view, following in zip(
+            views, [*(view.seen.time for view in views[1:]), NEVER], strict=False
+        ):
             time = view.seen.time
             until = min(following - 0.1, time + (VOTE_AWAITED if voting else TOGETHER))
             without = index.first("minority", "no quorum", on=node, since=time - 1, until=until)
@@ -250,18 +257,18 @@ def _split(index: Index, views: Sequence[View]) -> Split:
         and len(views[0].lost) == 1
         and not views[0].seen.get("joined")
         and not index.find("link", since=onset, until=time - ROUNDED)
-        and not any(one.node in other.lost for one in views for other in views)
+        and not any(view.node in other.lost for view in views for other in views)
         and not index.find("decided", "fenced", since=time, until=time + FENCING)
     )
     return Split(tuple(views), onset, token, orderly)
 
 
 def _unexpected(index: Index, split: Split) -> set[str]:
-    observers = {one.node for one in split.views}
+    observers = {view.node for view in split.views}
     paused = {node for node in observers if pause(index, node, split)}
     if paused and (observers - paused or not split.lost & index.logs.keys()):
-        return paused | {n for one in split.views if one.node not in paused for n in one.lost}
-    quorate = [one for one in split.views if not one.minority]
+        return paused | {n for view in split.views if view.node not in paused for n in view.lost}
+    quorate = [view for view in split.views if not view.minority]
     mutual = observers & split.lost
     if not quorate:
         # Without a majority, the logs of the lost nodes tell whether those failed.
@@ -305,7 +312,7 @@ def seconds(seen: Seen) -> float:
 
 
 def was_reset(index: Index, node: str, split: Split) -> bool:
-    """Whether the node's log shows a reset before anything that would have ended the split."""
+    """Returns whether the node's log shows a reset before anything that would have ended the split."""
     ends = ("watchdog-reset", "watchdog-warning", "sbd", "boot", "corosync", "pacemakerd")
     others = ("joined", "quorum", "pacemaker-stopping", "corosync-ending", "host-stopping")
     first = index.first(*ends, *others, on=node, since=split.time + 0.1, until=split.time + FENCING)

@@ -53,14 +53,14 @@ def of_cut(index: Index, nodes: Collection[str], onset: float, noticed: float) -
     """`nodes`: those whose own connection is in doubt."""
     since = onset - BEFORE
     units = index.find("network-unit", since=since, until=noticed)
-    unit = next((one for one in reversed(units) if one.node in nodes), None)
+    unit = next((unit for unit in reversed(units) if unit.node in nodes), None)
     if unit:
         return _unit(index, unit)
     if command := last_command(index, lambda one: cuts(one.text), since, noticed):
         return _ran(command, _allow(command.node) if command.tool in _FILTERS else "")
     downs = index.find("nic-down", since=onset - 5, until=noticed)
-    downs = [one for one in downs if not one.get("interface").startswith(_OF_GUESTS)]
-    if down := next((one for one in downs if one.node in nodes), None):
+    downs = [down for down in downs if not down.get("interface").startswith(_OF_GUESTS)]
+    if down := next((down for down in downs if down.node in nodes), None):
         what = f"interface {down.get('interface')}" if down.get("interface") else "the interface"
         how = "hung" if down.get("hung") else "went down"
         check = "the driver and firmware" if down.get("hung") else "the cable and the switch port"
@@ -90,7 +90,9 @@ def last_command(
     index: Index, fits: Callable[[Typed], bool], since: float, until: float, on: str = ""
 ) -> Typed | None:
     commands = reversed(index.commands(since, until))
-    return next((one for one in commands if on in ("", one.node) and fits(one)), None)
+    return next(
+        (command for command in commands if on in ("", command.node) and fits(command)), None
+    )
 
 
 def stops(node: str) -> Callable[[Typed], bool]:
@@ -98,7 +100,7 @@ def stops(node: str) -> Callable[[Typed], bool]:
         words = command.text.split()
         ending = {"stop", "restart"} & set(words)
         if command.tool in ("pcs", "crm") and "cluster" in words and ending:
-            others = [one for one in words[3:] if not one.startswith("-")]
+            others = [word for word in words[3:] if not word.startswith("-")]
             return "--all" in words or node in (others or [command.node])
         return command.node == node and bool(
             _POWER & {command.tool, *words[1:2]}
@@ -128,7 +130,7 @@ def resets(command: Typed) -> bool:
 
 
 def cuts(command: str) -> bool:
-    """Whether it may cut a node off."""
+    """Returns whether it may cut a node off."""
     tool, words = command.partition(" ")[0], set(command.split())
     return bool(
         tool in ("ifdown", "ifreload", "iptables-restore")
@@ -182,7 +184,7 @@ _SIGNS = ("token", "link", "link-faulty", "qdevice-lost", "minority")
 
 
 def near_misses(index: Index, losses: Sequence[Incident]) -> Iterator[Incident]:
-    periods = sorted((one.start - TOGETHER, one.end + TOGETHER) for one in losses)
+    periods = sorted((loss.start - TOGETHER, loss.end + TOGETHER) for loss in losses)
     ends = list(accumulate((end for _, end in periods), max))
     groups: list[list[Seen]] = []
     for one in index.find(*_SIGNS):
@@ -192,7 +194,7 @@ def near_misses(index: Index, losses: Sequence[Incident]) -> Iterator[Incident]:
         if not groups or one.time - groups[-1][-1].time > CALM:
             groups.append([])
         groups[-1].append(one)
-    return (_incident(index, one) for one in groups)
+    return (_incident(index, group) for group in groups)
 
 
 def _is_routine(index: Index, seen: Seen) -> bool:
@@ -200,13 +202,17 @@ def _is_routine(index: Index, seen: Seen) -> bool:
     if seen.kind == "qdevice-lost" and not seen.get("connected"):
         return bool(index.find(*STARTS, on=seen.node, since=seen.time - UNSTEADY, until=seen.time))
     rings = index.find("ring", on=seen.node, since=seen.time - UNSTEADY / 4, until=seen.time)
-    return seen.kind == "link" and any(seen.get("id") in s.get("left").split() for s in rings)
+    return seen.kind == "link" and any(seen.get("id") in ring.get("left").split() for ring in rings)
 
 
 def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
     first = min(signs, key=lambda one: _SIGNS.index(one.kind))
     start, end = first.time - seconds(first), signs[-1].time
-    ends = {frozenset((s.node, *index.names(s.get("id")))) for s in signs if s.kind == "link"}
+    ends = {
+        frozenset((sign.node, *index.names(sign.get("id"))))
+        for sign in signs
+        if sign.kind == "link"
+    }
     common = frozenset.intersection(*ends) if ends else frozenset()
     node = next(iter(common)) if len(common) == 1 else None
     advice, unknown = (
@@ -219,7 +225,7 @@ def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
         trigger = Trigger.UNKNOWN
         unknown = "whether the network or a node held it up"
     elif first.kind == "qdevice-lost":
-        nodes = sorted({one.node for one in signs if one.kind == first.kind})
+        nodes = sorted({sign.node for sign in signs if sign.kind == first.kind})
         text, node = f"{listed(nodes)} could not reach the quorum device", None
         advice, unknown = "check qnetd and the route to it", "whether qnetd or the network failed"
     elif first.kind == "minority":
@@ -232,7 +238,7 @@ def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
         advice = f"check the interfaces, cables and switch of link {first.get('link')}"
     steps = [first.step(text, decisive=True)]
     pauses = index.find("paused", since=start, until=first.time + 2 * TOGETHER)
-    pauses = [one for one in pauses if one.time - seconds(one) <= first.time]
+    pauses = [pause for pause in pauses if pause.time - seconds(pause) <= first.time]
     if paused := max(pauses, key=seconds, default=None):
         trigger, node, start = Trigger.STOOD_STILL, paused.node, paused.time - seconds(paused)
         text = f"corosync on {node} stood still for {duration(seconds(paused))}"
@@ -247,14 +253,16 @@ def _incident(index: Index, signs: Sequence[Seen]) -> Incident:
     ups = index.find("link-up", on=first.node, since=end, until=end + CALM)
     if up := next((one for one in ups if one.get("link") == first.get("link")), None):
         steps.append(up.step(f"link {up.get('link')} was up again"))
-    times = sum(s.node == first.node and s.event.values == first.event.values for s in signs)
+    times = sum(
+        sign.node == first.node and sign.event.values == first.event.values for sign in signs
+    )
     text += f" ({times} times)" if times > 1 and first.kind != "qdevice-lost" else ""
     outcome = "no node was lost"
     silent = not index.find("ring", since=first.time, until=end + DETECTION)
     # Saved facts and pasted text have only some of the lines, so their silence proves nothing.
     if silent and (first.kind == "token" or not index.logs[first.node].covered):
         outcome = "the logs do not show what followed"
-    if minority := next((one for one in signs if one.kind == "minority"), None):
+    if minority := next((sign for sign in signs if sign.kind == "minority"), None):
         outcome = f"{minority.node} lost quorum"
         steps.append(minority.step("lost quorum"))
     steps.sort(key=lambda one: one.time)

@@ -61,34 +61,34 @@ class Teller:
         if not isinstance(root, Loss | Operation):
             first = _gone_wrong(first, chain)
         outages, hidden = self.services.outages(chain)
-        losses = [one.incident for one in chain.losses]
+        losses = [loss.incident for loss in chain.losses]
         unknown = [*first.unknown, *self.adviser.unknown(chain)]
         if hidden:
             unknown.append(f"the outage of {quoted(hidden)}: the log of the DC is missing")
         unfinished = any(plan.seen and not plan.finished for plan in chain.plans[-1:])
-        if unfinished and any(one.end is None for one in outages):
+        if unfinished and any(outage.end is None for outage in outages):
             unknown.append("how it ended: the logs stop during the recovery")
         advice = [*self.adviser.advice(chain)]
-        own = [text for one in losses for text in one.advice]
+        own = [text for loss in losses for text in loss.advice]
         return first._replace(
-            end=max(first.end, *(one.time for one in told), *(one.end for one in losses)),
+            end=max(first.end, *(one.time for one in told), *(loss.end for loss in losses)),
             steps=tuple(told),
             outages=(*first.outages, *sorted(outages, key=lambda one: one.earliest)),
             unknown=tuple(dict.fromkeys(unknown)),
             advice=tuple(dict.fromkeys(own + advice if isinstance(root, Loss) else advice + own)),
-            fenced=tuple(dict.fromkeys(node for one in losses for node in one.fenced)),
+            fenced=tuple(dict.fromkeys(node for loss in losses for node in loss.fenced)),
             resources=tuple(dict.fromkeys((*first.resources, *self._resources(chain, outages)))),
         )
 
     def _of_failure(self, first: Operation, chain: Chain, effect: str) -> Incident:
         alike = [
-            one
-            for one in chain.failures
-            if (one.resource, one.task) == (first.resource, first.task)
+            failure
+            for failure in chain.failures
+            if (failure.resource, failure.task) == (first.resource, first.task)
         ]
         times = sum(one.node == first.node for one in alike)
         others = dict.fromkeys(one.node for one in alike if one.node != first.node)
-        nodes = {one.source for one in chain.actions} | {one.node for one in chain.losses}
+        nodes = {action.source for action in chain.actions} | {loss.node for loss in chain.losses}
         node, cause = first.node, _failure(first)
         # The connection to a remote node is a resource with the name of that node.
         if first.resource in nodes:
@@ -103,7 +103,7 @@ class Teller:
             cause += f", probably because {testimonies[0].because}"
         cause += _setback(chain)
         banned = threshold(chain)
-        if banned and not any(one.task == "start" for one in chain.failures):
+        if banned and not any(failure.task == "start" for failure in chain.failures):
             cause += f"; '{banned.get('resource')}' reached its migration-threshold"
             cause += f", so {effect}" if effect else ""
         elif effect and not chain.losses:
@@ -114,9 +114,9 @@ class Teller:
     def _resources(self, chain: Chain, outages: list[Outage]) -> Iterator[str]:
         root = chain.root
         touched = [one.resource for one in (*chain.failures, *chain.operations)]
-        touched += [one.resource for one in outages]
+        touched += [outage.resource for outage in outages]
         named = root.names if isinstance(root, Change) else frozenset()
-        yield from (one.resource for one in chain.failures)
+        yield from (failure.resource for failure in chain.failures)
         services = (name for name in touched if name not in self.services.devices)
         yield from sorted(services, key=lambda name: name not in named)
         yield from (self.groups[name] for name in touched if name in self.groups)
@@ -133,25 +133,27 @@ def _setback(chain: Chain) -> str:
     root = chain.root
     task = root.task if isinstance(root, Operation) else ""
     # A primary that has died cannot be demoted, which does no further harm.
-    later = [one for one in chain.failures if one.task not in ("monitor", "demote", task)]
+    later = [
+        failure for failure in chain.failures if failure.task not in ("monitor", "demote", task)
+    ]
     worst = next((one for one in later if one.task == "stop"), later[0] if later else None)
     text = f"; then {_failure(worst)}" if worst else ""
-    fenced = [n for one in chain.losses if one is not root for n in one.incident.fenced]
+    fenced = [n for loss in chain.losses if loss is not root for n in loss.incident.fenced]
     if isinstance(root, Loss):
         fenced = [node for node in fenced if node not in root.incident.fenced]
     if fenced:
         return f"{text}, so {listed(dict.fromkeys(fenced))} was fenced"
-    ordered = [one.node for one in chain.losses if one.ordered and not isinstance(root, Loss)]
+    ordered = [loss.node for loss in chain.losses if loss.ordered and not isinstance(root, Loss)]
     return text + (f", so the fencing of {ordered[0]} was ordered" if ordered else "")
 
 
 def _gone_wrong(incident: Incident, chain: Chain) -> Incident:
     """If a planned stop fails, that matters more than why it was planned."""
-    stop = next((one for one in chain.failures if one.task == "stop"), None)
+    stop = next((failure for failure in chain.failures if failure.task == "stop"), None)
     if not stop:
         return incident._replace(cause=incident.cause + _setback(chain))
     cause = _failure(stop)
-    if any(stop.node in one.incident.fenced for one in chain.losses):
+    if any(stop.node in loss.incident.fenced for loss in chain.losses):
         cause = f"{stop.node} was fenced because {cause}"
     if isinstance(chain.root, Change):
         cause += f"; it was being stopped{_because(chain.root)}"
@@ -181,9 +183,9 @@ def _unexplained(chain: Chain, effect: str) -> Incident:
     plan = chain.plans[0]
     effect = effect or _NO_EFFECT
     found = Incident(Trigger.UNKNOWN, effect, None, plan.time, plan.time, ())
-    disturbed = {one.resource: one for one in plan.actions if one.disturbs}
-    notes = (one for later in chain.plans for one in later.notes)
-    for note in (one for one in notes if one.get("resource") in disturbed):
+    disturbed = {action.resource: action for action in plan.actions if action.disturbs}
+    notes = (note for later in chain.plans for note in later.notes)
+    for note in (note for note in notes if note.get("resource") in disturbed):
         resource, node = note.get("resource"), note.get("where")
         if note.kind == "too-active":
             cause = f"{effect} because '{resource}' was found running on {note.get('count')} nodes"
@@ -227,7 +229,9 @@ _BY_SORT = {
 
 def emptied(change: Change, chain: Chain) -> str:
     """The node that the change put on standby, if any."""
-    return next((one.source for one in chain.actions if one.source and change.begins_standby), "")
+    return next(
+        (action.source for action in chain.actions if action.source and change.begins_standby), ""
+    )
 
 
 @dataclass
@@ -240,7 +244,9 @@ class Adviser:
     """`pcs` or `crm`, if the logs show which one people use."""
 
     def advice(self, chain: Chain) -> Iterator[str]:
-        last = {(one.resource, one.node, one.task): one for one in chain.failures}
+        last = {
+            (failure.resource, failure.node, failure.task): failure for failure in chain.failures
+        }
         for one in list(last.values())[:3]:
             yield from self._for_failure(one)
         yield from self._fail_counts(chain)
@@ -293,8 +299,12 @@ class Adviser:
     def _fail_counts(self, chain: Chain) -> Iterator[str]:
         banned = threshold(chain)
         # A node that leaves loses its fail counts.
-        reset = {one.node for one in chain.losses}
-        last = {(one.resource, one.node): one for one in chain.failures if one.node not in reset}
+        reset = {loss.node for loss in chain.losses}
+        last = {
+            (failure.resource, failure.node): failure
+            for failure in chain.failures
+            if failure.node not in reset
+        }
         for (resource, node), one in list(last.items())[:3]:
             if self.changes.undone(resource, node, after=one.done):
                 continue
@@ -316,14 +326,14 @@ class Adviser:
                     yield f"the constraint '{name}' is still in place; to remove it: {clear}"
         elif moved:
             yield f"a move or ban can leave a constraint behind; to remove it: {self._clear(moved[0])}"
-        elif any(one.due_to == "resource definition change" for one in chain.actions):
+        elif any(action.due_to == "resource definition change" for action in chain.actions):
             yield "preview changes of parameters with hadoctor plan, and make them in a maintenance window"
         elif node := emptied(change, chain):
             yield f"if {node} is still on standby, bring it back with: {self._online(node)}"
         elif "standby" in change.names or {"unstandby", "online"} & set(words):
             yield _STICKY
         elif "target-role" in change.names or {"disable", "stop"} & set(words):
-            if not any(one.task == "start" for one in chain.operations):
+            if not any(operation.task == "start" for operation in chain.operations):
                 yield "if it should run again, remove its target-role=Stopped"
         elif change.sort is Sort.ATTRIBUTE:
             yield f"find out why {min(change.names)} changed on {change.node}: read the log of its agent"

@@ -44,11 +44,11 @@ class Chain:
 
     @property
     def operations(self) -> list[Operation]:
-        return [one for plan in self.plans for one in plan.operations]
+        return [operation for plan in self.plans for operation in plan.operations]
 
     @property
     def actions(self) -> list[Action]:
-        return [one for plan in self.plans for one in plan.actions]
+        return [action for plan in self.plans for action in plan.actions]
 
 
 def chains(
@@ -59,7 +59,9 @@ def chains(
     devices: Container[str],
 ) -> list[Chain]:
     """`devices`: the fence devices, whose moves disturb nobody."""
-    failures = sorted((one for one in operations if one.failure), key=lambda one: one.done)
+    failures = sorted(
+        (operation for operation in operations if operation.failure), key=lambda one: one.done
+    )
     joiner = _Joiner(failures, changes, devices)
     # Within one second of a log without fractions, causes come first.
     turns: list[tuple[float, int, Callable[[], object]]] = []
@@ -67,8 +69,11 @@ def chains(
         blamed = _blamed(loss, failures)
         time = blamed.done if blamed else loss.earliest - 2 * ROUNDED
         turns.append((time, 4 if blamed else 1, partial(joiner.loss, loss, blamed)))
-    turns += [(one.done, 3 if one.began else 0, partial(joiner.failure, one)) for one in failures]
-    turns += [(one.time, 2, partial(joiner.plan, one)) for one in plans]
+    turns += [
+        (failure.done, 3 if failure.began else 0, partial(joiner.failure, failure))
+        for failure in failures
+    ]
+    turns += [(plan.time, 2, partial(joiner.plan, plan)) for plan in plans]
     for _, _, turn in sorted(turns, key=lambda one: one[:2]):
         turn()
     return joiner.chains
@@ -77,7 +82,9 @@ def chains(
 def _moment(plan: Plan, before: Plan | None, then: Moment) -> Moment:
     if not before:
         return Moment(plan.time, 0, plan.time, 0)
-    ended = before.finished or max([before.time, *(one.done for one in before.operations)])
+    ended = before.finished or max(
+        [before.time, *(operation.done for operation in before.operations)]
+    )
     if plan.time - ended > (ROUNDED if before.finished else PROMPT):
         return Moment(plan.time, before.time, plan.time, before.time)
     return then._replace(time=plan.time, settled=before.time if before.finished else then.settled)
@@ -92,14 +99,14 @@ def _blamed(loss: Loss, failures: Sequence[Operation]) -> Operation | None:
         return None
     named = {word.partition(":")[0] for word in loss.reason.split()}
     unexplained = not loss.reason and loss.incident.trigger in _UNEXPLAINED
-    for one in reversed(failures[first:last]):
+    for failure in reversed(failures[first:last]):
         # Pacemaker 1.1.16 says only "because of resource failure(s)".
-        reason = {one.resource, "failed"} <= named or "failure(s)" in named
-        if one.node == loss.node and (reason or (unexplained and one.task == "stop")):
-            return one
+        reason = {failure.resource, "failed"} <= named or "failure(s)" in named
+        if failure.node == loss.node and (reason or (unexplained and failure.task == "stop")):
+            return failure
         # The connection to a remote node has the name of the node.
-        if one.resource == loss.node:
-            return one
+        if failure.resource == loss.node:
+            return failure
     return None
 
 
@@ -108,8 +115,8 @@ class _Joiner:
         self.chains: list[Chain] = []
         self._changes, self._devices = changes, devices
         self._waiting: dict[str, deque[Operation]] = defaultdict(deque)
-        for one in failures:
-            self._waiting[one.resource].append(one)
+        for failure in failures:
+            self._waiting[failure.resource].append(failure)
         self._joined: set[Operation] = set()
         self._failing: list[Operation] = []
         self._of: dict[object, Chain] = {}
@@ -169,27 +176,31 @@ class _Joiner:
         for one in self._failing:
             if one.done <= plan.time:
                 self.failure(one)
-        self._failing = [one for one in plan.operations if one.failure]
+        self._failing = [operation for operation in plan.operations if operation.failure]
         if plan.seen and self._in_minority(plan.seen.node, plan.time):
             lost = self._losses[plan.seen.node][1]
-            for one in plan.operations:
-                self._add(lost, Plan(one.time, None, operations=[one]))
+            for operation in plan.operations:
+                self._add(lost, Plan(operation.time, None, operations=[operation]))
                 # If no partition has quorum, no other plan says that the resource is down.
-                if one.task == "stop" and self._latest.get(one.resource) is not lost:
-                    self._latest[one.resource] = lost
-                    self._down.add(one.resource)
+                if operation.task == "stop" and self._latest.get(operation.resource) is not lost:
+                    self._latest[operation.resource] = lost
+                    self._down.add(operation.resource)
             return
         if plan.seen:
             plan = self._with_sources(plan)
             self._when, self._previous = _moment(plan, self._previous, self._when), plan
         fresh = {
-            one.resource: chain for one in plan.actions if (chain := self._answered(one, plan))
+            action.resource: chain
+            for action in plan.actions
+            if (chain := self._answered(action, plan))
         }
         carried = {
-            one.resource: chain for one in plan.actions if (chain := self._carried(one, plan))
+            action.resource: chain
+            for action in plan.actions
+            if (chain := self._carried(action, plan))
         }
         owners = carried | fresh
-        rest = [one for one in plan.actions if one.resource not in owners]
+        rest = [action for action in plan.actions if action.resource not in owners]
         main = next(iter(fresh.values()), None) or self._reason(rest, plan, carried)
         parts: dict[Chain, Plan] = {}
         for action in plan.actions:
@@ -202,15 +213,17 @@ class _Joiner:
                     self._down.add(action.resource)
                 if action.primary:
                     self._demoted.add(action.resource)
-        for one in plan.operations:
-            if one.resource in owners:
-                parts[owners[one.resource]].operations.append(one)
-            if one.succeeded and one.task in ("start", "promote", "migrate_from"):
-                self._places[one.resource] = one.node
+        for operation in plan.operations:
+            if operation.resource in owners:
+                parts[owners[operation.resource]].operations.append(operation)
+            if operation.succeeded and operation.task in ("start", "promote", "migrate_from"):
+                self._places[operation.resource] = operation.node
                 self._first_start.setdefault(
-                    one.resource, 0 if one.resource in owners else one.done
+                    operation.resource, 0 if operation.resource in owners else operation.done
                 )
-                (self._demoted if one.task == "promote" else self._down).discard(one.resource)
+                (self._demoted if operation.task == "promote" else self._down).discard(
+                    operation.resource
+                )
         for chain, part in parts.items():
             self._add(chain, part)
         if plan.seen:
@@ -227,8 +240,8 @@ class _Joiner:
             is_next = since < loss.earliest and 0 <= plan.time - loss.latest < SLOW
             if is_next and loss.incident.fenced and self._gone(loss.node, plan.time):
                 actions = [
-                    one._replace(source=loss.node) if self._ran_on(one, loss.node) else one
-                    for one in plan.actions
+                    action._replace(source=loss.node) if self._ran_on(action, loss.node) else action
+                    for action in plan.actions
                 ]
                 return replace(plan, actions=actions)
         return plan
@@ -240,7 +253,7 @@ class _Joiner:
     def _add(self, chain: Chain, plan: Plan) -> None:
         chain.plans.append(plan)
         self._of.update(dict.fromkeys(plan.operations, chain))
-        chain.last = max(chain.last, plan.time, *(one.done for one in plan.operations))
+        chain.last = max(chain.last, plan.time, *(operation.done for operation in plan.operations))
         self._active = chain
 
     def _answered(self, action: Action, plan: Plan) -> Chain | None:
@@ -258,7 +271,9 @@ class _Joiner:
         if lost := self._gone(action.source, plan.time):
             return lost
         # After a split without fencing, a resource may run on both sides.
-        twice = ("too-active", action.resource) in ((n.kind, n.get("resource")) for n in plan.notes)
+        twice = ("too-active", action.resource) in (
+            (note.kind, note.get("resource")) for note in plan.notes
+        )
         if twice and (lost := self._rejoined(plan.time, PROMPT)):
             return lost
         if action.due_to == "no quorum" and self._losses:
@@ -287,14 +302,18 @@ class _Joiner:
             return chain
         # A start that fails much later has a cause of its own. Without the DC's log, the resource
         # may have run elsewhere in the meantime.
-        late = not plan.seen or (calm > LINKED and any(one.failure for one in plan.operations))
+        late = not plan.seen or (
+            calm > LINKED and any(operation.failure for operation in plan.operations)
+        )
         waiting = self._demoted if action.verb == "Promote" else self._down
         return chain if action.resource in waiting and not late else None
 
     def _reason(self, actions: list[Action], plan: Plan, carried: dict[str, Chain]) -> Chain | None:
         """For actions that answer neither a loss nor a failure."""
         going_on = next(iter(carried.values()), None)
-        disturbed = [one for one in actions if one.disturbs and one.resource not in self._devices]
+        disturbed = [
+            action for action in actions if action.disturbs and action.resource not in self._devices
+        ]
         if not plan.seen and (near := self._near(plan, starts=not disturbed)):
             return near
         if not disturbed:
@@ -330,7 +349,7 @@ class _Joiner:
             return None
         if change.sort is Sort.EXPIRED:
             return chain if chain.failures else None
-        returned = any(one.node == change.node for one in chain.losses)
+        returned = any(loss.node == change.node for loss in chain.losses)
         scored = any(name.startswith("master-") for name in change.names)
         settling = scored and change.time - chain.last < PROMPT
         return chain if settling or (returned and (scored or change.sort is Sort.JOIN)) else None
@@ -348,7 +367,10 @@ class _Joiner:
             return bool(
                 {"create", "primitive", "group", "colocation", "order"} & set(change.command.words)
             )
-        return any(one.verb == "Start" and one.resource not in self._first_start for one in actions)
+        return any(
+            action.verb == "Start" and action.resource not in self._first_start
+            for action in actions
+        )
 
     def _near(self, plan: Plan, *, starts: bool) -> Chain | None:
         """Without the DC's log: the chain that is under way, or that sent resources here."""
@@ -356,9 +378,11 @@ class _Joiner:
         if active and plan.time - active.last < _SETTLING and not isinstance(active.root, Change):
             return active
         senders = [chain for _, chain in self._losses.values()]
-        if active and any(one.node != here for one in active.failures[-1:]):
+        if active and any(failure.node != here for failure in active.failures[-1:]):
             senders.append(active)
-        recent = (one for one in reversed(senders) if starts and plan.time - one.last < SLOW)
+        recent = (
+            sender for sender in reversed(senders) if starts and plan.time - sender.last < SLOW
+        )
         following = active if active and plan.time - active.last < 2 * ROUNDED else None
         return next(recent, following)
 

@@ -70,7 +70,7 @@ class Change(NamedTuple):
 
     @property
     def builds(self) -> bool:
-        """Whether it adds resources, or ties them together."""
+        """Returns whether it adds resources, or ties them together."""
         return any(one.get("new") in _BUILDING for one in self.seen)
 
 
@@ -88,7 +88,7 @@ class Moment(NamedTuple):
 
 class Changes:
     def __init__(self, logs: Sequence[NodeLog], commands: Sequence[Typed]) -> None:
-        self._commands = [one for one in commands if changes_cluster(one.text)]
+        self._commands = [command for command in commands if changes_cluster(command.text)]
         found = []
         taken: dict[Typed, float] = {}
         for change in _once([*of_configuration(logs), *_others(logs)]):
@@ -102,9 +102,9 @@ class Changes:
         # The journal has an abort only while a transition runs, so it may lack a command's own
         # change and show a later one.
         shown = {one.command for one in found if not _is_abort(one)}
-        for one in self._commands:
-            if one not in shown:
-                found.append(Change(Sort.COMMAND, one.time, one.node, "", command=one))
+        for command in self._commands:
+            if command not in shown:
+                found.append(Change(Sort.COMMAND, command.time, command.node, "", command=command))
         self._all = sorted(found, key=lambda one: one.time)
         self._undone: dict[tuple[str, str], float] = {}
         for change in self._all:
@@ -115,7 +115,7 @@ class Changes:
                     self._undone[name, ""] = change.time
 
     def undone(self, name: str, node: str = "", *, after: float) -> bool:
-        """Whether a constraint was removed later, or the fail count of a resource on a node."""
+        """Returns whether a constraint was removed later, or the fail count of a resource on a node."""
         return self._undone.get((name, node), 0) > after
 
     def behind(self, actions: Sequence[Action], when: Moment) -> Change | None:
@@ -144,7 +144,9 @@ class Changes:
         first = bisect_left(self._commands, change.time - SLOW, key=lambda one: one.time)
         last = bisect_right(self._commands, change.time + ROUNDED, key=lambda one: one.time)
         before = [
-            one for one in self._commands[first:last] if one.node == change.node or not change.tool
+            command
+            for command in self._commands[first:last]
+            if command.node == change.node or not change.tool
         ]
         words = {"cleanup", "refresh", "--cleanup"} if change.sort is Sort.CLEANUP else change.names
         if naming := [one for one in before if words & _words(one)]:
@@ -155,9 +157,9 @@ class Changes:
 
 
 def _fitted(change: Change, actions: Sequence[Action], when: Moment) -> Change | None:
-    resources = {one.resource for one in actions}
-    targets = {one.target for one in actions}
-    sources = {one.source for one in actions}
+    resources = {action.resource for action in actions}
+    targets = {action.target for action in actions}
+    sources = {action.source for action in actions}
     fresh = change.time > when.settled or when.time - ROUNDED <= when.settled == change.time
     waited = when.busy - change.time
     # Only a stamp without fractions can put a plan before its reason.
@@ -177,7 +179,7 @@ def _fitted(change: Change, actions: Sequence[Action], when: Moment) -> Change |
     if not fresh or change.node not in sources | targets:
         return None
     if name.startswith("master-"):
-        verbs = {one.verb for one in actions if one.promotable}
+        verbs = {action.verb for action in actions if action.promotable}
         return change if verbs and verbs <= {"Promote", "Demote"} else None
     if name.startswith(_PLACING):
         return change
@@ -232,16 +234,16 @@ def _placed(one: Seen, before: Sequence[Seen]) -> Seen:
 
 def _written(lines: list[Seen], end: Seen | None) -> Iterator[Change]:
     # Settings without a path belong to the element before them, which may be in the status.
-    if not lines or not any(one.get("section") for one in lines):
+    if not lines or not any(line.get("section") for line in lines):
         return
-    if any(one.get("new") in _BUILDING for one in lines):
-        lines = [one for one in lines if one.get("section")]
-    lines = [one for one in lines if _described(one)] or lines
+    if any(line.get("new") in _BUILDING for line in lines):
+        lines = [line for line in lines if line.get("section")]
+    lines = [line for line in lines if _described(line)] or lines
     text = listed(dict.fromkeys(filter(None, map(_described, lines))), 3)
     names = {
-        one.get(key) for one in lines for key in ("parent", "owner", "resource", "newid", "id")
+        line.get(key) for line in lines for key in ("parent", "owner", "resource", "newid", "id")
     }
-    names |= {_setting(one) for one in lines} | {constrained(name) for name in names}
+    names |= {_setting(line) for line in lines} | {constrained(name) for name in names}
     yield Change(
         Sort.CONFIGURATION,
         lines[0].time,

@@ -43,7 +43,7 @@ class Testimony(NamedTuple):
 class Witnesses:
     def __init__(self, logs: Sequence[NodeLog], commands: Sequence[Typed]) -> None:
         self._agents, self._host = merged(logs, _AGENT), merged(logs, _HOST)
-        self._commands = [one for one in commands if _ends_something(one)]
+        self._commands = [command for command in commands if _ends_something(command)]
 
     def of_agent(self, failure: Operation) -> Seen | None:
         """Its last error during the operation. Agents also log errors when they succeed."""
@@ -62,9 +62,9 @@ class Witnesses:
         begin = bisect_left(self._commands, first, key=lambda one: one.time)
         end = bisect_right(self._commands, failure.done, key=lambda one: one.time)
         found = [
-            Testimony(one.step(), f"{one.user} ran `{one.text}`")
-            for one in self._commands[begin:end]
-            if one.node == failure.node
+            Testimony(command.step(), f"{command.user} ran `{command.text}`")
+            for command in self._commands[begin:end]
+            if command.node == failure.node
         ][-1:]
         there = [
             one for one in between(self._host, first, failure.done) if one.node == failure.node
@@ -112,20 +112,20 @@ class Services:
         self, operations: Sequence[Operation], plans: Sequence[Plan], devices: Container[str]
     ):
         self.devices = devices
-        actions = [one for plan in plans for one in plan.actions]
-        self.promotable = {one.resource for one in actions if one.promotable}
-        self.clones = self.promotable | {one.resource for one in actions if one.clone}
+        actions = [action for plan in plans for action in plan.actions]
+        self.promotable = {action.resource for action in actions if action.promotable}
+        self.clones = self.promotable | {action.resource for action in actions if action.clone}
         self._working: dict[tuple[str, str], list[Operation]] = defaultdict(list)
-        for one in sorted(operations, key=lambda one: one.done):
-            tasks = ("promote",) if one.resource in self.promotable else _RUNS
-            if one.succeeded and one.task in tasks:
-                self._working[self._key(one.resource, one.node)].append(one)
+        for operation in sorted(operations, key=lambda one: one.done):
+            tasks = ("promote",) if operation.resource in self.promotable else _RUNS
+            if operation.succeeded and operation.task in tasks:
+                self._working[self._key(operation.resource, operation.node)].append(operation)
 
     def outages(self, chain: Chain) -> tuple[list[Outage], list[str]]:
         """Also the resources whose return only the missing log of the DC would show."""
         found: dict[tuple[tuple[str, str], float | None], Outage] = {}
         planned, hidden = any(plan.seen for plan in chain.plans), []
-        hearsay = any(one.evidence.kind == "fail-count" for one in chain.failures)
+        hearsay = any(failure.evidence.kind == "fail-count" for failure in chain.failures)
         for one in sorted(self._breaks(chain), key=lambda one: one.noticed):
             working = self._working[self._key(one.resource, one.node)]
             index = bisect_left(working, one.noticed, key=lambda one: one.done)
@@ -149,10 +149,16 @@ class Services:
         return resource, node if resource in self.clones and resource not in self.promotable else ""
 
     def _breaks(self, chain: Chain) -> Iterator[_Break]:
-        primaries = {(one.resource, one.source) for one in chain.actions if one.primary}
-        primaries |= {(one.resource, one.node) for one in chain.failures if one.task == "promote"}
-        restarted = {(one.resource, one.target) for one in chain.actions if one.disturbs}
-        restarted |= {(one.resource, one.node) for one in chain.failures}
+        primaries = {(action.resource, action.source) for action in chain.actions if action.primary}
+        primaries |= {
+            (failure.resource, failure.node)
+            for failure in chain.failures
+            if failure.task == "promote"
+        }
+        restarted = {
+            (action.resource, action.target) for action in chain.actions if action.disturbs
+        }
+        restarted |= {(failure.resource, failure.node) for failure in chain.failures}
         for one in (*_of_operations(chain), *_of_losses(chain)):
             if one.resource in self.promotable:
                 counts = (one.resource, one.node) in primaries
@@ -169,7 +175,7 @@ def _came_before(working: Operation, sign: _Break) -> bool:
 
 
 def may_have_hung(failure: Operation) -> bool:
-    """Whether the logs leave open how long the operation ran. The DC calls a timeout an error."""
+    """Returns whether the logs leave open how long the operation ran. The DC calls a timeout an error."""
     if failure.timeout or failure.reason or failure.failure == NOT_RUNNING:
         return False
     return failure.failure == TIMED_OUT or failure.evidence.kind != "result"
@@ -177,7 +183,11 @@ def may_have_hung(failure: Operation) -> bool:
 
 def _of_operations(chain: Chain) -> Iterator[_Break]:
     # A live migration ends with a stop on the old node.
-    arrived = {(o.resource, o.plan and o.plan.time) for o in chain.operations if _migrated(o)}
+    arrived = {
+        (operation.resource, operation.plan and operation.plan.time)
+        for operation in chain.operations
+        if _migrated(operation)
+    }
     failing: _Break | None = None
     for one in sorted(
         {*chain.failures, *chain.operations}, key=lambda one: (one.time, not one.failure)
@@ -207,18 +217,26 @@ def _migrated(one: Operation) -> bool:
 
 def _of_losses(chain: Chain) -> Iterator[_Break]:
     operations = chain.operations
-    stopped = {(one.resource, one.node) for one in operations if one.task in ("stop", "demote")}
-    started = {
-        one.resource: one for one in reversed(operations) if one.task in ("start", "promote")
+    stopped = {
+        (operation.resource, operation.node)
+        for operation in operations
+        if operation.task in ("stop", "demote")
     }
-    elsewhere = {resource for resource, _ in stopped} | {one.resource for one in chain.failures}
+    started = {
+        operation.resource: operation
+        for operation in reversed(operations)
+        if operation.task in ("start", "promote")
+    }
+    elsewhere = {resource for resource, _ in stopped} | {
+        failure.resource for failure in chain.failures
+    }
     for loss in chain.losses:
         orderly = loss.incident.trigger is Trigger.SHUT_DOWN and loss.ordered is None
         left = {
-            one.resource: plan.time
+            action.resource: plan.time
             for plan in reversed(chain.plans)
-            for one in plan.actions
-            if one.source == loss.node and loss.earliest <= plan.time + SLOW
+            for action in plan.actions
+            if action.source == loss.node and loss.earliest <= plan.time + SLOW
             if plan.time <= (loss.back or plan.time)
         }
         if not any(plan.seen for plan in chain.plans):
@@ -231,5 +249,9 @@ def _of_losses(chain: Chain) -> Iterator[_Break]:
                 continue
             latest = started[resource].time if orderly else loss.latest
             # A remote node is gone with its connection, long before it is fenced.
-            gone = [one.done - one.timeout for one in chain.failures if one.resource == loss.node]
+            gone = [
+                failure.done - failure.timeout
+                for failure in chain.failures
+                if failure.resource == loss.node
+            ]
             yield _Break(resource, loss.node, min([loss.earliest, *gone]), latest, noticed)

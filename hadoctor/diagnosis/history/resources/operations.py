@@ -207,7 +207,7 @@ def _operations_key(one: Seen) -> tuple[str, str, str]:
 
 
 def _has(operation: Operation, one: Seen) -> bool:
-    """Whether the node has already said this, so that it now speaks of another operation."""
+    """Returns whether the node has already said this, so that it now speaks of another operation."""
     return any(
         (seen.node, seen.kind) == (one.node, one.kind)
         and (one.kind != "initiated" or seen.get("interval") == one.get("interval"))
@@ -313,7 +313,9 @@ def plans(logs: Sequence[NodeLog], operations: Sequence[Operation]) -> list[Plan
             found.setdefault(id(plan), plan).operations.append(operation)
     for plan in found.values():
         listed = {action.resource for action in plan.actions}
-        plan.actions += [_implied(one) for one in plan.operations if one.resource not in listed]
+        plan.actions += [
+            _implied(operation) for operation in plan.operations if operation.resource not in listed
+        ]
     return sorted(found.values(), key=lambda one: one.time)
 
 

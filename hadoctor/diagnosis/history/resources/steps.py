@@ -33,7 +33,7 @@ def steps_of_chain(chain: Chain, services: Services, witnesses: Witnesses) -> li
     if banned := threshold(chain):
         limit = f" of {banned.get('threshold')}" if banned.get("threshold") else ""
         why = f"it reached its migration-threshold{limit}"
-        if any(one.task == "start" for one in chain.failures):
+        if any(failure.task == "start" for failure in chain.failures):
             why = "its start failed"
         found.append(
             banned.step(f"'{banned.get('resource')}' is banned here: {why}", banned.get("where"))
@@ -42,7 +42,7 @@ def steps_of_chain(chain: Chain, services: Services, witnesses: Witnesses) -> li
     for plan in chain.plans:
         # Only plans that were carried out count, and a lost node needs no plan to be understood.
         text = plan_wording(plan.actions, services.devices)
-        wanted = any(one.disturbs for one in plan.actions) and not _after_loss(chain, plan)
+        wanted = any(action.disturbs for action in plan.actions) and not _after_loss(chain, plan)
         if (
             plan.seen
             and text
@@ -56,31 +56,39 @@ def steps_of_chain(chain: Chain, services: Services, witnesses: Witnesses) -> li
     for loss in chain.losses:
         # If a failure led to the fencing, what corosync logged then is only an effect.
         since = loss.ordered - 1 if loss.ordered and isinstance(chain.root, Operation) else 0
-        found += [one for one in loss.incident.steps if one.time >= since and one not in found]
+        found += [step for step in loss.incident.steps if step.time >= since and step not in found]
     return sorted(found, key=lambda one: one.time)
 
 
 def threshold(chain: Chain) -> Seen | None:
     """The scheduler's first line about a ban that a failure in this chain has caused."""
-    failed = {(one.resource, one.node) for one in chain.failures if one.task != "stop"}
-    stuck = {(one.resource, one.node) for one in chain.failures if one.task == "stop"}
+    failed = {
+        (failure.resource, failure.node) for failure in chain.failures if failure.task != "stop"
+    }
+    stuck = {
+        (failure.resource, failure.node) for failure in chain.failures if failure.task == "stop"
+    }
     for plan in chain.plans:
-        for one in plan.notes:
+        for note in plan.notes:
             # For a clone, the line names the parent.
             names = {action.resource for action in plan.actions if action.clone}
-            names = {name for name in names if name in one.get("resource")} | {one.get("resource")}
-            if one.kind == "threshold" and {(n, one.get("where")) for n in names} & (
+            names = {name for name in names if name in note.get("resource")} | {
+                note.get("resource")
+            }
+            if note.kind == "threshold" and {(name, note.get("where")) for name in names} & (
                 failed - stuck
             ):
-                return one
+                return note
     return None
 
 
 def _after_loss(chain: Chain, plan: Plan) -> bool:
     return any(
-        one.source == loss.node for loss in chain.losses for one in plan.actions
+        action.source == loss.node for loss in chain.losses for action in plan.actions
     ) and not any(
-        one.task == "stop" for one in plan.operations if isinstance(chain.root, Operation | Change)
+        operation.task == "stop"
+        for operation in plan.operations
+        if isinstance(chain.root, Operation | Change)
     )
 
 
@@ -122,7 +130,7 @@ def _planned(plan: Plan, calculated: Seen, text: str, *, decisive: bool) -> Step
     names = ", ".join(
         filter(None, (f"transition {calculated.get('number')}", calculated.get("file")))
     )
-    lines = (*(one.seen.line for one in plan.actions[:8] if one.seen), calculated.line)
+    lines = (*(action.seen.line for action in plan.actions[:8] if action.seen), calculated.line)
     return Step(
         plan.time, calculated.node, "planned", f"planned to {text} ({names})", lines, decisive
     )
@@ -131,11 +139,13 @@ def _planned(plan: Plan, calculated: Seen, text: str, *, decisive: bool) -> Step
 def _outcomes(chain: Chain, services: Services) -> Iterator[Step]:
     """One step for what a node did in a row. Stops are told only if nothing followed them."""
     done = [
-        one for one in chain.operations if one.succeeded and one.resource not in services.devices
+        operation
+        for operation in chain.operations
+        if operation.succeeded and operation.resource not in services.devices
     ]
     last = {one.resource: one for one in done}
     rows: dict[tuple[str, str, object], list[Operation]] = defaultdict(list)
-    failures = iter(one.done for one in chain.failures)
+    failures = iter(failure.done for failure in chain.failures)
     next_failure = next(failures, None)
     for one in sorted(done, key=lambda one: one.done):
         while next_failure and next_failure < one.done:
@@ -198,8 +208,8 @@ def effect(chain: Chain, services: Services) -> str:
     """`'vip' and 'db' moved from node1 to node2`; empty if the logs show none."""
     done: dict[str, list[Operation]] = defaultdict(list)
     planned: dict[str, list[Action]] = defaultdict(list)
-    for one in chain.operations:
-        done[one.resource] += [one] if one.succeeded else []
+    for operation in chain.operations:
+        done[operation.resource] += [operation] if operation.succeeded else []
     for action in chain.actions:
         # The last plan lists a group in its order.
         planned[action.resource] = planned.pop(action.resource, [])
@@ -210,7 +220,7 @@ def effect(chain: Chain, services: Services) -> str:
         fate = _promotion(actions, done[name]) or (not lost and _fate(chain, actions, done[name]))
         if fate and name not in services.devices:
             alike[fate].append(name)
-    failed = {one.resource for one in chain.failures}
+    failed = {failure.resource for failure in chain.failures}
     first = sorted(alike, key=lambda one: (not failed & {*alike[one]}, one[0] != "was promoted"))
     return ", and ".join(
         f"{quoted(names)} {verb.replace('was', 'were') if names[1:] else verb} {rest}"
@@ -220,7 +230,7 @@ def effect(chain: Chain, services: Services) -> str:
 
 
 def _promotion(actions: Sequence[Action], done: Sequence[Operation]) -> tuple[str, str] | None:
-    before = next((one.source for one in actions if one.primary), "")
+    before = next((action.source for action in actions if action.primary), "")
     after = next((one.node for one in reversed(done) if one.task == "promote"), "")
     instead = " again" if before == after else f" instead of {before}" if before else ""
     return ("was promoted", f"on {after}{instead}") if after else None
@@ -230,15 +240,19 @@ def _fate(
     chain: Chain, actions: Sequence[Action], done: Sequence[Operation]
 ) -> tuple[str, str] | None:
     """A verb, and the rest of the sentence."""
-    source = next((one.source for one in actions if one.source), "")
+    source = next((action.source for action in actions if action.source), "")
     arrivals = [one for one in done if one.task in _ARRIVALS]
     ends = [one for one in done if one.task in ("stop", "demote")]
-    away = [one for one in arrivals if one.node != source]
+    away = [arrival for arrival in arrivals if arrival.node != source]
     # The start that follows an intended stop has a reason of its own.
     root = chain.root
     asked = root is None or (isinstance(root, Change) and "restart" not in root.words)
     intended = asked and actions[0].seen and actions[0].verb == "Stop"
-    if not arrivals and actions[-1].seen and any(one.task == "start" for one in chain.failures):
+    if (
+        not arrivals
+        and actions[-1].seen
+        and any(failure.task == "start" for failure in chain.failures)
+    ):
         return ("stayed", "stopped") if ends else None
     if ends and (
         intended or not arrivals or (done[-1].task, done[-1].node) == ("stop", arrivals[-1].node)
@@ -258,21 +272,23 @@ def _fate(
 
 
 def _on(operations: Sequence[Operation]) -> str:
-    return f"on {listed(dict.fromkeys(one.node for one in operations))}"
+    return f"on {listed(dict.fromkeys(operation.node for operation in operations))}"
 
 
 def plan_wording(actions: Sequence[Action], devices: Container[str]) -> str:
     """`move 'vip' and 'db' to node2`"""
     alike: dict[tuple[str, str], list[str]] = defaultdict(list)
     following = []
-    for one in actions:
-        moves = one.source and one.target and one.source != one.target
-        verb = "Move" if moves and one.verb == "Recover" else _PLANNED.get(one.verb, one.verb)
-        if one.verb == "Restart" and one.due_to.startswith("required"):
-            following.append(one.resource)
-        elif one.resource not in devices and not one.blocked:
-            place = f"to {one.target}" if moves else f"on {one.target or one.source}"
-            alike[verb.lower(), place].append(one.resource)
+    for action in actions:
+        moves = action.source and action.target and action.source != action.target
+        verb = (
+            "Move" if moves and action.verb == "Recover" else _PLANNED.get(action.verb, action.verb)
+        )
+        if action.verb == "Restart" and action.due_to.startswith("required"):
+            following.append(action.resource)
+        elif action.resource not in devices and not action.blocked:
+            place = f"to {action.target}" if moves else f"on {action.target or action.source}"
+            alike[verb.lower(), place].append(action.resource)
     text = listed((f"{verb} {quoted(names)} {place}" for (verb, place), names in alike.items()), 3)
     if following and text:
         follow = "follow" if following[1:] else "follows"

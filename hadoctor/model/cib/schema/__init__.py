@@ -139,7 +139,9 @@ class _Check:
             when = _when(other.since, other.until, self.schema)
             return _refusal(f"'{name}' is not allowed in <{element.tag}> {when}", at)
         message = f"unknown attribute '{name}' in <{element.tag}>"
-        free = tuple(n for n in form.attributes if n not in element.attributes)
+        free = tuple(
+            attribute for attribute in form.attributes if attribute not in element.attributes
+        )
         # It may exist already with other capitalisation: the shell adds some attributes itself.
         lower = name.lower()
         near = lower if lower in form.attributes else self.nearest(name, free)
@@ -211,7 +213,7 @@ def name_place(element: Element, name: str) -> Span:
 
 
 def _when(since: Release, until: Release, schema: Release) -> str:
-    """Why something is unknown in this version although others have it."""
+    """Returns why something is unknown in this version although others have it."""
     if schema < since:
         return f"before schema {_dotted(since)} (this one is {_dotted(schema)})"
     return f"since schema {_dotted(until)}"
@@ -341,7 +343,7 @@ class Memory:
         )
 
     def good(self, like: Like, element: Element) -> bool:
-        """Whether the schema accepts the values of an element."""
+        """Returns whether the schema accepts the values of an element."""
         for name, kind, known in like:
             text = element.attributes[name].text
             if text in known:

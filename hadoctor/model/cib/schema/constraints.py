@@ -194,7 +194,7 @@ def _date(expression: Element, schema: Release) -> Iterator[Refusal]:
         return
     needs = _DATES[kind]
     allowed = set(needs)
-    present = {n for n in expression.attributes if n in ("start", "end")}
+    present = {attribute for attribute in expression.attributes if attribute in ("start", "end")}
     present |= {f"<{part.tag}>" for part in expression.children}
     if kind == "in_range":
         allowed |= {"start", "end", "<duration>"}

@@ -295,8 +295,12 @@ def forms_of(schema: Release) -> Mapping[str, Form]:
 
 
 def _form(shape: Shape, schema: Release) -> Form:
-    attributes = {a.name: a for a in shape.attributes if a.since <= schema < a.until}
-    children = {c.tag: c for c in shape.children if c.since <= schema < c.until}
+    attributes = {
+        attribute.name: attribute
+        for attribute in shape.attributes
+        if attribute.since <= schema < attribute.until
+    }
+    children = {child.tag: child for child in shape.children if child.since <= schema < child.until}
     ranks = {tag: rank for rank, entry in enumerate(shape.order) for tag in entry.split()}
     known = attributes.keys() | {f"<{tag}>" for tag in children}
     eithers = tuple(
@@ -314,8 +318,12 @@ def _form(shape: Shape, schema: Release) -> Form:
         ranks,
         shape.check,
         shape.open,
-        {a.name: a for a in shape.attributes if a.name not in attributes},
-        {c.tag: c for c in shape.children if c.tag not in children},
+        {
+            attribute.name: attribute
+            for attribute in shape.attributes
+            if attribute.name not in attributes
+        },
+        {child.tag: child for child in shape.children if child.tag not in children},
         "id" in attributes and attributes["id"].type is ID,
         frozenset(a.name for a in attributes.values() if a.type is IDREF),
     )

@@ -269,7 +269,7 @@ def is_ncname(text: str) -> bool:
 
 
 def fault(text: str) -> str:
-    """Why `text` is not an NCName."""
+    """Returns why `text` is not an NCName."""
     if not text:
         return "it is empty"
     if not is_ncname(text[0]):
@@ -324,13 +324,13 @@ def _either(
     group = max(either.groups, key=lambda g: _likeness(g, here))
     if not here.intersection(group.key):
         about = " ".join(sorted(group.needs))
-        forms = phrase.either([_form(g) for g in either.groups])
+        forms = phrase.either([_form(group) for group in either.groups])
         message = f"<{element.tag}> without {forms}"
         yield Refusal(Stage.SCHEMA, message, element.span), about
         return
     anchor = next(name for name in group.key if name in here)
     extra = here.difference(group.members)
-    for name in (n for g in either.groups for n in g.members if n in extra):
+    for name in (member for group in either.groups for member in group.members if member in extra):
         extra.discard(name)
         message = f"{quoted(name)} cannot be combined with {quoted(anchor)}"
         note = Note(place(element, anchor), f"{quoted(anchor)} is here")
@@ -358,7 +358,9 @@ def _likeness(group: Group, here: set[str]) -> tuple[int, int]:
     """How likely it is that the author meant this group."""
     needed = sum(name in here for name in group.needs)
     complete = needed == len(group.needs) and (not group.some or not here.isdisjoint(group.some))
-    return 2 * (complete and needed > 0) + (needed > 0), sum(n in here for n in group.members)
+    return 2 * (complete and needed > 0) + (needed > 0), sum(
+        member in here for member in group.members
+    )
 
 
 def place(element: Element, name: str) -> Span:

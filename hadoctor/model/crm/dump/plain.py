@@ -130,7 +130,7 @@ def _primitive(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
 
 
 def _agent(attributes: Mapping[str, str]) -> bool:
-    """Whether the printed name identifies the same agent."""
+    """Returns whether the printed name identifies the same agent."""
     kind, standard = attributes.get("type"), attributes.get("class")
     provider = attributes.get("provider")
     if kind is None or standard is None or not AGENT.match(kind) or not WORD.match(standard):

@@ -119,7 +119,9 @@ def _members_last(node: Node) -> None:
         lists_before = [0]
         for child in children:
             lists_before.append(lists_before[-1] + (child.tag not in MEMBERS))
-        node.remarks = [r._replace(place=lists_before[r.place]) for r in node.remarks]
+        node.remarks = [
+            remark._replace(place=lists_before[remark.place]) for remark in node.remarks
+        ]
     lists = [child for child in children if child.tag not in MEMBERS]
     node.children = [*lists, *(child for child in children if child.tag in MEMBERS)]
 
@@ -144,7 +146,7 @@ def from_element(element: Element) -> Node:
     while todo:
         source, node = todo.pop()
         if source.comments:
-            node.remarks = [Remark(c.text, c.before, "") for c in source.comments]
+            node.remarks = [Remark(comment.text, comment.before, "") for comment in source.comments]
         for child in source.children:
             attributes = {key: value.text for key, value in child.attributes.items()}
             made = Node(child.tag, attributes, source.tag)
@@ -169,7 +171,7 @@ def _moved(node: Node, remarks: list[Remark]) -> list[Remark]:
     if not node.children:
         return remarks
     stay, move = [], []
-    lead = [r for r in remarks if r.place == 0]
+    lead = [remark for remark in remarks if remark.place == 0]
     border = 0 if lead else 1
     for remark in remarks:
         if remark.place <= border:
@@ -309,7 +311,9 @@ def text(top: Node) -> str:
                 at += 1
             parts.append(inside)
             parts.append((child, level + 1, pretty, False))
-        parts.extend(f"{inside}<!--{_ascii(r.text)}-->{r.tail}" for r in remarks[at:])
+        parts.extend(
+            f"{inside}<!--{_ascii(remark.text)}-->{remark.tail}" for remark in remarks[at:]
+        )
         if pretty:
             parts.append("\n" + INDENT * level)
         todo.extend(reversed(parts))

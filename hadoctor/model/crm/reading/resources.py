@@ -148,7 +148,7 @@ def read_lists(
 
 
 def _may_be_inside(text: str, names: Mapping[str, str], ends: frozenset[str]) -> bool:
-    """Whether a list without its keyword can begin with a word. Most often the next operation is
+    """Returns whether a list without its keyword can begin with a word. Most often the next operation is
     there."""
     lower = text.lower()
     return (lower not in ends or lower == "rule") and not _keyword(text, names)

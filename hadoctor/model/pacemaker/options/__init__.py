@@ -34,8 +34,10 @@ _INHERITED = {
 @cache
 def _table(place: Place, pacemaker: Target) -> Mapping[str, Option]:
     """Every name that counts at a place, older names too; a newer name comes before an older one."""
-    rows = [o for p in _INHERITED.get(place, (place,)) for o in OPTIONS if o.place is p]
-    known = [o for o in rows if o.known_to(pacemaker)]
+    rows = [
+        option for p in _INHERITED.get(place, (place,)) for option in OPTIONS if option.place is p
+    ]
+    known = [row for row in rows if row.known_to(pacemaker)]
     found = {old: o for o in known for old in o.legacy}
     for row in reversed(known):
         found[row.name] = row
@@ -82,7 +84,11 @@ def near(place: Place, name: str, pacemaker: Target = DEFAULTS.pacemaker) -> str
 
 def elsewhere(name: str, pacemaker: Target = DEFAULTS.pacemaker) -> tuple[Place, ...]:
     """The places that know an option of that name, as `timeout` given to a resource."""
-    known = (o for o in OPTIONS if name in (o.name, *o.legacy) and o.known_to(pacemaker))
+    known = (
+        option
+        for option in OPTIONS
+        if name in (option.name, *option.legacy) and option.known_to(pacemaker)
+    )
     return tuple(dict.fromkeys(o.place for o in known))
 
 

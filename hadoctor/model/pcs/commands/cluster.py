@@ -292,7 +292,7 @@ def update_tag(cib: Cib, given: Invocation) -> None:
     names = {name.text for _, part in rest for name in part}
     for old in [one for one in cib.scanned(tag) if one.id in names]:
         cib.remove(old)
-    ids = [one.id for one in tag.children]
+    ids = [child.id for child in tag.children]
     beside = before or after
     index = ids.index(beside.text) + (not before) if beside and beside.text in ids else len(ids)
     added = (name for word, part in rest if word and word.text == "add" for name in part)

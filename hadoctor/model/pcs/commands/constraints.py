@@ -151,7 +151,9 @@ def order(cib: Cib, given: Invocation) -> None:
             ((name, value, _),) = pairs([word])
             lower = name.text == "symmetrical"
             options[name.text] = value.with_text(value.text.lower()) if lower else value
-    strength = next((options[one].text for one in options if one in ("kind", "score")), "mandatory")
+    strength = next(
+        (options[option].text for option in options if option in ("kind", "score")), "mandatory"
+    )
     made = {
         "id": cib.new_id(f"order-{first.text}-{then.text}-{strength}"),
         "first": constrained(cib, first),
@@ -236,7 +238,7 @@ def _role(word: Word) -> Word:
 
 
 def _ends_names(word: Word) -> bool:
-    """Whether a word is a score or an option."""
+    """Returns whether a word is a score or an option."""
     number = word.text.lstrip("+-")
     return "=" in word.text or number.upper() in ("INFINITY", "INF") or number.isdecimal()
 
@@ -275,10 +277,10 @@ def _add(cib: Cib, given: Invocation, kind: str) -> None:
         made[name.text] = value.with_text(_SPELLINGS.get(name.text, str)(value.text))
     constraint = cib.add(cib.section("constraints"), f"rsc_{kind}", given.at, made)
     for written, members, options in zip(sets, names, own, strict=True):
-        made = {one.name.text: one.value for one in options}
+        made = {option.name.text: option.value for option in options}
         if isinstance(role := made.get("role"), Word):
             made["role"] = stored_role(cib, role)
-        old = "_".join(("pcs_rsc_set", *(one.text for one in members)))
+        old = "_".join(("pcs_rsc_set", *(member.text for member in members)))
         made["id"] = cib.new_id(old if cib.targets.pcs.before("0.10") else f"{constraint.id}_set")
         element = cib.add(constraint, "resource_set", spanning(written[0], written), made)
         for member in members:
@@ -286,9 +288,9 @@ def _add(cib: Cib, given: Invocation, kind: str) -> None:
 
 
 def _id(cib: Cib, kind: str, names: list[list[Word]]) -> str:
-    texts = [[word.text for word in one] for one in names]
+    texts = [[word.text for word in name] for name in names]
     if cib.targets.pcs.before("0.10"):
-        return f"pcs_rsc_{kind}" + "".join("_".join(("_set", *one)) for one in texts)
+        return f"pcs_rsc_{kind}" + "".join("_".join(("_set", *text)) for text in texts)
     ends = [text[:1] + text[-1:] for one in texts for text in one]
     return f"{kind}_set_{''.join(ends[:3])}"
 
@@ -348,7 +350,12 @@ def _all(cib: Cib, *tags: str) -> list[Element]:
 
 
 def _remove_from_sets(cib: Cib, constraints: Iterable[Element], names: Collection[str]) -> None:
-    sets = [one for each in constraints for one in cib.scanned(each) if one.tag == "resource_set"]
+    sets = [
+        one
+        for constraint in constraints
+        for one in cib.scanned(constraint)
+        if one.tag == "resource_set"
+    ]
     for member in [one for each in sets for one in cib.scanned(each) if one.id in names]:
         _remove_with_emptied(cib, member)
 

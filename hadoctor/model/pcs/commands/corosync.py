@@ -104,13 +104,13 @@ def _hosts(words: Iterable[Word]) -> Iterator[tuple[Word, list[Pair]]]:
 
 
 def _addresses(options: Iterable[Pair]) -> list[Word]:
-    return [one.value for one in options if one.name.text == "addr"]
+    return [option.value for option in options if option.name.text == "addr"]
 
 
 def _add_node(cib: Cib, conf: Conf, name: Word, options: Sequence[Pair]) -> None:
-    for one in options:
-        if one.name.text not in ("addr", "watchdog", "device"):
-            raise NotUnderstoodError("unknown option of a node", one.at)
+    for option in options:
+        if option.name.text not in ("addr", "watchdog", "device"):
+            raise NotUnderstoodError("unknown option of a node", option.at)
     if conf.corosync_2:
         first, *others = _split(name)
         conf.add_node(first, (first, *others))
@@ -205,7 +205,7 @@ def remove_nodes(cib: Cib, given: Invocation) -> None:
     for conf in cib.confs.last(given):
         gone = {conf.node(word.text) for word in given.words}
         # pcs does not remove the last node.
-        if left := [one for one in conf.nodelist.sections if one not in gone]:
+        if left := [section for section in conf.nodelist.sections if section not in gone]:
             conf.nodelist.sections = left
             conf.update_votes(head(given))
 
@@ -233,7 +233,9 @@ def remove_links(cib: Cib, given: Invocation) -> None:
         # pcs does not remove the last link.
         if not gone.issuperset(map(str, conf.links)):
             totem = conf.totem
-            totem.sections = [one for one in totem.sections if one.get("linknumber") not in gone]
+            totem.sections = [
+                section for section in totem.sections if section.get("linknumber") not in gone
+            ]
             for node in conf.nodelist.sections:
                 node.remove(*(f"ring{number}_addr" for number in LINKS if str(number) in gone))
 
@@ -251,19 +253,21 @@ def _change_link(conf: Conf, number: Word, words: Sequence[Word], at: Span) -> N
 
 
 def _number(options: Iterable[Pair]) -> Word | None:
-    return next((one.value for one in options if one.name.text == "linknumber"), None)
+    return next((option.value for option in options if option.name.text == "linknumber"), None)
 
 
 def _set_link(conf: Conf, number: Word, options: Iterable[Pair], at: Span) -> None:
     interfaces = conf.totem.sections
-    link = next((one for one in interfaces if one.get("linknumber") == number.text), None)
+    link = next(
+        (interface for interface in interfaces if interface.get("linknumber") == number.text), None
+    )
     if link is None:
         interfaces.append(link := Section("interface", at, (named("linknumber", number),)))
-    for one in options:
-        if one.name.text == "broadcast":
-            link.set(made("broadcast", "yes" if one.value.text == "1" else "", one.at))
-        elif one.name.text != "linknumber":
-            link.update([one], "knet_" if one.name.text in _KNET else "")
+    for option in options:
+        if option.name.text == "broadcast":
+            link.set(made("broadcast", "yes" if option.value.text == "1" else "", option.at))
+        elif option.name.text != "linknumber":
+            link.update([option], "knet_" if option.name.text in _KNET else "")
 
 
 # The quorum options and the quorum device in corosync.conf, and what SBD changes there.
@@ -331,7 +335,9 @@ def remove_heuristics(cib: Cib, given: Invocation) -> None:
 
 @command("stonith sbd enable")
 def enable_sbd(cib: Cib, given: Invocation) -> None:
-    disks = "--device" in given.options or any(w.text.startswith("device=") for w in given.words)
+    disks = "--device" in given.options or any(
+        word.text.startswith("device=") for word in given.words
+    )
     if any(word.text.startswith("SBD_") for word in given.words):
         cib.notices.unchecked.append(Unchecked("the settings of SBD in a command", given.at))
     for conf in cib.confs.last(given):

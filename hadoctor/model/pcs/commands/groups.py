@@ -34,7 +34,7 @@ def add_to_group(cib: Cib, given: Invocation) -> None:
     needed(given, 1, "the resource")
     name, *names = given.words
     before, after = option(given, "--before"), option(given, "--after")
-    new = [found for one in names if (found := resources.target(cib, given, one, "primitive"))]
+    new = [found for name in names if (found := resources.target(cib, given, name, "primitive"))]
     if new:
         resources.arrange(cib, resources.group_named(cib, name, given.at), new, before, after)
 
@@ -170,7 +170,7 @@ def _parts(words: Sequence[Word]) -> list[_Part]:
 def create(cib: Cib, given: Invocation) -> None:
     name = needed(given, 0, "the id")
     parts = _parts(given.words[1:])
-    container = next((one for one in parts if one.keyword == "container"), None)
+    container = next((part for part in parts if part.keyword == "container"), None)
     if container is None:
         raise NotUnderstoodError("the container is missing", given.at)
     # Before pcs 0.9.159, the type could be left out.
@@ -196,7 +196,7 @@ def update(cib: Cib, given: Invocation) -> None:
 @command("resource bundle reset")
 def reset(cib: Cib, given: Invocation) -> None:
     parts = _parts(given.words[1:])
-    for kind in (word for one in parts if one.keyword == "container" for word in one.words):
+    for kind in (word for part in parts if part.keyword == "container" for word in part.words):
         what = "the type of the container in 'pcs resource bundle reset'"
         cib.notices.old_forms.append(OldForm(kind.at, what, "0.10", "only its options"))
     bundle = cib.named(needed(given, 0, "the id"), "bundle")
@@ -232,7 +232,7 @@ def _change(
                 ports = [one.value.text for one in values if one.name.text in ("port", "range")]
                 id_ = cib.new_id("-".join((bundle.id, keyword, *ports[:1])))
                 cib.add(child(outer, at), tag, at, {"id": id_, **attributes})
-    meta = in_order(pair for one in parts if one.keyword == "meta" for pair in one.values)
+    meta = in_order(pair for part in parts if part.keyword == "meta" for pair in part.values)
     cib.set_list(bundle, META, meta, first=not new)
     if "--disabled" in given.options:
         resources.set_meta(cib, bundle, "target-role", "Stopped", given.options["--disabled"].at)
@@ -310,7 +310,7 @@ def _meant(cib: Cib, node: Word, *settings: str) -> list[Element]:
     """The primitives with this id, or with this value of a setting."""
     naming = (one for one in cib.mentions(node.text) if one.get("name") in settings)
     owners = (cib.find(node.text), *(cib.parent(cib.parent(one)) for one in naming))
-    found = list(dict.fromkeys(one for one in owners if one and one.tag == "primitive"))
+    found = list(dict.fromkeys(owner for owner in owners if owner and owner.tag == "primitive"))
     if not found:
         cib.notices.elsewhere.append(node.at)
     return found

@@ -142,11 +142,15 @@ def update(cib: Cib, given: Invocation) -> None:
         return
     cib.set_list(found, PARAMETERS, new.parameters)
     cib.set_list(found, META, new.meta)
-    for one in new.operations:
-        if one.settings:
-            role = stored_role(cib, one.settings["role"].value).text if one.get("role") else None
-            old = (op for op in resources.of(found, one.name.text) if op.get("role") == role)
-            _add_operation(cib, found, one, next(old, None))
+    for operation in new.operations:
+        if operation.settings:
+            role = (
+                stored_role(cib, operation.settings["role"].value).text
+                if operation.get("role")
+                else None
+            )
+            old = (op for op in resources.of(found, operation.name.text) if op.get("role") == role)
+            _add_operation(cib, found, operation, next(old, None))
 
 
 def _add_operation(cib: Cib, primitive: Element, new: Operation, replaced: Element | None) -> None:
@@ -263,7 +267,7 @@ def _selected(cib: Cib, given: Invocation) -> Iterator[tuple[Element, Span]]:
     needed(given, 0, "the resource")
     for name in given.words:
         if tag := cib.find(name.text, "tag"):
-            tagged = (cib.find(one.id, *RESOURCES) for one in tag.children)
+            tagged = (cib.find(child.id, *RESOURCES) for child in tag.children)
             yield from ((one, name.at) for one in tagged if one)
         elif found := resources.target(cib, given, name):
             yield found, name.at

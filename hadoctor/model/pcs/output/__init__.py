@@ -121,7 +121,7 @@ def _outputs(cib: Builder, found: Iterable[Line | Typed]) -> list[_Output]:
             if line.is_command:
                 command = _command(line.at.text)
                 wanted = bool(re.match(_TOPIC, command))
-                if re.search(_CHANGES, command) and any(one.lines for one in outputs[-1:]):
+                if re.search(_CHANGES, command) and any(output.lines for output in outputs[-1:]):
                     cib.skip("the command may have changed what the output above shows", line.at)
                 outputs.append(_Output(command, []))
             continue
@@ -139,7 +139,7 @@ def _outputs(cib: Builder, found: Iterable[Line | Typed]) -> list[_Output]:
             wanted = not line.label.startswith("Group") or len(line.items) == 1
         if wanted and not re.match(_NOTHING, line.at.text):
             outputs[-1].lines.append(line)
-    return [one for one in outputs if one.lines]
+    return [output for output in outputs if output.lines]
 
 
 def _command(typed: str) -> str:
@@ -160,7 +160,7 @@ def _entries(output: _Output) -> list[Entry]:
 
 def _is_whole(entries: Sequence[Entry]) -> bool:
     """The properties are near the end. Since 0.11.6 pcs prints only their first list."""
-    kinds = {one.kind: one for one in entries}
+    kinds = {entry.kind: entry for entry in entries}
     properties = kinds.get("Cluster Properties")
     if properties is None or not {"Cluster Name", "Pacemaker Nodes"} <= kinds.keys():
         return False
@@ -198,7 +198,7 @@ def _key(entry: Entry) -> tuple[str, str]:
 
 
 def _reader(entry: Entry) -> tuple[str, Reader]:
-    inside = {one.kind for one in entry.children}
+    inside = {child.kind for child in entry.children}
     if "Roles" in inside:
         return _READERS["User"]
     if "Level" in inside:
@@ -221,7 +221,7 @@ def _refuse(_cib: Builder, _parent: Element, entry: Entry) -> None:
 def _add_cluster_name(cib: Builder, entries: Sequence[Entry]) -> None:
     """Pacemaker copies the name from corosync.conf to this property."""
     around = cib.section("crm_config").first("cluster_property_set")
-    if around and not any(one.get("name") == "cluster-name" for one in around.children):
+    if around and not any(child.get("name") == "cluster-name" for child in around.children):
         for entry in entries:
             if entry.kind == "Cluster Name" and (given := words(entry.items)):
                 cib.add(around, "nvpair", entry.at, {"name": "cluster-name", "value": given[0]})
@@ -236,7 +236,7 @@ def _drop_cut_resource(cib: Builder, entries: list[Entry]) -> None:
     if siblings and siblings[-1].kind == "primitive":
         last = siblings[-1]
         if entries[-1].kind == "Resources" or "Operations" not in {
-            one.kind for one in last.children
+            child.kind for child in last.children
         }:
             cib.skip(
                 "the output seems to end in the middle of this resource", siblings.pop().line.at
@@ -244,8 +244,8 @@ def _drop_cut_resource(cib: Builder, entries: list[Entry]) -> None:
 
 
 def _hidden(whole: bool, entries: Sequence[Entry]) -> Hidden:
-    kinds = {one.kind for one in entries}
-    of_nodes = {child.kind for one in entries if one.kind == "Node" for child in one.children}
+    kinds = {entry.kind for entry in entries}
+    of_nodes = {child.kind for entry in entries if entry.kind == "Node" for child in entry.children}
     shown = {
         Hidden.NODE_ATTRIBUTES: "Node Attributes" in kinds or "Attributes" in of_nodes,
         Hidden.CAPACITIES: "Node Utilization" in kinds or "Utilization" in of_nodes,
@@ -259,7 +259,7 @@ def _hidden(whole: bool, entries: Sequence[Entry]) -> Hidden:
 
 def _remarks(found: Sequence[Line | Typed], entries: Iterable[Entry]) -> Iterator[Remark]:
     """A comment applies to the next line, and to all that belongs to it."""
-    ends = {one.at.start: one.at for one in entries}
+    ends = {entry.at.start: entry.at for entry in entries}
     for entry in entries:
         if entry.kind == "Operations":
             end = entry.end

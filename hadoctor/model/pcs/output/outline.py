@@ -126,7 +126,7 @@ def parse_outline(lines: Sequence[Line]) -> list[Entry]:
     flat = len(lines) > 2 and len({line.indent for line in lines[1:]}) == 1
     flat &= len(lines) > 2 and lines[0].indent >= lines[1].indent
     # From 0.11.3 on, pcs prints the resources that are in no group first.
-    ordered = any(kind_of(one) == "Attributes" and shape(one.items) == "w" for one in lines)
+    ordered = any(kind_of(line) == "Attributes" and shape(line.items) == "w" for line in lines)
     top: list[Entry] = []
     path: list[Entry] = []
     for line in lines:
@@ -216,8 +216,8 @@ class Builder(Cib):
         try:
             yield
         except NotUnderstoodError as error:
-            for one in parent.children[count:]:
-                self.remove(one)
+            for child in parent.children[count:]:
+                self.remove(child)
             self.skip(f"a line was not understood: {error.why}", error.at)
 
     def each(self, parent: Element, entries: Iterable[Entry], read: Reader) -> None:

@@ -412,9 +412,11 @@ def _add_set_constraint(cib: Builder, parent: Element, entry: Entry, tag: str) -
     constraint = put(parent, tag, entry)
     for child in entry.children:
         if child.kind == "Resource Set":
-            members = [trimmed(word, "',") for one in child.children for word in words(one.items)]
+            members = [
+                trimmed(word, "',") for child in child.children for word in words(child.items)
+            ]
             _add_members(cib, put(constraint, "resource_set", child), members)
-    _add_rules(cib, constraint, [one for one in entry.children if one.kind != "Resource Set"])
+    _add_rules(cib, constraint, [child for child in entry.children if child.kind != "Resource Set"])
     if constraint.first("resource_set") is None:
         raise NotUnderstoodError("its content is missing", entry.at)
     if tag == "rsc_location" and constraint.first("rule") is None:
@@ -456,5 +458,5 @@ def _add_old_sets(cib: Builder, constraint: Element, entry: Entry) -> None:
 def _add_members(cib: Builder, around: Element, members: Sequence[Word]) -> None:
     if not members:
         raise NotUnderstoodError("the set has no resources", around.span)
-    for one in members:
-        cib.add(around, "resource_ref", one.at, {"id": one})
+    for member in members:
+        cib.add(around, "resource_ref", member.at, {"id": member})

@@ -76,7 +76,9 @@ def steps(configuration: Element, targets: Targets) -> Steps:
         "constraints": lambda one, _: constraints.steps(one),
         "acls": lambda one, _: acl(one),
     }
-    yield from (Lost(one.span, f"<{one.tag}>") for one in whole.children if one.tag not in writers)
+    yield from (
+        Lost(child.span, f"<{child.tag}>") for child in whole.children if child.tag not in writers
+    )
     for name, write in writers.items():
         for section in whole.all(name):
             for one in _in_order(section):
@@ -91,11 +93,14 @@ def steps(configuration: Element, targets: Targets) -> Steps:
 
 def _in_order(section: Element) -> Iterator[Element]:
     """pcs writes properties to the first set that exists, and a user needs its roles."""
-    for one in sorted(section.children, key=lambda e: e.id != BOOTSTRAP and e.tag != "acl_role"):
-        if one.id == BOOTSTRAP:
-            yield copy(one, (p for p in one.children if p.get("name") not in SET_BY_THE_CLUSTER))
+    for child in sorted(section.children, key=lambda e: e.id != BOOTSTRAP and e.tag != "acl_role"):
+        if child.id == BOOTSTRAP:
+            yield copy(
+                child,
+                (child for child in child.children if child.get("name") not in SET_BY_THE_CLUSTER),
+            )
         else:
-            yield one
+            yield child
 
 
 def _keeps_ids(one: Element, referred: set[str | None]) -> None:
@@ -255,7 +260,12 @@ class _Expansion:
         made = self.element(self.configuration, "", 0)
         # In a constraint, a template represents its resources, just as a tag does.
         sections = made.all("constraints", "acls")
-        named = {v.text for s in sections for one in s.walk() for v in one.attributes.values()}
+        named = {
+            v.text
+            for section in sections
+            for one in section.walk()
+            for v in one.attributes.values()
+        }
         if tags := [self.tag(name) for name in self.users if name in named]:
             made.children.append(_new("tags", made, *tags))
         return made

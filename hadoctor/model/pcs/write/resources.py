@@ -107,9 +107,9 @@ def _operation(op: Element) -> list[str]:
         raise NoCommandError("start-delay together with interval-origin")
     for switch in _SWITCHES:
         word(op.get(switch) or "true", pattern="true|false|0|1")
-    for one in op.children:
-        only(one, (), ("nvpair",))
-    depth = [pair for one in op.children for pair in pairs(one)]
+    for child in op.children:
+        only(child, (), ("nvpair",))
+    depth = [pair for child in op.children for pair in pairs(child)]
     if depth[1:] or not all(pair.startswith("OCF_CHECK_LEVEL=") for pair in depth):
         raise NoCommandError("the parameters of an operation")
     given = options(op, _OPERATION) or ["interval=0"]
@@ -189,9 +189,9 @@ class Constraints:
         everything = list(configuration.walk())
         self.tags = {one.id for one in everything if one.tag in ("tag", "template")}
         clones = (one for one in everything if one.tag in ("clone", "master", "bundle"))
-        self.cloned = {part.id for one in clones for part in one.walk() if part is not one}
+        self.cloned = {part.id for clone in clones for part in clone.walk() if part is not clone}
         groups = (one for one in everything if one.tag == "group")
-        self.groups = {member.id: one.id for one in groups for member in one.all("primitive")}
+        self.groups = {member.id: group.id for group in groups for member in group.all("primitive")}
         self.seen: set[tuple[str | None, ...]] = set()
 
     def steps(self, one: Element) -> Steps:

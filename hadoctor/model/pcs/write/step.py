@@ -114,7 +114,7 @@ class Rest:
         self._element = element
         self._written = [name for name in written if name != "id"]
         self.attributes = [name for name in element.attributes if name not in ("id", *written)]
-        self.children = [one for one in element.children if one.tag not in self._written]
+        self.children = [child for child in element.children if child.tag not in self._written]
         self._reasons: list[str] = []
 
     def take(self, tag: str) -> list[str]:
@@ -129,7 +129,7 @@ class Rest:
         except NoCommandError as error:
             self._reasons.append(str(error))
             return []
-        self.children = [one for one in self.children if one.tag != tag]
+        self.children = [child for child in self.children if child.tag != tag]
         return found
 
     def keep(self, child: Element, what: str) -> None:
@@ -138,7 +138,7 @@ class Rest:
 
     @property
     def what(self) -> str:
-        names = (*self.attributes, *(f"<{one.tag}>" for one in self.children))
+        names = (*self.attributes, *(f"<{child.tag}>" for child in self.children))
         return self._reasons[0] if self._reasons else f"{names[0]} in <{self._element.tag}>"
 
     def steps(self, section: str) -> Steps:
@@ -173,13 +173,13 @@ def _rule(rule: Element, allowed: Collection[str], pcs: Target) -> list[str]:
     if not rule.children:
         raise NoCommandError("an empty rule")
     operator, words = word(rule.get("boolean-op") or "and", pattern="and|or"), []
-    for one in rule.children:
-        if one.tag != "rule":
-            words += [operator, *_simple(one, pcs)]
-        elif one.get("role") or one.get("score-attribute"):
+    for child in rule.children:
+        if child.tag != "rule":
+            words += [operator, *_simple(child, pcs)]
+        elif child.get("role") or child.get("score-attribute"):
             raise NoCommandError("the options of a nested rule")
         else:
-            words += [operator, "(", *_rule(one, allowed, pcs), ")"]
+            words += [operator, "(", *_rule(child, allowed, pcs), ")"]
     return words[1:]
 
 
@@ -188,7 +188,9 @@ def _simple(one: Element, pcs: Target) -> list[str]:
         return _date(one)
     if one.tag == "rsc_expression":
         only(one, names := ("class", "provider", "type"))
-        parts = (word(text, pattern=r"[\w.@/-]+") if (text := one.get(n)) else "" for n in names)
+        parts = (
+            word(text, pattern=r"[\w.@/-]+") if (text := one.get(name)) else "" for name in names
+        )
         return ["resource", _token(":".join(parts))]
     if one.tag == "op_expression":
         only(one, ("name", "interval"))

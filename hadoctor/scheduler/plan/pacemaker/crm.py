@@ -62,7 +62,7 @@ _NOT_KNOWN = "the effect of this crm command on the cluster is unknown"
 
 
 def only_reads(words: Sequence[str]) -> bool:
-    """Whether a command that begins with these words changes nothing, whatever follows."""
+    """Returns whether a command that begins with these words changes nothing, whatever follows."""
     has_level = bool(words and (_LEVEL.fullmatch(words[0]) or words[0] in ("cluster", "corosync")))
     return not _READS.isdisjoint(words[has_level:][:1])
 
@@ -150,7 +150,7 @@ class Crm:
 
     def _command(self, verb: str, words: Sequence[str], at: Span) -> None:
         if verb in ("delete", "rm", "remove") and words:
-            self._delete([one for one in words if one[:1] != "-"], "--force" in words, at)
+            self._delete([word for word in words if word[:1] != "-"], "--force" in words, at)
             return
         with self.draft.command(at) as cib:
             if verb == "rename" and len(words) == 2:
@@ -172,8 +172,12 @@ class Crm:
         resource = self.draft.trial.pacemaker.resources.get(element.id)
         if resource is None or element.tag == "group":
             return False
-        states = (one for one in self.draft.trial.state().resources if one.nodes and one.managed)
-        return any(element.id in (one.id, *one.parents) for one in states)
+        states = (
+            resource
+            for resource in self.draft.trial.state().resources
+            if resource.nodes and resource.managed
+        )
+        return any(element.id in (state.id, *state.parents) for state in states)
 
     def _refuse_running(self, element: Element, verb: str) -> None:
         if self._is_running(element):
@@ -214,7 +218,7 @@ class Crm:
     def _set_meta(self, names: Sequence[str], name: str, value: str, at: Span) -> None:
         """On the outermost resource, unless it is a member of a group."""
         with self.draft.command(at) as cib:
-            tags = [cib.find(one, "tag") for one in names]
+            tags = [cib.find(name, "tag") for name in names]
             tagged = [ref.id for tag in tags if tag for ref in tag.children]
             for id_ in tagged + [one for one, tag in zip(names, tags, strict=True) if not tag]:
                 found = self.draft.resource(id_)
@@ -231,7 +235,7 @@ class Crm:
 
     def _resource(self, verb: str, words: list[str], at: Span) -> None:
         draft, force = self.draft, self.force or "force" in words[1:]
-        name, second, *more = *(one for one in words if one != "force"), "", ""
+        name, second, *more = *(word for word in words if word != "force"), "", ""
         if verb in _META and name:
             self._set_meta(words, *_META[verb], at)
         elif verb == "restart" and name:
@@ -264,7 +268,7 @@ class Crm:
     def _node(self, verb: str, words: list[str], at: Span) -> None:
         draft = self.draft
         if verb in _OF_NODES:
-            names = [one for one in words if one not in ("reboot", "forever")]
+            names = [word for word in words if word not in ("reboot", "forever")]
             nodes = operate.all_nodes(draft) if "--all" in names else names
             operate.set_nodes(draft, nodes, *_OF_NODES[verb], at)
         elif verb == "attribute" and (pair := _pair(words[1:])):

@@ -96,8 +96,8 @@ class Draft:
     def node(self, name: str) -> Element | None:
         """None for a remote node that has no attributes yet."""
         nodes = self.cib.section("nodes")
-        found = next((one for one in nodes.children if one.get("uname") == name), None)
-        if found is None and all(one.name != name for one in self.trial.state().nodes):
+        found = next((child for child in nodes.children if child.get("uname") == name), None)
+        if found is None and all(node.name != name for node in self.trial.state().nodes):
             raise unknown("node", name, nodes)
         return found
 
@@ -136,7 +136,9 @@ def put(draft: Draft, element: Element, moves: Collection[str] = ()) -> None:
 
 def _merge_node(cib: Cib, node: Element) -> None:
     nodes = cib.section("nodes")
-    known = next((one for one in nodes.children if one.get("uname") == node.get("uname")), None)
+    known = next(
+        (child for child in nodes.children if child.get("uname") == node.get("uname")), None
+    )
     if known is None:
         cib.insert(node, nodes)
         return
@@ -155,11 +157,13 @@ def _merge_pairs(cib: Cib, known: Element | None, new: Element, parent: Element)
     if known is None:
         cib.insert(new, parent)
         return
-    for one in new.children:
-        name = one.get("name")
-        for old in [old for old in known.children if (old.tag, old.get("name")) == (one.tag, name)]:
+    for child in new.children:
+        name = child.get("name")
+        for old in [
+            old for old in known.children if (old.tag, old.get("name")) == (child.tag, name)
+        ]:
             cib.remove(old)
-        cib.insert(one, known)
+        cib.insert(child, known)
 
 
 def _replace(draft: Draft, element: Element, moves: Collection[str]) -> None:
@@ -196,10 +200,10 @@ def delete(cib: Cib, element: Element) -> None:
             _rename_in(cib, one.id, members[0].id, lists=False)
         resources.remove_references(cib, one.id)
     cib.remove(gone)
-    for one in list(cib.section("constraints").children):
-        names = [name for name in map(one.get, _NAMING) if name]
+    for child in list(cib.section("constraints").children):
+        names = [name for name in map(child.get, _NAMING) if name]
         if len(set(names)) < len(names):
-            cib.remove(one)
+            cib.remove(child)
 
 
 def rename(cib: Cib, element: Element, name: str) -> None:
@@ -222,8 +226,8 @@ SETS = {"param": resources.PARAMETERS, "meta": resources.META, "utilization": "u
 def running(draft: Draft, resource: Element, *, promoted: bool = False) -> list[str]:
     """The nodes where any part of it runs."""
     names = {one.id for one in resources.inside(resource)}
-    states = (one for one in draft.trial.state().resources if plain(one.id) in names)
-    wanted = (one for one in states if not promoted or is_promoted(one.role))
+    states = (resource for resource in draft.trial.state().resources if plain(resource.id) in names)
+    wanted = (state for state in states if not promoted or is_promoted(state.role))
     return sorted({node for one in wanted for node in one.nodes})
 
 
@@ -330,7 +334,7 @@ def set_nodes(
 
 
 def all_nodes(draft: Draft) -> list[str]:
-    return [one.get("uname") or one.id for one in draft.cib.section("nodes").children]
+    return [child.get("uname") or child.id for child in draft.cib.section("nodes").children]
 
 
 def clean_up(draft: Draft, name: str, node: str, at: Span) -> None:

@@ -129,7 +129,7 @@ class Pcs:
                 raise RejectedError(f"{error.why}{did_you_mean(error.near)}") from None
             except NotUnderstoodError as error:
                 raise UnknownError(f"the command was not understood: {error.why}") from None
-            if refused := [one for one in cib.notices.refusals if one.refused]:
+            if refused := [refusal for refusal in cib.notices.refusals if refusal.refused]:
                 raise RejectedError(note(refused[0]).text)
             if cib.notices.unchecked:
                 raise UnknownError(_NOT_KNOWN)
@@ -176,12 +176,14 @@ class Pcs:
         """Since 0.11, a move removes its constraint as soon as the resource has arrived."""
         constraints = self.draft.cib.section("constraints").children
         with self.draft.command(at) as cib:
-            for made in [one for one in constraints if one.source is at.source]:
+            for made in [
+                constraint for constraint in constraints if constraint.source is at.source
+            ]:
                 cib.remove(made)
         self.draft.commit(at)
         trial, moved = self.draft.trial, resources.inside(self.draft.resource(name))
-        actions = (one for last in trial.commits[-1:] for one in last.actions)
-        if {one.id for one in moved}.intersection(one.resource for one in actions):
+        actions = (action for last in trial.commits[-1:] for action in last.actions)
+        if {one.id for one in moved}.intersection(action.resource for action in actions):
             text = f"'{name}' would move back, so pcs refuses this; use move-with-constraint"
             trial.warnings.append(Note(text, origin(at)))
 

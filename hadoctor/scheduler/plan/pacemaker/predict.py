@@ -88,7 +88,7 @@ def predict(scheduler: Scheduler, change: Change, old: Old, mode: Mode | None = 
     if trial.commits[1:]:
         trial.assumed.append("the cluster is idle before each commit")
     verdict = _verdict(trial, trial.pacemaker, old) if trial.commits else None
-    lost = verdict is not None and not all(one.survived for one in verdict.losses)
+    lost = verdict is not None and not all(loss.survived for loss in verdict.losses)
     earlier = _verdict(trial, first, old).losses if lost else None
     prediction = Prediction(
         chosen,
@@ -127,7 +127,7 @@ def _doubts(old: Old) -> Iterator[Note]:
     elif template or not pacemaker.sure or file.elsewhere:
         yield Note("the current configuration is incomplete", origin(file.source.span(0, 0)))
     elif not has_status(file):
-        for text, at in (note(one) for one in file.refusals if one.refused):
+        for text, at in (note(refusal) for refusal in file.refusals if refusal.refused):
             yield Note(f"the current configuration is not valid: {text}", at)
 
 
@@ -148,7 +148,11 @@ def _trial(scheduler: Scheduler, old: Old, change: Change, version: str) -> Tria
         for node in change.text.pacemaker.members if change.text else ():
             status.join(node.id or node.name or "", node.name or "")
     # A masked password no longer fits the recorded digests.
-    masked = (one for one in pacemaker.primitives if any(_stars(one.element)) and not old.live)
+    masked = (
+        primitive
+        for primitive in pacemaker.primitives
+        if any(_stars(primitive.element)) and not old.live
+    )
     status.started_with(pacemaker.primitives if now.assumed else masked)
     trial = Trial(scheduler, pacemaker, status)
     trial.assumed += (*now.assumed, *assumed)
@@ -178,7 +182,11 @@ def _runnable(old: Old, new: Text | None, assumed: list[str]) -> Pacemaker:
     at = cib.source.span(0, 0)
     if not pacemaker.members:
         texts = (pacemaker, *([new.pacemaker] if new else []))
-        named = [one.get("uname") or one.get("node") for text in texts for one in text.elements]
+        named = [
+            element.get("uname") or element.get("node")
+            for text in texts
+            for element in text.elements
+        ]
         names = [name for name in dict.fromkeys(named) if name and name not in pacemaker.resources]
         names += [name for name in ("node1", "node2") if name not in names][
             : max(0, 2 - len(names))
@@ -196,10 +204,10 @@ def _runnable(old: Old, new: Text | None, assumed: list[str]) -> Pacemaker:
 
 def _never_started(trial: Trial) -> Iterator[str]:
     started = trial.status.started()
-    for one in trial.pacemaker.primitives:
-        role = one.meta("target-role")
-        if one.id not in started and not (role and (role.value or "").lower() == "stopped"):
-            yield one.id
+    for primitive in trial.pacemaker.primitives:
+        role = primitive.meta("target-role")
+        if primitive.id not in started and not (role and (role.value or "").lower() == "stopped"):
+            yield primitive.id
 
 
 def _about_idle(trial: Trial, first: Pacemaker, idle: Sequence[str]) -> None:
@@ -297,16 +305,16 @@ def mode_of(change: Change, old: Text) -> Mode:
 
 
 def is_new_version(text: Text, old: Text) -> bool:
-    """Whether it has at least half of the resources again, and is as complete as the old text."""
+    """Returns whether it has at least half of the resources again, and is as complete as the old text."""
     new, before = text.pacemaker, old.pacemaker
-    again = sum(one.id in new.resources for one in before.primitives)
+    again = sum(primitive.id in new.resources for primitive in before.primitives)
     names = {os.path.basename(one.source.name) for one in (text.file, old.file)}
     complete = not new.partial or bool(new.nodes) or (before.partial and old.file.cib is None)
     return complete and (len(names) == 1 or 0 < len(before.primitives) <= 2 * again)
 
 
 def _is_made(element: Element) -> bool:
-    """Whether the reader of XML has put it around a section or an object."""
+    """Returns whether the reader of XML has put it around a section or an object."""
     return element.start == element.end
 
 
@@ -321,7 +329,7 @@ def load(draft: Draft, text: Text, mode: Mode) -> None:
         trial.unknown.append(Note(why, origin(at)))
     elif mode is Mode.UPDATE and file.notation == CRM:
         Script(draft).load(file.source, update=True)
-    elif refused := [one for one in file.refusals if one.refused]:
+    elif refused := [refusal for refusal in file.refusals if refusal.refused]:
         trial.rejected += map(note, refused[:10])
     elif mode is Mode.REPLACE:
         draft.cib = Cib.of(_replaced(trial.pacemaker, new), draft.targets)
@@ -347,8 +355,8 @@ def _update(draft: Draft, configuration: Element, *, whole_sections: bool) -> No
         elif section.tag in (*DEFAULTS, "fencing-topology"):
             update.put(draft, section)
         else:
-            for one in section.children:
-                update.put(draft, one)
+            for child in section.children:
+                update.put(draft, child)
 
 
 def _replaced(old: Pacemaker, new: Pacemaker) -> Element:
@@ -361,8 +369,8 @@ def _replaced(old: Pacemaker, new: Pacemaker) -> Element:
         ranks = {id_: number for number, id_ in enumerate(old.resources)}
         next(copy.all("resources")).children.sort(key=lambda one: ranks.get(one.id, len(ranks)))
     nodes, properties = (next(copy.all(tag)) for tag in ("nodes", "crm_config"))
-    listed = {one.get("uname"): one for one in nodes.children}
-    for node in (one.element for one in old.nodes):
+    listed = {child.get("uname"): child for child in nodes.children}
+    for node in (node.element for node in old.nodes):
         own = listed.get(node.get("uname"))
         if own is None:
             nodes.children.append(own := bare(node))
@@ -374,12 +382,14 @@ def _replaced(old: Pacemaker, new: Pacemaker) -> Element:
             if (hidden in new.hidden or not listed) and own.first(tag) is None:
                 own.children = [*own.children, *map(deep, node.all(tag))]
     for around in properties.children:
-        around.children = [one for one in around.children if one.get("name") not in OF_PACEMAKER]
+        around.children = [
+            child for child in around.children if child.get("name") not in OF_PACEMAKER
+        ]
     for around in (
-        one for section in old.configuration.all("crm_config") for one in section.children
+        child for section in old.configuration.all("crm_config") for child in section.children
     ):
-        kept = [deep(one) for one in around.children if one.get("name") in OF_PACEMAKER]
-        own = next((one for one in properties.children if one.id == around.id), None)
+        kept = [deep(child) for child in around.children if child.get("name") in OF_PACEMAKER]
+        own = next((child for child in properties.children if child.id == around.id), None)
         if kept and own is None:
             properties.children.append(own := bare(around))
         if own is not None:

@@ -53,18 +53,18 @@ class Script:
         )
         self.trial.unknown += _in_prose(source.file)
         at = source.span(0, 0)
-        for one in commands.steps:
-            piece = one.lead if isinstance(one, Call) else one.piece
-            if isinstance(one, Other) and one.kind == "comment":
+        for step in commands.steps:
+            piece = step.lead if isinstance(step, Call) else step.piece
+            if isinstance(step, Other) and step.kind == "comment":
                 continue
-            if isinstance(one, Call) and one.program.name in ("crm", "pcs", *NAMES):
+            if isinstance(step, Call) and step.program.name in ("crm", "pcs", *NAMES):
                 self.draft.commit(at)
             at = source.span(piece.start, piece.end)
-            with self._noted(at, certain=isinstance(one, Other) or one.certain):
-                if isinstance(one, Call):
-                    self._call(one, source, at)
+            with self._noted(at, certain=isinstance(step, Other) or step.certain):
+                if isinstance(step, Call):
+                    self._call(step, source, at)
                 else:
-                    self._typed(one, source)
+                    self._typed(step, source)
         self.draft.commit(at)
         with self._noted(at):
             self.pcs.finish()
@@ -74,24 +74,30 @@ class Script:
     ) -> None:
         """Input for the crm shell; or, for `load update`, statements in any order."""
         statements = list(crm.parse(source).statements)
-        ids = {word.text for one in statements for word in one.words[1:2]} if update else ()
+        ids = (
+            {word.text for statement in statements for word in statement.words[1:2]}
+            if update
+            else ()
+        )
         if update:
             statements.sort(key=lambda one: _RANKS.get(one.words[0].text if one.words else "", 9))
         shell = Crm(self.draft, force=force, loads=ids, at_top=at_top)
-        for one in statements:
-            with self._noted(one.span):
-                shell.run(one)
+        for statement in statements:
+            with self._noted(statement.span):
+                shell.run(statement)
         self.draft.commit(statements[-1].span if statements else source.span(0, 0))
 
     @staticmethod
     def left_out(commands: Commands, old: Source) -> Iterator[Note]:
         """If a script is read as the configuration that it builds: its new commands that do something
         else."""
-        for one in commands.steps:
-            if isinstance(one, Call) and not _is_idle(one):
-                words = " ".join((one.program.name, *(word.text for word in one.program.arguments)))
-                if not _BUILDS.match(words) and one.lead.text not in old.file.text:
-                    at = origin(commands.source.span(one.lead.start, one.lead.end))
+        for step in commands.steps:
+            if isinstance(step, Call) and not _is_idle(step):
+                words = " ".join(
+                    (step.program.name, *(word.text for word in step.program.arguments))
+                )
+                if not _BUILDS.match(words) and step.lead.text not in old.file.text:
+                    at = origin(commands.source.span(step.lead.start, step.lead.end))
                     yield Note("a new command that is not part of the configuration", at)
 
     @contextmanager
@@ -117,8 +123,8 @@ class Script:
             levels = (one for one in ("resource", "node") if re.search(rf"\){one}\s*#", prompt[0]))
             self.session.level = next(levels, CONFIGURE)
             text, start = text[prompt.end() :], start + prompt.end()
-        for one in crm.parse(Derived(source, [Piece(text, start, end)])).statements:
-            self.session.run(one)
+        for statement in crm.parse(Derived(source, [Piece(text, start, end)])).statements:
+            self.session.run(statement)
 
     def _call(self, call: Call, source: Source, at: Span) -> None:
         name, arguments = call.program.name, call.program.arguments
@@ -132,7 +138,7 @@ class Script:
         if name not in ("crm", "pcs", *NAMES):
             known = f"'{name}'" if re.fullmatch(r"[a-z_-]{1,30}", name) else "this command"
             raise UnknownError(f"the effect of {known} on the cluster is unknown")
-        texts = [one.text for one in arguments]
+        texts = [argument.text for argument in arguments]
         count = len(list(takewhile(bool, _known(call))))
         is_known = count == len(arguments) + bool(call.input)
         # The shells also check commands that only read, and `pcs cluster cib` makes a copy.
@@ -148,7 +154,8 @@ class Script:
             self.trial.assumed.append("commands run whatever their conditions are")
         if name == "pcs":
             text = Derived(
-                source, [added("pcs", at.start), *_joined(one.written for one in arguments)]
+                source,
+                [added("pcs", at.start), *_joined(argument.written for argument in arguments)],
             )
             for given in pcs.commands(text):
                 self.pcs.run(given, [path for path, _ in call.outputs])
@@ -163,14 +170,14 @@ class Script:
             if not _FLAGS.fullmatch(flag := arguments.pop(0).text):
                 raise UnknownError("the effect of this option of crm is unknown")
             force |= "F" in flag or flag == "--force"
-        texts = [one.text for one in arguments]
+        texts = [argument.text for argument in arguments]
         update = texts[1:] == ["load", "update", "-"]
         if call.input and (update or not texts[1:]):
-            level = [] if update else _joined(one.written for one in arguments)
+            level = [] if update else _joined(argument.written for argument in arguments)
             lines = [*level, added("\n", call.lead.end), *call.input.content.value]
             self.load(Derived(source, lines), update=update, force=force)
         elif texts[1:] or texts[:1] in (["status"], ["help"], ["verify"]):
-            text = Derived(source, _joined(one.written for one in arguments))
+            text = Derived(source, _joined(argument.written for argument in arguments))
             self.load(text, update=False, force=force, at_top=True)
         elif not re.search(CRM_PROMPT, source.text):
             raise UnknownError("the input of the crm shell is not in this text")
@@ -180,11 +187,11 @@ def beyond_corosync(commands: Commands | Source | None) -> Iterator[Note]:
     """The commands that a corosync.conf is not enough to predict."""
     if not isinstance(commands, Commands):
         return
-    for one in commands.steps:
-        if isinstance(one, Call) and not _is_idle(one):
-            name, arguments, _ = one.program
+    for step in commands.steps:
+        if isinstance(step, Call) and not _is_idle(step):
+            name, arguments, _ = step.program
             if name != "pcs" or not is_for_corosync([word.text for word in arguments]):
-                at = origin(commands.source.span(one.lead.start, one.lead.end))
+                at = origin(commands.source.span(step.lead.start, step.lead.end))
                 yield Note("a corosync.conf does not tell what this command does", at)
 
 
@@ -192,15 +199,15 @@ def _known(call: Call) -> Iterator[bool]:
     """For each argument, and the input. The name of a copy of the CIB does not matter."""
     before = ""
     words = [*call.program.arguments, *([call.input.content] if call.input else [])]
-    for one in words:
-        is_copy = before in ("-f", "cib", "cib-push") or one.text.startswith("diff-against=")
-        known = one.known and not re.search(r"\{\{|\{%|<%", one.text)
+    for word in words:
+        is_copy = before in ("-f", "cib", "cib-push") or word.text.startswith("diff-against=")
+        known = word.known and not re.search(r"\{\{|\{%|<%", word.text)
         yield known or (is_copy and call.program.name == "pcs")
-        before = one.text
+        before = word.text
 
 
 def _reads(name: str, words: Sequence[str], *, cut: bool = False) -> bool:
-    """Whether a command of the cluster changes nothing. `cut`: unknown words follow."""
+    """Returns whether a command of the cluster changes nothing. `cut`: unknown words follow."""
     if name in NAMES:
         with suppress(UnknownError):
             return not cut and not options_of(name, words)
@@ -209,7 +216,7 @@ def _reads(name: str, words: Sequence[str], *, cut: bool = False) -> bool:
 
 def _is_idle(call: Call) -> bool:
     name, arguments, _ = call.program
-    reads = is_harmless(call) or _reads(name, [one.text for one in arguments])
+    reads = is_harmless(call) or _reads(name, [argument.text for argument in arguments])
     return reads and not changes_files(call, corosync=False)
 
 
@@ -255,22 +262,26 @@ _CONF = re.compile(r"(?:/etc/(?:corosync|pve)/)?corosync\.conf")
 
 def is_harmless(call: Call) -> bool:
     """Apart from the files that it writes."""
-    name, words = call.program.name, " ".join(one.text for one in call.program.arguments)
+    name, words = call.program.name, " ".join(argument.text for argument in call.program.arguments)
     return name in _ANY or (name in _SOME and bool(re.fullmatch(_SOME[name], words, re.DOTALL)))
 
 
 def changes_files(call: Call, *, corosync: bool) -> bool:
-    """Whether it writes or removes a file that the cluster, an agent or the kernel acts on.
+    """Returns whether it writes or removes a file that the cluster, an agent or the kernel acts on.
     `corosync`: whether a corosync.conf in the text has a prediction of its own."""
     predicted = corosync and call.program.name in ("cat", "tee")
     paths = map(normpath, _written(call))
-    return any(_OF_CLUSTER.fullmatch(p) or (_CONF.fullmatch(p) and not predicted) for p in paths)
+    return any(
+        _OF_CLUSTER.fullmatch(path) or (_CONF.fullmatch(path) and not predicted) for path in paths
+    )
 
 
 def _written(call: Call) -> Iterator[str]:
     yield from (path for path, _ in call.outputs)
     name = call.program.name
-    operands = [one.text for one in call.program.arguments if not one.text.startswith("-")]
+    operands = [
+        argument.text for argument in call.program.arguments if not argument.text.startswith("-")
+    ]
     yield from operands[-1:] if name == "cp" else ()
     yield from operands if name in ("chmod", "rm", "tee", "touch") else ()
 
@@ -350,7 +361,11 @@ def _attribute(draft: Draft, given: Options, at: Span) -> bool:
     elif section == "crm_config":
         with draft.command(at) as cib:
             top, made = cib.section(section), {"id": "cib-bootstrap-options"}
-            having = (s for s in top.children if any(p.get("name") == name for p in s.children))
+            having = (
+                child
+                for child in top.children
+                if any(child.get("name") == name for child in child.children)
+            )
             around = next(having, None) or cib.find(made["id"])
             around = around or cib.add(top, "cluster_property_set", at, made)
             cib.set_pairs(around, [implied(name, value, at)])

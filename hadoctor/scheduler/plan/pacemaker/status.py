@@ -107,7 +107,7 @@ class Status:
 
     def started_with(self, resources: Iterable[Resource], node: str = "") -> None:
         """Records the parameters that need a restart, so that a change of any other is a reload."""
-        by_name = {one.id: one for one in resources}
+        by_name = {resource.id: resource for resource in resources}
         for history in self._histories(by_name, node):
             resource = by_name[plain(history.get("id", ""))]
             recorded = (op.get("op-force-restart") for op in history)
@@ -115,12 +115,12 @@ class Status:
             for op in history if names else ():
                 if op.get("id", "").endswith("_last_0"):
                     settings = filter(None, map(resource.param, names.split()))
-                    values = {one.name: one.value or "" for one in settings}
+                    values = {setting.name: setting.value or "" for setting in settings}
                     op.attrib |= {"op-force-restart": names, "op-restart-digest": digest(values)}
 
     def record_agents(self, resources: Iterable[Resource]) -> None:
         """crm_simulate leaves a former agent in the history, and would restart the resource forever."""
-        agents = {one.id: one.agent for one in resources if one.agent}
+        agents = {resource.id: resource.agent for resource in resources if resource.agent}
         for history in self._histories(agents):
             agent = agents[plain(history.get("id", ""))]
             named = {"class": agent.class_, "provider": agent.provider, "type": agent.type}
@@ -165,7 +165,7 @@ def _needing_restart(resource: Resource) -> str:
     agent = resource.facts
     if agent is None or agent.presumed or resource.is_fencing:
         return ""
-    actions, parameters = {one.name for one in agent.actions}, agent.parameters.items()
+    actions, parameters = {action.name for action in agent.actions}, agent.parameters.items()
     if "reload-agent" in actions:
         return f" {' '.join(name for name, one in parameters if not one.reloadable)} "
     if "reload" in actions and not any(one.reloadable or one.unique_group for _, one in parameters):

@@ -99,7 +99,7 @@ class Trial:
     def _also_caused(self, unchanged: Reaction, old: Pacemaker, new: Pacemaker) -> Reaction | None:
         """The reaction after the pending actions, if it repeats one of them. A pending restart must
         not hide that of the change: it may only come from names that a bundle has replaced."""
-        pending = {one for one in unchanged.actions if one.kind.disturbs}
+        pending = {action for action in unchanged.actions if action.kind.disturbs}
         if not pending or not unchanged.at_rest:
             return None
         reaction = react(self._scheduler, unchanged.status, old, new)
@@ -120,7 +120,7 @@ class Trial:
         self.assumed += reaction.assumed
         if not reaction.at_rest:
             self.unknown.append(Note("the cluster never settles: there are always new actions"))
-        actions = tuple(one for one in reaction.actions if one not in anyway)
+        actions = tuple(action for action in reaction.actions if action not in anyway)
         before, after = objects(old.configuration), objects(new.configuration)
         split = versions.split(before, after)
         described = [
@@ -157,7 +157,7 @@ class Trial:
         found, harmless = blame(len(split), actions, ask)
         causes = [cause(chosen, found[chosen]) for chosen in sorted(found, key=sorted)]
         every = frozenset(range(len(split)))
-        left = [one for one in actions if not any(one in own for own in found.values())]
+        left = [action for action in actions if not any(action in own for own in found.values())]
         untried = every.difference(harmless, *found)
         if left or untried:
             causes.append(cause(every if left else untried, left, minimal=False))
@@ -166,10 +166,14 @@ class Trial:
 
 def _renamed(old: Pacemaker, new: Pacemaker, actions: Iterable[Action]) -> Iterator[Note]:
     """To Pacemaker, a renamed resource is an orphan and an unrelated new one."""
-    stopped = {one.resource for one in actions if one.kind is Kind.STOP} - new.resources.keys()
-    started = {one.resource for one in actions if one.kind is Kind.START} - old.resources.keys()
-    for before in (one for one in old.primitives if one.id in stopped):
-        for after in (one for one in new.primitives if one.id in started):
+    stopped = {
+        action.resource for action in actions if action.kind is Kind.STOP
+    } - new.resources.keys()
+    started = {
+        action.resource for action in actions if action.kind is Kind.START
+    } - old.resources.keys()
+    for before in (primitive for primitive in old.primitives if primitive.id in stopped):
+        for after in (primitive for primitive in new.primitives if primitive.id in started):
             if (before.agent, parameters(before, old)) == (after.agent, parameters(after, new)):
                 text = f"'{after.id}' may start before '{before.id}' has stopped: stop that first"
                 yield Note(text, origin(after.span))
@@ -219,15 +223,17 @@ def react(
         cib = status.cib(new)
         first = cib if number or new is old else status.cib(new, validate=True)
         found = read(parsed(scheduler.plan(first)[1]), partial(_running, scheduler, cib))
-        actions |= {one: number for one in found.actions if one not in actions}
+        actions |= {action: number for action in found.actions if action not in actions}
         if not found.actions and not found.cleared and (number or not found.probes):
             return Reaction(actions, status, True, tuple(assumed))
         if number + 1 < transitions:
             status = status.after(scheduler.run(cib).cib)
             for resource, node in found.cleared:
                 status.clean_up({plain(resource)}, node)
-            started = {plain(one.resource) for one in found.actions if one.kind in _STARTS}
-            status.record_agents(one for one in new.primitives if one.id in started)
+            started = {plain(action.resource) for action in found.actions if action.kind in _STARTS}
+            status.record_agents(
+                primitive for primitive in new.primitives if primitive.id in started
+            )
             assumed += _as_agents(status, found.actions, old, new)
     return Reaction(actions, status, False, tuple(assumed))
 
@@ -237,10 +243,10 @@ def _running(scheduler: Scheduler, cib: bytes) -> Places:
 
 
 def with_other_parameters(old: Pacemaker, new: Pacemaker) -> Iterator[str]:
-    for one in new.primitives:
-        before = old.resources.get(one.id)
-        if before is None or parameters(before, old) != parameters(one, new):
-            yield one.id
+    for primitive in new.primitives:
+        before = old.resources.get(primitive.id)
+        if before is None or parameters(before, old) != parameters(primitive, new):
+            yield primitive.id
 
 
 def parameters(resource: Resource, pacemaker: Pacemaker) -> set[tuple[str | None, str | None]]:
@@ -257,7 +263,9 @@ def _new_scores(
     scheduler: Scheduler, status: Status, old: Pacemaker, new: Pacemaker
 ) -> Iterator[str]:
     """A running resource that becomes promotable gets its scores from its next monitor."""
-    known = (old.resources.get(one.id) for one in new.primitives if one.promotable)
+    known = (
+        old.resources.get(primitive.id) for primitive in new.primitives if primitive.promotable
+    )
     names = {one.id for one in known if one and one.promotable is False}
     for one in scheduler.run(status.cib(old)).state.resources if names else ():
         for node in one.nodes if plain(one.id) in names else ():
@@ -322,7 +330,7 @@ def blame(
             if len(known) > TRIES:
                 raise LimitError
             known[chosen] = ask(chosen)
-        return [one for one in actions if one in known[chosen]]
+        return [action for action in actions if action in known[chosen]]
 
     found: dict[Chosen, list[Action]] = {}
 
@@ -408,7 +416,7 @@ def read(graph: Element, running: Callable[[], Places]) -> Graph:
         elif one.tag == "rsc_op":
             nodes[name][operation.removesuffix("-agent")].append(node)
             probes |= operation == "monitor" and one.get("operation_key", "").endswith("_0")
-    fenced = {one.node for one in actions if one.kind is Kind.FENCE}
+    fenced = {action.node for action in actions if action.kind is Kind.FENCE}
     for name, places in running().items() if fenced else ():
         nodes[name]["stop"] += fenced.intersection(places)
     actions += (action for name, where in nodes.items() for action in _of_resource(name, where))

@@ -33,8 +33,8 @@ class Scene:
     def hosts(self) -> dict[str, NodeState]:
         """The nodes, without those inside bundles."""
         state = self.outcome.state
-        inside = {one.id for one in state.resources if one.around == "bundle"}
-        return {one.name: one for one in state.nodes if one.name not in inside}
+        inside = {resource.id for resource in state.resources if resource.around == "bundle"}
+        return {node.name: node for node in state.nodes if node.name not in inside}
 
     @cached_property
     def attributes(self) -> dict[str, dict[str, str]]:
@@ -50,7 +50,7 @@ class Scene:
     def candidates(self, wanted: str) -> list[str]:
         """The nodes on which to try a remedy, the most promising first."""
         nodes = sorted(self.hosts.values(), key=lambda one: (not available(one), one.type))
-        return [wanted] if wanted else [one.name for one in nodes]
+        return [wanted] if wanted else [node.name for node in nodes]
 
     def permanent(self, node: str, name: str) -> Span | None:
         """The place of a node's attribute in the configuration."""
@@ -59,7 +59,7 @@ class Scene:
 
     def transient(self, node: str, name: str) -> bool:
         pairs = self.cib.state(node).iterfind("transient_attributes/instance_attributes/nvpair")
-        return any(one.get("name") == name for one in pairs)
+        return any(pair.get("name") == name for pair in pairs)
 
     def shown(self, node: str, name: str) -> str:
         value = self.attributes[node].get(name)
@@ -185,7 +185,7 @@ class Draft:
 
     def node(self, name: str) -> Element | None:
         nodes = self.root.iterfind("configuration/nodes/node")
-        return next((one for one in nodes if one.get("uname") == name), None)
+        return next((node for node in nodes if node.get("uname") == name), None)
 
     def state(self, name: str) -> Element:
         """The `node_state`; it is added if the node has none."""
@@ -206,7 +206,7 @@ class Draft:
 
     def remove_attributes(self, node: str, chosen: Callable[[str], object]) -> None:
         for pairs in self.attribute_sets(node):
-            pairs[:] = [one for one in pairs if not chosen(one.get("name", ""))]
+            pairs[:] = [pair for pair in pairs if not chosen(pair.get("name", ""))]
 
     def set_attribute(self, node: str, name: str, value: str) -> None:
         self.remove_attributes(node, name.__eq__)

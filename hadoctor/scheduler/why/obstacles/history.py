@@ -31,15 +31,15 @@ _FATAL = "6"
 def history(scene: Scene, goal: Goal) -> Iterator[Obstacle]:
     for node in scene.outcome.state.nodes:
         entries = _entries(scene.cib, node.name)
-        failed = [plain(one.get("id", "")) for one in entries if any(map(_failed, one))]
+        failed = [plain(entry.get("id", "")) for entry in entries if any(map(_failed, entry))]
         counts = (_COUNTED.fullmatch(name) for name in scene.attributes[node.name])
-        failed += [plain(one[2]) for one in counts if one and one[1] == "fail-count"]
+        failed += [plain(count[2]) for count in counts if count and count[1] == "fail-count"]
         for id_ in dict.fromkeys(failed):
             if resource := _owner(scene.pacemaker, id_):
                 yield Failed(scene, resource, id_, node.name, goal)
-        for one in entries:
-            locked = one.get("shutdown-lock", "0") != "0"
-            if locked and (resource := _owner(scene.pacemaker, plain(one.get("id", "")))):
+        for entry in entries:
+            locked = entry.get("shutdown-lock", "0") != "0"
+            if locked and (resource := _owner(scene.pacemaker, plain(entry.get("id", "")))):
                 yield Locked(scene, resource, node.name)
     for resource in scene.pacemaker.primitives:
         for name in _active(resource, scene.outcome) if resource.promotable else ():
@@ -71,7 +71,9 @@ def _owner(pacemaker: Pacemaker, id_: str) -> Resource | None:
         bundle = pacemaker.resources.get(inside[1] or inside[2])
         if bundle and bundle.kind == "bundle":
             return bundle
-    guests = ((one, one.own_meta.get("remote-node")) for one in pacemaker.primitives)
+    guests = (
+        (primitive, primitive.own_meta.get("remote-node")) for primitive in pacemaker.primitives
+    )
     return next((one for one, name in guests if name and name.value == id_), None)
 
 
@@ -93,8 +95,8 @@ class Failed(Obstacle):
     def lift(self, draft: Draft) -> None:
         """After a cleanup, a probe finds the resource running if it has recovered."""
         recovered = self.goal.aim is Aim.UNDISTURBED or any(
-            plain(one.id) == self.id and self.node in one.nodes and not one.failed
-            for one in self.scene.outcome.state.resources
+            plain(resource.id) == self.id and self.node in resource.nodes and not resource.failed
+            for resource in self.scene.outcome.state.resources
         )
         for entry in self._own(draft):
             entry[:] = [one for one in entry if recovered and not _failed(one)]
@@ -121,10 +123,10 @@ class Failed(Obstacle):
                 details.append(f"the agent said: {self.scene.masked(said)}")
             if code == _FATAL:
                 details.append("this error keeps it off all nodes")
-            for one in self.resource.operations:
-                if one.name == task and (policy := one.element.get("on-fail")):
+            for operation in self.resource.operations:
+                if operation.name == task and (policy := operation.element.get("on-fail")):
                     details.append(f"the operation has on-fail={policy}")
-                    at = one.element.span
+                    at = operation.element.span
                     break
             if task == "stop" and self.scene.pacemaker.fencing is False:
                 details.append("without fencing, a failed stop blocks the resource")
@@ -134,7 +136,7 @@ class Failed(Obstacle):
             details.append(f"failures expire after failure-timeout={expiry.value}")
         has = self.scene.attributes[self.node].items()
         counts = (value for name, value in has if name.startswith("fail-") and self._counts(name))
-        count = sum(values.score(one) or 0 for one in counts)
+        count = sum(values.score(count) or 0 for count in counts)
         limit = self.resource.meta("migration-threshold")
         if count >= INFINITY:
             details.append("its fail count there is INFINITY")
@@ -177,13 +179,15 @@ class Locked(Obstacle):
 
 def _active(resource: Resource, outcome: Outcome) -> list[str]:
     states = (one for one in outcome.state.resources if plain(one.id) == resource.id)
-    return list(dict.fromkeys(node for one in states for node in one.nodes))
+    return list(dict.fromkeys(node for state in states for node in state.nodes))
 
 
 def _host(outcome: Outcome, node: str) -> str:
     """The node that runs the replica of a bundle; otherwise the node itself."""
-    replicas = (one for one in outcome.state.resources if one.around == "bundle")
-    return next((one.nodes[0] for one in replicas if one.id == node and one.nodes), node)
+    replicas = (resource for resource in outcome.state.resources if resource.around == "bundle")
+    return next(
+        (replica.nodes[0] for replica in replicas if replica.id == node and replica.nodes), node
+    )
 
 
 def _score(scene: Scene, resource: Resource, node: str) -> str | None:
@@ -206,7 +210,7 @@ def assume_scores(scene: Scene, draft: Draft) -> set[tuple[str, str]]:
     found = set()
     # A `node_state` would make a node that was never seen look as if it had left.
     nodes = scene.outcome.state.nodes
-    known = [one.name for one in nodes if one.online or not one.unclean]
+    known = [node.name for node in nodes if node.online or not node.unclean]
     for resource in scene.pacemaker.primitives:
         if resource.promotable:
             active = _active(resource, scene.outcome)
@@ -228,7 +232,9 @@ class Unready(Obstacle):
 
     def _others(self) -> dict[str, int]:
         nodes = (one for one in _active(self.resource, self.scene.outcome) if one != self.inside)
-        return {n: values.score(_score(self.scene, self.resource, n) or "") or 0 for n in nodes}
+        return {
+            node: values.score(_score(self.scene, self.resource, node) or "") or 0 for node in nodes
+        }
 
     def lift(self, draft: Draft) -> None:
         score = max((0, *self._others().values())) + 1 if self.wanted else 1

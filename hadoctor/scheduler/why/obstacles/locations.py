@@ -23,10 +23,10 @@ PROMOTED = "Master"
 
 def locations(scene: Scene, goal: Goal) -> Iterator[Obstacle]:
     pacemaker = scene.pacemaker
-    for one in pacemaker.locations:
-        elsewhere = goal.node and (one.node or "").lower() != goal.node.lower()
-        if _bans(one) or _exclusive(one) or (elsewhere and any(_scores(one))):
-            yield Located(scene, one, goal)
+    for location in pacemaker.locations:
+        elsewhere = goal.node and (location.node or "").lower() != goal.node.lower()
+        if _bans(location) or _exclusive(location) or (elsewhere and any(_scores(location))):
+            yield Located(scene, location, goal)
     symmetric = pacemaker.property("symmetric-cluster")
     if symmetric and values.boolean(symmetric.value or "") is False:
         yield from (OptIn(scene, one, goal) for one in pacemaker.top)
@@ -37,8 +37,8 @@ def locations(scene: Scene, goal: Goal) -> Iterator[Obstacle]:
 def _scores(location: Location) -> list[int]:
     """One that comes from an attribute can have any value."""
     found = (
-        -1 if one.get("score-attribute") else values.score(one.get("score") or "0")
-        for one in location.rules
+        -1 if rule.get("score-attribute") else values.score(rule.get("score") or "0")
+        for rule in location.rules
     )
     return [score or 0 for score in (found if location.rules else [location.score])]
 
@@ -93,7 +93,7 @@ class Located(Obstacle):
             kind = "tag" if tags[0] in self.scene.pacemaker.tags else "template"
             whom = f"{quoted(self.resources)} (through {kind} {quoted(tags)})"
         roles = (location.role, *(one.role for one in location.members()))
-        if any(map(is_promoted, (*roles, *(one.get("role") for one in location.rules)))):
+        if any(map(is_promoted, (*roles, *(rule.get("role") for rule in location.rules)))):
             whom = f"the promoted role of {whom}"
         scores = _scores(location)
         score = min(scores) if _bans(location) else max(scores)
@@ -153,9 +153,9 @@ class OptIn(Obstacle):
         scene, id_ = self.scene, self.resource.id
         own = {one.id for one in self.resource.walk()}
         allowing = [
-            one
-            for one in scene.pacemaker.locations
-            if max(_scores(one)) >= 0 and not own.isdisjoint(_names(scene, one))
+            location
+            for location in scene.pacemaker.locations
+            if max(_scores(location)) >= 0 and not own.isdisjoint(_names(scene, location))
         ]
         details = [
             f"location '{one.id}' allows {one.node or rules_nodes(one.rules)}" for one in allowing
@@ -163,7 +163,11 @@ class OptIn(Obstacle):
         details += evidence(scene, [rule for one in allowing for rule in one.rules])
         nodes = list(dict.fromkeys(one.node or "" for one in allowing))
         text = f"'{id_}' may only run where a location allows it"
-        if nodes and all(nodes) and not any(one.pattern for one in scene.pacemaker.locations):
+        if (
+            nodes
+            and all(nodes)
+            and not any(location.pattern for location in scene.pacemaker.locations)
+        ):
             text = f"'{id_}' may only run on {listed(nodes)}"
         setting = scene.pacemaker.property("symmetric-cluster")
         text += " (opt-in cluster: symmetric-cluster=false)"
@@ -171,7 +175,7 @@ class OptIn(Obstacle):
 
     def ways(self) -> Iterator[Sequence[Way]]:
         nodes = self.scene.candidates(self.goal.node)
-        yield [self._allowing(some) for some in (*([one] for one in nodes), [*self.scene.hosts])]
+        yield [self._allowing(some) for some in (*([node] for node in nodes), [*self.scene.hosts])]
 
     def _allowing(self, nodes: Sequence[str]) -> Way:
         id_ = self.resource.id
@@ -289,13 +293,13 @@ def escapes(scene: Scene, rules: Sequence[Element], wanted: str) -> Iterator[Way
 
 def _escape(expressions: Sequence[Element]) -> str | None:
     """None if the attribute must not be set."""
-    for one in expressions:
-        operation, value = one.get("operation"), one.get("value") or ""
+    for expression in expressions:
+        operation, value = expression.get("operation"), expression.get("value") or ""
         if operation in ("ne", "lt", "gt"):
             return value
         if operation in ("lte", "gte") and (number := values.integer(value)) is not None:
             return str(number + (1 if operation == "lte" else -1))
-    operations = {one.get("operation") for one in expressions}
+    operations = {expression.get("operation") for expression in expressions}
     return "VALUE" if "not_defined" in operations else "1" if None in operations else None
 
 
@@ -321,7 +325,7 @@ def _step(scene: Scene, node: str, changes: dict[str, str | None]) -> Step:
             return Step(
                 f"restore the connection from {node} to {hosts.value if hosts else 'the hosts'}"
             )
-        if any(scene.transient(one, name) for one in scene.hosts):
+        if any(scene.transient(host, name) for host in scene.hosts):
             return Step(f"find out why the agent that sets {name} does not give {node} {wanted}")
     commands = tuple(scene.shell.node_attribute(node, *one) for one in changes.items())
     return Step(f"if {node} really qualifies, let it have {wanted}", commands)

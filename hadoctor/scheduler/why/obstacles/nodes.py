@@ -189,7 +189,7 @@ class NoQuorum(Obstacle):
     def fact(self) -> Fact:
         policy = self.scene.pacemaker.property("no-quorum-policy")
         hosts = self.scene.hosts.values()
-        away = [one.name for one in hosts if one.type == "member" and not one.online]
+        away = [host.name for host in hosts if host.type == "member" and not host.online]
         return self._fact(
             f"the cluster has no quorum (no-quorum-policy={policy.value if policy else 'stop'})",
             policy.span if policy else None,
@@ -238,7 +238,7 @@ class Full(Obstacle):
             pacemaker.resources[id_].top for id_ in sorted(waiting, key=after.__contains__)[:1]
         ]
         closest = {id_: asking[id_] for id_ in waiting if pacemaker.resources[id_].top in first}
-        own = next((one.utilization for one in pacemaker.nodes if one.name == self.node), None)
+        own = next((node.utilization for node in pacemaker.nodes if node.name == self.node), None)
         return own, using, closest
 
     def fact(self) -> Fact:
@@ -264,7 +264,7 @@ class Full(Obstacle):
         # Other stopped resources may take the new room first.
         used, needed = (sum(one.values(), Counter[str]()) for one in (using, waiting))
         sizes = used + needed, used + needed + needed, self._total()
-        yield [self._enlarged({k: v for k, v in one.items() if v > has[k]}) for one in sizes]
+        yield [self._enlarged({k: v for k, v in size.items() if v > has[k]}) for size in sizes]
 
     def _enlarged(self, amounts: dict[str, int]) -> Way:
         shell = self.scene.shell

@@ -69,7 +69,7 @@ def settings(scene: Scene, goal: Goal) -> Iterator[Obstacle]:
         for name, (restricts, value) in _restrictive(scene, resource, goal).items():
             inherits = resource is resource.top and resource.own_meta.get(name) is None
             owners = resource.own_meta, *[pacemaker.rsc_defaults] * inherits
-            found = (_restricting(one, name, restricts) for one in owners)
+            found = (_restricting(owner, name, restricts) for owner in owners)
             if setting := next(filter(None, found), None):
                 yield Meta(scene, resource, setting, value)
         nodes = nodes_of(resource, scene.outcome.now) if resource is resource.top else ()
@@ -218,10 +218,10 @@ _AFTER = {"stop": "the stop of ", "promote": "the promotion of ", "demote": "the
 
 
 def dependencies(scene: Scene) -> Iterator[Obstacle]:
-    for one in scene.pacemaker.constraints:
-        if not isinstance(one, Location):
-            yield Dependency(scene, one)
-    for name in dict.fromkeys(one.ticket for one in scene.pacemaker.tickets):
+    for constraint in scene.pacemaker.constraints:
+        if not isinstance(constraint, Location):
+            yield Dependency(scene, constraint)
+    for name in dict.fromkeys(ticket.ticket for ticket in scene.pacemaker.tickets):
         state = _state(scene.cib, name)
         granted, standby = (values.boolean(state.get(one, "")) for one in ("granted", "standby"))
         if standby or not granted:
