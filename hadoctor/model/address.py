@@ -24,6 +24,9 @@ class Literal(NamedTuple):
 
         return str(IPAddress(self.value, 6))
 
+    # These predicates run for every address of every file. With netaddr they would take about ten
+    # times as long, and every check would have to import it.
+
     @property
     def multicast(self) -> bool:
         return self.value >> 28 == 0xE if self.family == 4 else self.value >> 120 == 0xFF

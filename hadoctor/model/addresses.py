@@ -13,8 +13,8 @@ from hadoctor.model.links import LINKS_MAX, Link, Node
 
 # Networks: an address with its prefix length, and what can be derived from them.
 #
-# Uses plain numbers, because nearly every check needs networks, and importing netaddr would take a
-# tenth of a check's time.
+# netaddr does the arithmetic. It is imported on first use, because the import takes a tenth of a
+# check's time.
 
 BITS = {4: 32, 6: 128}
 
@@ -44,15 +44,23 @@ class Network(NamedTuple):
     @property
     def broadcast(self) -> Literal | None:
         """The broadcast address. IPv6 networks and those with one or two addresses have none."""
-        if self.family == 6 or self.length > 30:
+        if self.family == 6:
             return None
-        return Literal(4, self.value | (1 << 32 - self.length) - 1)
+        from netaddr import IPNetwork
+
+        broadcast = IPNetwork((self.value, self.length), version=4).broadcast
+        return None if broadcast is None else Literal(4, int(broadcast))
 
 
 def network(literal: Literal, length: int) -> Network:
     """The network of an address with that prefix length."""
-    rest = BITS[literal.family] - length
-    return Network(literal.family, literal.value >> rest << rest, length)
+    from netaddr import AddrFormatError, IPNetwork
+
+    try:
+        cidr = IPNetwork((literal.value, length), version=literal.family)
+    except AddrFormatError as error:
+        raise ValueError(f"invalid prefix length {length}") from error
+    return Network(literal.family, cidr.first, length)
 
 
 def common(literals: Sequence[Literal]) -> Network | None:
@@ -60,9 +68,12 @@ def common(literals: Sequence[Literal]) -> Network | None:
     families."""
     if len({literal.family for literal in literals}) != 1:
         return None
-    family = literals[0].family
-    values = [literal.value for literal in literals]
-    return network(literals[0], BITS[family] - (min(values) ^ max(values)).bit_length())
+    from netaddr import IPAddress, spanning_cidr
+
+    # spanning_cidr needs at least two addresses, and only the lowest and the highest matter.
+    bounds = (min(literals), max(literals))
+    cidr = spanning_cidr([IPAddress(bound.value, bound.family) for bound in bounds])
+    return Network(cidr.version, cidr.first, cidr.prefixlen)
 
 
 def overridden(corosync: Corosync, number: int) -> bool:

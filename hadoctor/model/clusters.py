@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from functools import cached_property
-from typing import NamedTuple
+from functools import cache, cached_property
+from typing import TYPE_CHECKING, NamedTuple
 
 from hadoctor.model import address
 from hadoctor.model.cmap import Entry
@@ -19,6 +19,9 @@ from hadoctor.model.links import DEFAULT_PORT, LINKS_MAX, Link, Node
 from hadoctor.model.option import Kind
 from hadoctor.source import Span
 from hadoctor.syntax.tree import Section
+
+if TYPE_CHECKING:
+    from netaddr import IPNetwork
 
 BROADCAST = address.Literal(4, 0xFFFFFFFF)
 """The address that udp sends to with `broadcast: yes`."""
@@ -240,30 +243,42 @@ def clashes(claims: Iterable[tuple[Cluster, Claim]], *, by_port: bool) -> Iterat
 
 
 _NOT_UNIQUE = (
-    # family, network, prefix length
-    (4, 0x0A000000, 8),
-    (4, 0xAC100000, 12),
-    (4, 0xC0A80000, 16),
-    (4, 0x64400000, 10),
-    (4, 0xA9FE0000, 16),
-    (4, 0xC0000200, 24),
-    (4, 0xC6336400, 24),
-    (4, 0xCB007100, 24),
-    (4, 0xC6120000, 15),
-    (6, 0xFC << 120, 7),
-    (6, 0xFE80 << 112, 10),
-    (6, 0x20010DB8 << 96, 32),
+    # private
+    "10.0.0.0/8",
+    "172.16.0.0/12",
+    "192.168.0.0/16",
+    "fc00::/7",
+    # carrier-grade NAT
+    "100.64.0.0/10",
+    # link-local
+    "169.254.0.0/16",
+    "fe80::/10",
+    # documentation
+    "192.0.2.0/24",
+    "198.51.100.0/24",
+    "203.0.113.0/24",
+    "2001:db8::/32",
+    # benchmarks
+    "198.18.0.0/15",
 )
+"""Networks that anyone may use. netaddr's own predicates cover other ranges, which also differ
+between its releases."""
+
+
+@cache
+def _non_unique_networks() -> tuple[IPNetwork, ...]:
+    from netaddr import IPNetwork
+
+    return tuple(map(IPNetwork, _NOT_UNIQUE))
 
 
 def unique(literal: address.Literal) -> bool:
     """Returns whether the address is globally unique: not private, not link-local, not reserved for
     documentation or tests."""
-    bits = 32 if literal.family == 4 else 128
-    return not any(
-        family == literal.family and literal.value >> bits - length == network >> bits - length
-        for family, network, length in _NOT_UNIQUE
-    )
+    from netaddr import IPAddress
+
+    ip = IPAddress(literal.value, literal.family)
+    return not any(ip in network for network in _non_unique_networks())
 
 
 # Settings that differ between the files of one cluster, compared as corosync reads them.
