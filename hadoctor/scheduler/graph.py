@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from graphlib import CycleError, TopologicalSorter
 from hashlib import md5
 from typing import NamedTuple
@@ -14,7 +14,7 @@ from hadoctor.collect.probe.query import reply
 from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
-from hadoctor.syntax.element import Element as SyntaxElementElement
+from hadoctor.scheduler.transition import Planned, read_summary
 
 # Where resources run after the next transition, without simulating its actions.
 #
@@ -29,18 +29,58 @@ _PHASES = ("demote", "stop", "start", "migrate_from", "promote")
 _CONTAINER = re.compile(r"(.+)-(?:docker|podman|rkt)-(\d+)")
 
 
-class Planned(NamedTuple):
-    """An action in the scheduler's summary."""
+class GraphAction(NamedTuple):
+    """An action of a transition graph."""
 
-    task: str
-    """start, stop, move, restart, recover, fence …"""
-    resource: str
-    """Empty for an action on a whole node."""
+    id: str
+    tag: str
+    """rsc_op, crm_event, or pseudo_event for an action that only keeps others in order."""
+    operation: str
+    key: str
+    """The operation key, such as `db_monitor_0`."""
     node: str
-    destination: str
-    cause: str
-    """In the scheduler's words; often empty."""
-    blocked: bool
+    primitive: dict[str, str]
+    """The id and the agent of the resource; empty if the action has no resource."""
+    attributes: dict[str, str]
+    """The parameters, and the meta attributes with the prefix `CRM_meta_`."""
+    inputs: list[str]
+    """The ids of the actions that must finish first."""
+
+    @property
+    def resource(self) -> str:
+        return self.primitive.get("id", "")
+
+    @property
+    def stonith_action(self) -> str:
+        return self.attributes.get("CRM_meta_stonith_action", "")
+
+    @property
+    def is_fencing(self) -> bool:
+        """Returns whether the action fences its node. Unfencing does not count."""
+        return self.operation == "stonith" and self.stonith_action != "on"
+
+
+def read_graph(graph: Element) -> list[GraphAction]:
+    """Returns the actions of a `<transition_graph>` element, in document order."""
+
+    def child_attributes(action: Element, tag: str) -> dict[str, str]:
+        child = action.find(tag)
+        return {} if child is None else child.attrib
+
+    return [
+        GraphAction(
+            action.get("id", ""),
+            action.tag,
+            action.get("operation", ""),
+            action.get("operation_key", ""),
+            action.get("on_node", ""),
+            child_attributes(action, "primitive"),
+            child_attributes(action, "attributes"),
+            [trigger.get("id", "") for trigger in synapse.iterfind("inputs/*/*")],
+        )
+        for synapse in graph.iterfind("synapse")
+        for action in synapse.iterfind("action_set/*")
+    ]
 
 
 class Outcome(NamedTuple):
@@ -61,22 +101,16 @@ def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
     root = reply(NAME, out.decode("utf-8", "replace"))
     state = read_cluster(root.first("cluster_status") or root) if root else None
     try:
-        actions = fromstring(graph).findall("synapse/action_set/*")
+        actions = read_graph(fromstring(graph))
     except ParseError:
         state = None
     if root is None or state is None:
         raise SchedulerError(f"{NAME} did not print the state of the cluster")
-    fenced = frozenset(
-        action.get("on_node", "")
-        for action in actions
-        if action.get("operation") == "stonith"
-        and action.find("attributes[@CRM_meta_stonith_action='on']") is None
-    )
+    fenced = frozenset(action.node for action in actions if action.is_fencing)
     steps = [
-        (_PHASES.index(task), primitive.get("id", ""), action.get("on_node", ""))
+        (_PHASES.index(action.operation), action.resource, action.node)
         for action in actions
-        if (task := action.get("operation", "")) in _PHASES
-        and (primitive := action.find("primitive")) is not None
+        if action.operation in _PHASES and action.primitive
     ]
     instances = _instances(state)
     now = _by_resource(instances, state)
@@ -92,7 +126,7 @@ def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
     stopping = frozenset(plain(id_) for phase, id_, _ in steps if _PHASES[phase] == "stop")
     after = _by_resource(instances, state)
     size = sum(action.tag != "pseudo_event" for action in actions)
-    return Outcome(state, now, after, stopping, fenced, tuple(_planned(root)), size)
+    return Outcome(state, now, after, stopping, fenced, tuple(_normalize(read_summary(root))), size)
 
 
 def at_rest(state: ClusterState) -> Outcome:
@@ -127,15 +161,14 @@ def _by_resource(instances: _Instances, state: ClusterState) -> Places:
     return found
 
 
-def _planned(root: SyntaxElementElement) -> Iterator[Planned]:
-    for one in (child for part in root.all("actions") for child in part.children):
-        task = (one.get("action") or one.get("task") or "").lower()
+def _normalize(summary: Iterable[Planned]) -> Iterator[Planned]:
+    """Yields the actions other than "leave", with a task of one word and without instance numbers."""
+    for planned in summary:
+        task = planned.task.lower()
         task = "unfence" if task == "fence (on)" else task.partition(" ")[0]
-        node = (one.get("source") or one.get("node") or "").partition(" ")[0]
-        resource, cause = plain(one.get("resource") or ""), one.get("reason") or ""
         if task != "leave":
-            blocked = one.get("blocked") == "true"
-            yield Planned(task, resource, node, one.get("dest") or "", cause, blocked)
+            node = planned.node.partition(" ")[0]
+            yield planned._replace(task=task, resource=plain(planned.resource), node=node)
 
 
 # Records a planned transition in the status of a CIB, as if all its actions had succeeded.
@@ -159,7 +192,7 @@ class Recorded(NamedTuple):
 def record(cib: bytes, graph: bytes) -> Recorded | None:
     """None if crm_simulate has to do it."""
     try:
-        root, actions = fromstring(cib), _in_order(fromstring(graph))
+        root, actions = fromstring(cib), _in_order(read_graph(fromstring(graph)))
     except (ParseError, CycleError, KeyError):
         return None
     nodes = {one.get("uname", ""): one for one in root.iterfind("status/node_state")}
@@ -167,15 +200,14 @@ def record(cib: bytes, graph: bytes) -> Recorded | None:
         return None
     fenced = set()
     for action in actions:
-        operation, name = action.get("operation"), action.get("on_node", "")
-        if action.tag == "pseudo_event" or operation == "notify":
+        name = action.node
+        if action.tag == "pseudo_event" or action.operation == "notify":
             continue
-        primitive, attributes = action.find("primitive"), action.find("attributes")
-        if name not in nodes or attributes is None:
+        if name not in nodes or not action.attributes:
             return None
-        if operation in RECORDED and primitive is not None:
-            _succeed(nodes[name], primitive, operation, attributes.attrib)
-        elif attributes.get("CRM_meta_stonith_action") in ("reboot", "off"):
+        if action.operation in RECORDED and action.primitive:
+            _succeed(nodes[name], action)
+        elif action.stonith_action in ("reboot", "off"):
             nodes[name].attrib.update(in_ccm="false", crmd="offline", join="down", expected="down")
             del nodes[name][:]
             fenced.add(name)
@@ -184,21 +216,18 @@ def record(cib: bytes, graph: bytes) -> Recorded | None:
     return Recorded(tostring(root), frozenset(fenced))
 
 
-def _in_order(graph: Element) -> list[Element]:
+def _in_order(actions: list[GraphAction]) -> list[GraphAction]:
     """Raises CycleError or KeyError if an action would wait forever."""
-    actions, inputs = {}, {}
-    for synapse in graph:
-        for action in synapse.iterfind("action_set/*"):
-            actions[action.get("id")] = action
-            inputs[action.get("id")] = [one.get("id") for one in synapse.iterfind("inputs/*/*")]
-    return [actions[id_] for id_ in TopologicalSorter(inputs).static_order()]
+    by_id = {action.id: action for action in actions}
+    sorter = TopologicalSorter({action.id: action.inputs for action in actions})
+    return [by_id[id_] for id_ in sorter.static_order()]
 
 
-def _succeed(node: Element, primitive: Element, operation: str, attributes: dict[str, str]) -> None:
-    id_ = primitive.get("id", "")
+def _succeed(node: Element, action: GraphAction) -> None:
+    id_, operation, attributes = action.resource, action.operation, action.attributes
     resources = _child(_child(node, "lrm", node.get("id")), "lrm_resources", None)
     resource = _child(resources, "lrm_resource", id_)
-    resource.attrib.update((k, v) for k, v in primitive.items() if k != "long-id")
+    resource.attrib.update((k, v) for k, v in action.primitive.items() if k != "long-id")
     call = max((int(one.get("call-id", 0)) for one in resource), default=0) + 1
     _child(resource, "lrm_rsc_op", f"{id_}_last_0").attrib.update(
         {

@@ -13,6 +13,20 @@ from hadoctor.facts.node.cluster import ClusterState
 from hadoctor.syntax.element import Element as SyntaxElementElement
 
 
+class Planned(NamedTuple):
+    """An action in the scheduler's summary."""
+
+    task: str
+    """start, stop, move, restart, recover, fence …"""
+    resource: str
+    """Empty for an action on a whole node."""
+    node: str
+    destination: str
+    cause: str
+    """In the scheduler's words; often empty."""
+    blocked: bool
+
+
 class Action(NamedTuple):
     task: str
     """start, move, promote, fence …"""
@@ -66,17 +80,25 @@ def initial(out: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
     return state, tuple(_runnable(root))
 
 
+def read_summary(root: SyntaxElementElement) -> Iterator[Planned]:
+    """Yields the actions in the transition summary, with the values that crm_simulate printed."""
+    for element in (child for part in root.all("actions") for child in part.children):
+        yield Planned(
+            element.get("action") or element.get("task") or "",
+            element.get("resource") or "",
+            element.get("source") or element.get("node") or "",
+            element.get("dest") or "",
+            element.get("reason") or "",
+            element.get("blocked") == "true",
+        )
+
+
 def _runnable(root: SyntaxElementElement) -> Iterator[Action]:
-    planned = (child for part in root.all("actions") for child in part.children)
-    return (_transition_action(one) for one in planned if one.get("blocked") != "true")
-
-
-def _transition_action(element: SyntaxElementElement) -> Action:
-    node, dest = element.get("source") or element.get("node") or "", element.get("dest")
-    if element.tag == "node_action":
-        return Action((element.get("task") or "?").lower().partition(" ")[0], "", node or "?")
-    task, resource = element.get("action") or element.tag, element.get("resource") or "?"
-    return Action(task, resource, dest or node or "?", node if dest and dest != node else "")
+    for task, resource, node, destination, _, blocked in read_summary(root):
+        if not blocked:
+            verb = task if resource else task.lower().partition(" ")[0]
+            origin = node if destination and destination != node else ""
+            yield Action(verb or "?", resource, destination or node or "?", origin)
 
 
 # Converts the text of crm_simulate 2.0 to the XML that later releases print.

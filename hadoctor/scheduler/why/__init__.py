@@ -19,8 +19,9 @@ from hadoctor.model.pacemaker.node_names import remote_name
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.phrase import listed, quoted
-from hadoctor.scheduler.graph import Planned, at_rest
+from hadoctor.scheduler.graph import at_rest
 from hadoctor.scheduler.simulate import NAME
+from hadoctor.scheduler.transition import Planned
 from hadoctor.scheduler.why.answer import (
     Aim,
     Answer,

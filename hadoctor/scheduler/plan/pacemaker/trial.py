@@ -7,7 +7,6 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from contextlib import suppress
 from functools import partial
 from typing import NamedTuple
-from xml.etree.ElementTree import Element
 
 from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.model import versions
@@ -18,7 +17,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import writers
 from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.model.versions import Part, mixed, objects, with_unique_ids
-from hadoctor.scheduler.graph import Places, foresee
+from hadoctor.scheduler.graph import GraphAction, Places, foresee, read_graph
 from hadoctor.scheduler.plan.pacemaker import Action, Cause, Edit, Effects, Kind, Note
 from hadoctor.scheduler.plan.pacemaker.status import Status, parsed
 from hadoctor.scheduler.preview import STEPS, smallest
@@ -26,7 +25,7 @@ from hadoctor.scheduler.simulate import Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.start import reached_by
 from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
-from hadoctor.syntax.element import Element as SyntaxElementElement
+from hadoctor.syntax.element import Element
 
 RESERVE = 20.0
 """Seconds that the search for causes leaves to the remaining commits."""
@@ -56,7 +55,7 @@ class Trial:
 
     def commit(
         self,
-        configuration: SyntaxElementElement,
+        configuration: Element,
         places: Mapping[Part, Span],
         other: Edit | None = None,
     ) -> None:
@@ -105,7 +104,7 @@ class Trial:
         reaction = react(self._scheduler, unchanged.status, old, new)
         return reaction if pending.intersection(reaction.actions) else None
 
-    def _model(self, configuration: SyntaxElementElement) -> Pacemaker:
+    def _model(self, configuration: Element) -> Pacemaker:
         return Pacemaker(configuration, self.pacemaker.target, notation="cib")
 
     def _effects(
@@ -180,8 +179,8 @@ def _renamed(old: Pacemaker, new: Pacemaker, actions: Iterable[Action]) -> Itera
 
 
 def _holds(
-    configuration: SyntaxElementElement,
-) -> Iterator[tuple[SyntaxElementElement, SyntaxElementElement]]:
+    configuration: Element,
+) -> Iterator[tuple[Element, Element]]:
     for around in configuration.walk():
         for pair in around.all("nvpair"):
             name = pair.get("name") or ""
@@ -189,7 +188,7 @@ def _holds(
                 yield around, pair
 
 
-def managed(configuration: SyntaxElementElement) -> SyntaxElementElement:
+def managed(configuration: Element) -> Element:
     copy = deep(configuration)
     for around, pair in list(_holds(copy)):
         around.children.remove(pair)
@@ -222,7 +221,8 @@ def react(
     for number in range(transitions):
         cib = status.cib(new)
         first = cib if number or new is old else status.cib(new, validate=True)
-        found = read(parsed(scheduler.plan(first)[1]), partial(_running, scheduler, cib))
+        graph = read_graph(parsed(scheduler.plan(first)[1]))
+        found = read(graph, partial(_running, scheduler, cib))
         actions |= {action: number for action in found.actions if action not in actions}
         if not found.actions and not found.cleared and (number or not found.probes):
             return Reaction(actions, status, True, tuple(assumed))
@@ -394,28 +394,23 @@ class Graph(NamedTuple):
     probes: bool
 
 
-def read(graph: Element, running: Callable[[], Places]) -> Graph:
+def read(graph: Iterable[GraphAction], running: Callable[[], Places]) -> Graph:
     """`running`: where the resources run. The graph does not say which of them fencing stops."""
     nodes: dict[str, dict[str, list[str]]] = defaultdict(lambda: defaultdict(list))
     actions, cleared, probes = [], [], False
-    for one in graph.iterfind("synapse/action_set/*"):
-        operation, node = one.get("operation", ""), one.get("on_node", "")
-        primitive, attributes = one.find("primitive"), one.find("attributes")
-        name = "" if primitive is None else primitive.get("id", "")
-        meta = {} if attributes is None else attributes.attrib
-        if one.tag == "crm_event" and operation == "stonith":
-            if meta.get("CRM_meta_stonith_action") != "on":
-                actions.append(Action(Kind.FENCE, "", node))
-        elif one.tag == "crm_event" and operation == "clear_failcount":
+    for action in graph:
+        operation, name, node = action.operation, action.resource, action.node
+        if action.tag == "crm_event" and action.is_fencing:
+            actions.append(Action(Kind.FENCE, "", node))
+        elif action.tag == "crm_event" and operation == "clear_failcount":
             cleared.append((name, node))
-        elif one.tag == "rsc_op" and operation == "migrate_to":
+        elif action.tag == "rsc_op" and operation == "migrate_to":
             nodes[name]["migrated"].append(node)
-            actions.append(
-                Action(Kind.MIGRATE, name, node, meta.get("CRM_meta_migrate_target", ""))
-            )
-        elif one.tag == "rsc_op":
+            target = action.attributes.get("CRM_meta_migrate_target", "")
+            actions.append(Action(Kind.MIGRATE, name, node, target))
+        elif action.tag == "rsc_op":
             nodes[name][operation.removesuffix("-agent")].append(node)
-            probes |= operation == "monitor" and one.get("operation_key", "").endswith("_0")
+            probes |= operation == "monitor" and action.key.endswith("_0")
     fenced = {action.node for action in actions if action.kind is Kind.FENCE}
     for name, places in running().items() if fenced else ():
         nodes[name]["stop"] += fenced.intersection(places)
