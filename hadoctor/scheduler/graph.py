@@ -14,6 +14,7 @@ from hadoctor.collect.probe.query import reply
 from hadoctor.facts.node.cluster import ClusterState, plain
 from hadoctor.model.pacemaker.relations import is_promoted
 from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError
+from hadoctor.scheduler.status import mark_fenced, node_states
 from hadoctor.scheduler.transition import Planned, read_summary
 
 # Where resources run after the next transition, without simulating its actions.
@@ -195,7 +196,7 @@ def record(cib: bytes, graph: bytes) -> Recorded | None:
         root, actions = fromstring(cib), _in_order(read_graph(fromstring(graph)))
     except (ParseError, CycleError, KeyError):
         return None
-    nodes = {one.get("uname", ""): one for one in root.iterfind("status/node_state")}
+    nodes = {one.get("uname", ""): one for one in node_states(root)}
     if any(one.get("remote_node") for one in nodes.values()):
         return None
     fenced = set()
@@ -208,8 +209,7 @@ def record(cib: bytes, graph: bytes) -> Recorded | None:
         if action.operation in RECORDED and action.primitive:
             _succeed(nodes[name], action)
         elif action.stonith_action in ("reboot", "off"):
-            nodes[name].attrib.update(in_ccm="false", crmd="offline", join="down", expected="down")
-            del nodes[name][:]
+            mark_fenced(nodes[name])
             fenced.add(name)
         else:
             return None

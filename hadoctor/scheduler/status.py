@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+import re
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable, Iterator
 
 from hadoctor.model.pacemaker.values import boolean
 
 STANDBY, MAINTENANCE = "standby", "maintenance-mode"
 PROPERTIES = "configuration/crm_config/cluster_property_set/nvpair"
-_TRANSIENT = "transient_attributes/instance_attributes"
 
 
 def version(cib: bytes) -> tuple[int, ...]:
@@ -26,9 +26,7 @@ def configuration(cib: bytes) -> str:
 
 def attributes(cib: bytes, node: str) -> dict[str, str]:
     """Returns the transient attributes of a node."""
-    states = _states(ET.fromstring(cib), [node])
-    pairs = (pair for state in states for pair in state.iterfind(f"{_TRANSIENT}/nvpair"))
-    return {pair.get("name", ""): pair.get("value", "") for pair in pairs}
+    return dict(read_attributes(transient_sets(node_states(ET.fromstring(cib), [node]))))
 
 
 def tickets(cib: bytes) -> frozenset[str]:
@@ -38,13 +36,8 @@ def tickets(cib: bytes) -> frozenset[str]:
 
 
 def with_attribute(cib: bytes, node: str, name: str, value: str) -> bytes:
-    root = ET.fromstring(without_attributes(cib, [node], lambda other: other == name))
-    for state in _states(root, [node]):
-        pairs = state.find(_TRANSIENT)
-        if pairs is None:
-            around = ET.SubElement(state, "transient_attributes", id=state.get("id", node))
-            pairs = ET.SubElement(around, "instance_attributes", id=f"hadoctor-{node}")
-        ET.SubElement(pairs, "nvpair", id=f"hadoctor-{node}-{name}", name=name, value=value)
+    root = ET.fromstring(cib)
+    set_transient(node_states(root, [node]), node, name, value)
     return ET.tostring(root)
 
 
@@ -54,8 +47,7 @@ def with_standby(cib: bytes, node: str) -> bytes:
 
 def without_attributes(cib: bytes, nodes: Collection[str], lost: Callable[[str], bool]) -> bytes:
     root = ET.fromstring(cib)
-    for pairs in (pairs for state in _states(root, nodes) for pairs in state.iterfind(_TRANSIENT)):
-        pairs[:] = [pair for pair in pairs if not lost(pair.get("name", ""))]
+    remove_attributes(transient_sets(node_states(root, nodes)), lost)
     return ET.tostring(root)
 
 
@@ -98,5 +90,54 @@ def patched(cib: bytes, patch: str) -> bytes:
     return ET.tostring(root)
 
 
-def _states(root: ET.Element, nodes: Collection[str]) -> list[ET.Element]:
-    return [state for state in root.iterfind("status/node_state") if state.get("uname") in nodes]
+# Operations on the elements of a parsed CIB. They edit it in place.
+
+
+def node_states(parent: ET.Element, nodes: Collection[str] | None = None) -> list[ET.Element]:
+    """Returns the `node_state` elements of the named nodes, or of all, below `<cib>` or `<status>`."""
+    states = parent.iter("node_state")
+    return [state for state in states if nodes is None or state.get("uname") in nodes]
+
+
+def transient_sets(states: Iterable[ET.Element]) -> list[ET.Element]:
+    """Returns the sets of transient attributes in `node_state` elements."""
+    path = "transient_attributes/instance_attributes"
+    return [nvset for state in states for nvset in state.iterfind(path)]
+
+
+def read_attributes(nvsets: Iterable[ET.Element]) -> Iterator[tuple[str, str]]:
+    """Yields the name and value of each attribute in the sets."""
+    pairs = (pair for nvset in nvsets for pair in nvset.iterfind("nvpair"))
+    return ((pair.get("name", ""), pair.get("value", "")) for pair in pairs)
+
+
+def remove_attributes(nvsets: Iterable[ET.Element], matches: Callable[[str], object]) -> None:
+    """Removes each attribute for whose name `matches` is true."""
+    for nvset in nvsets:
+        nvset[:] = [pair for pair in nvset if not matches(pair.get("name", ""))]
+
+
+def set_transient(states: Collection[ET.Element], node: str, name: str, value: str | None) -> None:
+    """Sets a transient attribute in the `node_state` elements of a node. None removes it."""
+    remove_attributes(transient_sets(states), name.__eq__)
+    if value is None:
+        return
+    set_id, pair_id = (
+        re.sub(r"[^\w.-]", "_", f"hadoctor-{text}", flags=re.ASCII)
+        for text in (node, f"{node}-{name}")
+    )
+    for state in states:
+        transient = _find_or_add(state, "transient_attributes", state.get("id", node))
+        nvset = _find_or_add(transient, "instance_attributes", set_id)
+        ET.SubElement(nvset, "nvpair", id=pair_id, name=name, value=value)
+
+
+def mark_fenced(state: ET.Element) -> None:
+    """Marks a `node_state` as down, and removes its transient attributes and resource history."""
+    state.attrib.update(in_ccm="false", crmd="offline", join="down", expected="down")
+    del state[:]
+
+
+def _find_or_add(parent: ET.Element, tag: str, id_: str) -> ET.Element:
+    child = parent.find(tag)
+    return ET.SubElement(parent, tag, id=id_) if child is None else child

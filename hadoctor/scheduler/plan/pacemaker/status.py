@@ -18,6 +18,13 @@ from hadoctor.model.pacemaker.resources import Resource
 from hadoctor.scheduler.graph import digest
 from hadoctor.scheduler.simulate import SchedulerError
 from hadoctor.scheduler.start import lean
+from hadoctor.scheduler.status import (
+    node_states,
+    read_attributes,
+    remove_attributes,
+    set_transient,
+    transient_sets,
+)
 
 _FAILURES = re.compile(r"(?:fail-count|last-failure)-([^#]+)")
 
@@ -68,25 +75,15 @@ class Status:
             SubElement(self._status, "node_state", member, id=id_, uname=name)
 
     def attribute(self, node: str, name: str) -> str | None:
-        pairs = (pair for around in self._sets(node) for pair in around)
-        return next((pair.get("value") for pair in pairs if pair.get("name") == name), None)
+        attributes = read_attributes(transient_sets(self._nodes(node)))
+        return next((value for key, value in attributes if key == name), None)
 
     def set_attribute(self, node: str, name: str, value: str | None) -> None:
-        for around in self._sets(node):
-            around[:] = [pair for pair in around if pair.get("name") != name]
-        for state in self._nodes(node) if value is not None else ():
-            id_ = re.sub(r"[^\w.-]", "_", f"hadoctor-plan-{node}-{name}", flags=re.ASCII)
-            transient = _child(state, "transient_attributes", state.get("id", ""))
-            around = _child(transient, "instance_attributes", f"{id_}-set")
-            SubElement(around, "nvpair", id=id_, name=name, value=value or "")
+        set_transient(self._nodes(node), node, name, value)
 
     def _nodes(self, name: str) -> list[Element]:
         """All of them for an empty name."""
-        return [one for one in self._status.iter("node_state") if name in ("", one.get("uname"))]
-
-    def _sets(self, node: str) -> list[Element]:
-        path = "transient_attributes/instance_attributes"
-        return [around for state in self._nodes(node) for around in state.iterfind(path)]
+        return node_states(self._status, [name] if name else None)
 
     # Resources
 
@@ -130,9 +127,10 @@ class Status:
     def clean_up(self, names: Collection[str], node: str = "") -> bool:
         """Forgets failures. False if one was the last operation, so that only a probe can tell the
         state of the resource."""
-        for around in self._sets(node):
-            counted = ((pair, _FAILURES.match(pair.get("name", ""))) for pair in around)
-            around[:] = [pair for pair, of in counted if not of or plain(of[1]) not in names]
+        remove_attributes(
+            transient_sets(self._nodes(node)),
+            lambda name: (match := _FAILURES.match(name)) and plain(match[1]) in names,
+        )
         known = True
         for history in self._histories(names, node):
             for op in [op for op in history if _failed(op)]:
@@ -171,8 +169,3 @@ def _needing_restart(resource: Resource) -> str:
     if "reload" in actions and not any(one.reloadable or one.unique_group for _, one in parameters):
         return f" {' '.join(name for name, one in parameters if one.unique)} "
     return ""
-
-
-def _child(parent: Element, tag: str, id_: str) -> Element:
-    found = parent.find(tag)
-    return SubElement(parent, tag, id=id_) if found is None else found

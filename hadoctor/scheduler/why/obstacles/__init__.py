@@ -16,6 +16,13 @@ from hadoctor.facts.node.shell import Shell
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.resources import KINDS
 from hadoctor.scheduler.graph import Outcome
+from hadoctor.scheduler.status import (
+    node_states,
+    read_attributes,
+    remove_attributes,
+    set_transient,
+    transient_sets,
+)
 from hadoctor.scheduler.why.answer import Fact, Kind, Step, available, where
 from hadoctor.source import Span
 from hadoctor.util.secrets import is_secret
@@ -39,11 +46,7 @@ class Scene:
     @cached_property
     def attributes(self) -> dict[str, dict[str, str]]:
         return {
-            node.name: {
-                pair.get("name", ""): pair.get("value", "")
-                for pairs in self.cib.attribute_sets(node.name)
-                for pair in pairs.iterfind("nvpair")
-            }
+            node.name: dict(read_attributes(self.cib.attribute_sets(node.name)))
             for node in self.outcome.state.nodes
         }
 
@@ -58,8 +61,7 @@ class Scene:
         return next((one.span for one in found if one), None)
 
     def transient(self, node: str, name: str) -> bool:
-        pairs = self.cib.state(node).iterfind("transient_attributes/instance_attributes/nvpair")
-        return any(pair.get("name") == name for pair in pairs)
+        return name in dict(read_attributes(transient_sets([self.cib.state(node)])))
 
     def shown(self, node: str, name: str) -> str:
         value = self.attributes[node].get(name)
@@ -191,7 +193,7 @@ class Draft:
         """The `node_state`; it is added if the node has none."""
         node, status = self.node(name), self.section("status")
         id_ = name if node is None else node.get("id", name)
-        for one in status.iterfind("node_state"):
+        for one in node_states(status):
             if one.get("id") == id_ or one.get("uname") == name:
                 return one
         remote = node is None or node.get("type") == "remote"
@@ -202,15 +204,11 @@ class Draft:
         """The permanent ones first, as the others override them."""
         configured = self.node(node)
         yield from () if configured is None else configured.iterfind("instance_attributes")
-        yield from self.state(node).iterfind("transient_attributes/instance_attributes")
+        yield from transient_sets([self.state(node)])
 
     def remove_attributes(self, node: str, chosen: Callable[[str], object]) -> None:
-        for pairs in self.attribute_sets(node):
-            pairs[:] = [pair for pair in pairs if not chosen(pair.get("name", ""))]
+        remove_attributes(self.attribute_sets(node), chosen)
 
     def set_attribute(self, node: str, name: str, value: str) -> None:
         self.remove_attributes(node, name.__eq__)
-        state = self.state(node)
-        transient = state.find("transient_attributes")
-        parent = self.add(state, "transient_attributes") if transient is None else transient
-        self.override(parent, "instance_attributes", name, value)
+        set_transient([self.state(node)], node, name, value)
