@@ -26,8 +26,8 @@ from hadoctor.model.pcs.catalogue import MisspeltError, handler
 from hadoctor.model.pcs.commands import corosync
 from hadoctor.model.pcs.load import load
 from hadoctor.model.reload import CIPHER, KEY, NODE, Edit, Needs, edits, paired
-from hadoctor.model.votes import tie_breaker_ids
 from hadoctor.scheduler.plan import Current, Outcome
+from hadoctor.scheduler.quorum import count_votes
 from hadoctor.source import Source, Span
 from hadoctor.syntax.corosync import parse
 from hadoctor.syntax.derived import Derived, added, copy, origin
@@ -332,28 +332,12 @@ def _quorum(
 ) -> Quorum | None:
     """For daemons that were started with one file, and have reloaded another. None if there are no
     votes to count."""
-    votes = file.votes
-    if not votes.counted or not file.nodes:
+    if not file.votes.counted or not file.nodes:
         return None
-    of_device = 0
-    if votes.device:
-        of_device = votes.node_votes - 1 if votes.device_votes is None else votes.device_votes
-    expected = votes.expected_votes or votes.node_votes + of_device
-    if started.votes.tracking:
-        expected = max(expected, started.votes.expected)
-    present = sum(node.votes for node in members) + of_device * (device and bool(members))
-    needed = max(expected, present) // 2 + 1
-    if votes.two_node and not started.votes.auto_tie_breaker and len(members) <= 2:
-        needed = 1
-    tie = started.votes.tie_breaking and present == expected // 2
-    wins = tie and _tie_breaker(file, started) in {node.nodeid for node in members}
-    return Quorum(present, needed, present >= needed or wins)
-
-
-def _tie_breaker(file: Corosync, started: Corosync) -> int:
-    chosen = started.text("quorum.auto_tie_breaker_node") or "lowest"
-    ids = [node.nodeid or 0 for node in file.nodes]
-    return next(iter(tie_breaker_ids(chosen)), max(ids) if chosen == "highest" else min(ids))
+    node_votes, device = sum(node.votes for node in members), device and bool(members)
+    count = count_votes(file, node_votes, device=device, members=len(members), started=started)
+    wins_tie = count.tie_breaker in {node.nodeid for node in members if node.nodeid is not None}
+    return Quorum(count.votes, count.needed, count.votes >= count.needed or wins_tie)
 
 
 # What else to know before a change of corosync.conf.

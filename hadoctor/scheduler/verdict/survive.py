@@ -23,16 +23,15 @@ from hadoctor.facts.subject import PACEMAKER, Subject
 from hadoctor.model.cib.load import NAMES, SHIPPED, first_with_schema, newest
 from hadoctor.model.cib.text import render
 from hadoctor.model.corosync import Corosync
-from hadoctor.model.links import Node
 from hadoctor.model.pacemaker import fencing, values
 from hadoctor.model.pacemaker.constraints import Colocation
 from hadoctor.model.pacemaker.fencing import Fencing
 from hadoctor.model.pacemaker.node_names import corosync_names
 from hadoctor.model.pacemaker.pacemaker import Hidden, Pacemaker
 from hadoctor.model.pacemaker.placement import readers, writers
-from hadoctor.model.votes import tie_breaker_ids
 from hadoctor.scheduler.moves import Down, Stopped, down, moves, placed, replica, stopped, without
 from hadoctor.scheduler.preview import Situation, settle
+from hadoctor.scheduler.quorum import UNKNOWN_ID, count_votes
 from hadoctor.scheduler.simulate import NAME, Scheduler, SchedulerError, TooSlowError
 from hadoctor.scheduler.start import Start, lean, start
 from hadoctor.scheduler.transition import Transition
@@ -319,36 +318,17 @@ def rest(lost: str, nodes: int, corosync: Corosync | None) -> Rest:
     """`nodes`: the number of nodes including the lost one, if corosync.conf does not tell."""
     if corosync is None or not corosync.votes.counted:
         return Rest(nodes > 1)
-    votes = corosync.votes
-    named, _ = corosync_names(corosync)
-    node = named.get(lost.lower())
-    total = votes.node_votes if corosync.nodes else nodes
-    left = total - (1 if node is None else node.votes)
-    expected = votes.expected
-    if votes.device:
-        written = votes.device_votes
-        if written is not None and not votes.expected_votes:
-            expected += written
-        left += max(0, expected - total) if written is None else written
-    quorum = 1 if votes.two_node_in_force else expected // 2 + 1
-    if left >= quorum:
+    node = corosync_names(corosync)[0].get(lost.lower())
+    total = corosync.votes.node_votes if corosync.nodes else nodes
+    count = count_votes(corosync, total - (1 if node is None else node.votes), device=True)
+    # A tie breaker whose id is unknown is assumed to be among the remaining nodes.
+    ids = {
+        UNKNOWN_ID,
+        *(other.nodeid or UNKNOWN_ID for other in corosync.nodes if other is not node),
+    }
+    if count.votes >= count.needed or (count.expected % 2 == 0 and count.tie_breaker in ids):
         return Rest(True)
-    if votes.tie_breaking and left * 2 == expected and not _breaks_ties(node, corosync):
-        return Rest(True)
-    return Rest(False, f"{left} of {expected} votes")
-
-
-def _breaks_ties(lost: Node | None, corosync: Corosync) -> bool:
-    """Returns whether the lost node is the tie breaker, whose partition needs only half of the votes."""
-    entry = corosync.entry("quorum.auto_tie_breaker_node")
-    word = entry.text if entry is not None else "lowest"
-    ids = sorted(node.nodeid for node in corosync.nodes if node.nodeid is not None)
-    if word == "highest":
-        ids.reverse()
-    elif word != "lowest":
-        listed = [id_ for id_ in tie_breaker_ids(word) if id_ in ids]
-        ids = listed or ids
-    return lost is not None and ids[:1] == [lost.nodeid]
+    return Rest(False, f"{count.votes} of {count.expected} votes")
 
 
 # Predictions for all Pacemaker configurations of a run.
