@@ -1,4 +1,9 @@
-"""The firewall rules in a bundle. sos has those of iptables only as a listing (`iptables -nvL`)."""
+"""The firewall rules in a bundle.
+
+Bundles have the rules of nftables as plain text, and sos has those of iptables only as a listing
+(`iptables -nvL`). This module converts them to the output of `nft -j` and `iptables-save`, because
+the Firewall fact, and so every file of saved facts, stores those texts themselves.
+"""
 
 from __future__ import annotations
 

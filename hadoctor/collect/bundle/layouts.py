@@ -18,13 +18,13 @@ from hadoctor.collect.bundle.tree import (
     Tree,
     command_name,
     condensed,
-    field,
     output_names,
     sections,
 )
 from hadoctor.collect.inputs.archive import UnpackError
 from hadoctor.collect.probe.file_history import INPUTS
 from hadoctor.collect.probe.gather import Recorded, declared
+from hadoctor.collect.probe.query import field
 from hadoctor.facts.logs.records import stated_zone, wall_time, zone_between
 
 # crm report (formerly hb_report), and Pacemaker's crm_report, which pcs and sos run: a folder for
@@ -168,9 +168,9 @@ def _patched(text: str, diff: str) -> str:
 # sos report: files at their own paths, and the output of commands in sos_commands/PLUGIN.
 
 _CONVERTED = (
-    "corosync-cmapctl_ chronyc_ date df_ dpkg_-l hostname ip_-[d46s] ip_route ip_rule"
+    "corosync-cmapctl_ date df_ dpkg_-l hostname ip_-[d46s] ip_route ip_rule"
     " ip_addr ip6?tables_ mount_ nft_ pcs_stonith_history ps_auxw ps_axo_flags"
-    " sh_-c_rpm ss_- systemctl_show_s systemctl_list-unit-files timedatectl uname_"
+    " sh_-c_rpm systemctl_show_s systemctl_list-unit-files timedatectl uname_"
 ).split()
 """The outputs that this module and `outputs` read."""
 _READS = declared("READS")

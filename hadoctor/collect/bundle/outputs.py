@@ -1,4 +1,8 @@
-"""Converts the output of commands in bundles to the forms that the probes ask for."""
+"""Answers queries from a bundle's recorded output, where handing over one recording is not enough.
+
+Examples are the route to one peer, the properties of some units, and the list of processes, which
+a live node gets from the kernel.
+"""
 
 from __future__ import annotations
 
@@ -10,11 +14,12 @@ from contextlib import suppress
 from itertools import pairwise
 from typing import Any
 
-from hadoctor.collect.bundle.tree import NOT_COLLECTED, Collected, command_name, field, sections
+from hadoctor.collect.bundle.tree import NOT_COLLECTED, Collected, command_name, sections
 from hadoctor.collect.probe.fencing import newest_first, read_history
-from hadoctor.collect.probe.query import reply
+from hadoctor.collect.probe.query import field, reply
+from hadoctor.collect.probe.routes import IPV4_TABLE, IPV6_TABLE, REJECTING_TYPES, read_main_table
 from hadoctor.collect.probe.systemd import read_show, read_unit_files
-from hadoctor.collect.probe.world import NAME_MAX, ProcessInfo, Ran, Space
+from hadoctor.collect.probe.world import NAME_MAX, PlainOutput, ProcessInfo, Ran, Space
 from hadoctor.facts import Unknown
 from hadoctor.facts.logs.events import Event
 from hadoctor.facts.logs.records import wall_time
@@ -99,7 +104,7 @@ def history(node: Collected, logged: Sequence[Event]) -> FenceHistory | Unknown:
     return FenceHistory(tuple(reversed(latest.values()))) if events else NOT_COLLECTED
 
 
-# Processes, packages, disks, memory, sockets and the time service.
+# Processes, packages, disks and memory.
 
 _SIZE = re.compile(r"(\d{1,18}(?:\.\d+)?)([KMGTP]?)")
 _MOUNT = re.compile(r"^\S+ on (\S+) type (\S+) \((r[ow])", re.M)
@@ -167,35 +172,9 @@ def memory(node: Collected) -> Memory | None:
     return Memory(*(number(one.split()[0]) * 1024 for one in values)) if all(values) else None
 
 
-def udp_sockets(node: Collected) -> str | None:
-    text = node.output("ss_-(peaonmi|nap|anp)", having="Netid")
-    return text and "\n".join(line[4:] for line in text.splitlines() if line.startswith("udp "))
-
-
-def chrony_tracking(node: Collected) -> str | None:
-    """With commas, like `chronyc -c`."""
-    text = node.output("chronyc_(-n_)?tracking", having="Leap status")
-    reference, _, address = field(text, "Reference ID").partition(" ")
-    seconds, _, direction = field(text, "System time").partition(" ")
-    offset = f"-{seconds}" if "fast" in direction else seconds
-    known = (reference, address.strip("()"), field(text, "Stratum"), "", offset)
-    return text and ",".join((*known, *[""] * 8, field(text, "Leap status")))
-
-
-def chrony_sources(node: Collected) -> str | None:
-    text = node.output("chronyc_-n_sources(_-v)?", "chronyc_sources(_-v)?", having="Stratum")
-    lines = (text or "").splitlines()
-    return text and "\n".join(",".join((*line[:2], *line[2:].split())) for line in lines)
-
-
-# The text of `ip` as the JSON of `ip -j`.
+# Addresses and routes.
 
 _HEAD = re.compile(r"(\d+): ([^\s:@]+)(?:@[^\s:]+)?: <([^>]*)>")
-_REFUSALS = {
-    "blackhole": "Invalid argument",
-    "prohibit": "Permission denied",
-    "unreachable": "No route to host",
-}
 _STANDARD_RULE = re.compile(r"\d+:\s+from all lookup (?:local|main|default) *")
 
 
@@ -204,7 +183,10 @@ def addresses(node: Collected) -> str | None:
 
 
 def as_json(text: str) -> str | None:
-    """From the output of `ip addr`."""
+    """Converts the plain output of `ip addr` to the JSON of `ip -j addr`; None without interfaces.
+
+    The conversion is needed because saved facts store that JSON itself, among a node's texts.
+    """
     found: list[dict[str, Any]] = []
     for line in text.splitlines():
         words = line.split()
@@ -229,61 +211,30 @@ def as_json(text: str) -> str | None:
     return json.dumps(found) if found else None
 
 
-def neighbours(node: Collected) -> str:
-    text = node.output(r"ip_(-s_-s_neigh_show|n_show|-stats_neighbor)") or ""
-    rows = filter(None, map(str.split, text.splitlines()))
-    return json.dumps([{**dict(pairwise(row)), "dst": row[0], "state": row[-1:]} for row in rows])
-
-
-def networks(node: Collected, family: int) -> str | None:
-    text = _table(node, family)
-    routes = _routes(text or "", family)
-    found = [route for route in routes if family == 6 or route.get("scope") == "link"]
-    return None if text is None else json.dumps(found)
-
-
 def route(node: Collected, peer: str) -> Ran | None:
-    """Like `ip route get`. None if routing rules or several next hops take part."""
+    """Answers `ip route get` with the line of the routing table that the kernel would choose, or
+    with the kernel's error. Returns None if routing rules or several next hops take part."""
     address = parse(peer)
     if not isinstance(address, Literal):
         return None
-    text = _table(node, address.family)
+    recorded = IPV4_TABLE if address.family == 4 else IPV6_TABLE
+    table = node.output(*recorded.also, having=recorded.having)
     rules = node.output(r"ip_(-4_)?rule.*" if address.family == 4 else r"ip_-6_rule.*")
-    if not text or not rules or not all(map(_STANDARD_RULE.fullmatch, rules.strip().splitlines())):
+    if not table or not rules or not all(map(_STANDARD_RULE.fullmatch, rules.strip().splitlines())):
         return None
-    fitting = []
-    for one in _routes(text, address.family):
-        start, _, bits = one["dst"].partition("/")
-        base, most = parse(start), BITS[address.family]
-        length = 0 if start == "default" else min(number(bits), most) if bits else most
+    candidates = []
+    for entry in read_main_table(table, address.family):
+        start, _, bits = entry.destination.partition("/")
+        base, max_length = parse(start), BITS[address.family]
+        length = 0 if start == "default" else min(number(bits), max_length) if bits else max_length
         if not isinstance(base, Literal) or network(base, length) == network(address, length):
-            fitting.append(((length, -number(one.get("metric"))), one))
-    if not fitting:
+            candidates.append(((length, -entry.metric), entry))
+    if not candidates:
         return Ran(2, "", "RTNETLINK answers: Network is unreachable")
-    best = max(fitting, key=lambda pair: pair[0])[1]
-    if best["type"]:
-        return Ran(2, "", f"RTNETLINK answers: {_REFUSALS[best['type']]}")
-    hop = {"dev": best.get("dev"), "gateway": best.get("via", "")}
-    return Ran(0, json.dumps([hop]), "") if hop["dev"] else None
-
-
-def _table(node: Collected, family: int) -> str | None:
-    if family == 6:
-        return node.output(r"ip_-6_route(_show_table_all)?")
-    return node.output(r"ip_route(_show_table_all)?", having=" dev ")
-
-
-def _routes(text: str, family: int) -> Iterator[dict[str, str]]:
-    """Those in the main table."""
-    for words in map(str.split, text.splitlines()):
-        if len(words) < 2 or "table" in words:
-            continue
-        kind = words.pop(0) if words[0] in _REFUSALS else ""
-        base = parse(words[0].partition("/")[0])
-        # Only IPv6 routes have a preference.
-        default = words[0] == "default" and (family == 6 or "pref" not in words)
-        if default or (isinstance(base, Literal) and base.family == family):
-            yield {**dict(pairwise(words)), "dst": words[0], "type": kind}
+    best = max(candidates, key=lambda pair: pair[0])[1]
+    if best.rejecting_type:
+        return Ran(2, "", f"RTNETLINK answers: {REJECTING_TYPES[best.rejecting_type]}")
+    return PlainOutput(0, best.line, "") if best.interface else None
 
 
 # Answers `systemctl` from the properties of all loaded services and the list of unit files.

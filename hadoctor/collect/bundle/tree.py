@@ -129,6 +129,8 @@ def command_name(command: str) -> str:
 
 def output_names(command: Recorded) -> tuple[str, ...]:
     """Patterns for the names under which bundles have the output."""
+    if command.plain:
+        return command.also
     return re.escape(command_name(command.line)), *command.also
 
 
@@ -136,12 +138,6 @@ def sections(text: str, heading: str) -> Iterator[tuple[str, str]]:
     """Titles and their texts. `heading` matches whole lines, with the title as its only group."""
     parts = re.split(f"(?m)^{heading}\n", text)
     return zip(parts[1::2], parts[2::2], strict=True)
-
-
-def field(text: str | None, name: str) -> str:
-    """The value in the first line of the form `name: value`."""
-    found = re.search(rf"(?m)^[ *]{{0,40}}{name} *:(.*)", text or "")
-    return found[1].strip() if found else ""
 
 
 # Reports in which `sos clean` has replaced names and addresses. It damages some on the way.

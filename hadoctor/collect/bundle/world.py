@@ -7,11 +7,12 @@ from typing import Any, TypeVar
 
 from hadoctor.collect.bundle import outputs, tree
 from hadoctor.collect.bundle.outputs import Units
-from hadoctor.collect.bundle.tree import NOT_COLLECTED, Collected, field, output_names
+from hadoctor.collect.bundle.tree import NOT_COLLECTED, Collected, output_names
 from hadoctor.collect.inputs.archive import UnpackError, decompressed
 from hadoctor.collect.probe import tasks
 from hadoctor.collect.probe.files import mount_of
 from hadoctor.collect.probe.gather import Recorded, declared
+from hadoctor.collect.probe.query import field
 from hadoctor.collect.probe.tasks import Excerpt, journal
 from hadoctor.collect.probe.world import (
     LIMIT,
@@ -19,6 +20,7 @@ from hadoctor.collect.probe.world import (
     Direct,
     FileStat,
     Mounts,
+    PlainOutput,
     ProcessInfo,
     Ran,
     Space,
@@ -29,16 +31,6 @@ from hadoctor.facts.logs.events import Event
 from hadoctor.source import Source
 
 T = TypeVar("T")
-_CONVERTED: dict[str, Callable[[Collected], str | None]] = {
-    "ip -j addr": outputs.addresses,
-    "ip -j neigh": outputs.neighbours,
-    "ip -j -4 route show scope link": lambda node: outputs.networks(node, 4),
-    "ip -j -6 route show": lambda node: outputs.networks(node, 6),
-    "ss -H -a -u -n -p": outputs.udp_sockets,
-    "chronyc -n -c tracking": outputs.chrony_tracking,
-    "chronyc -n -c sources": outputs.chrony_sources,
-    "systemd-detect-virt": lambda node: field(node.output("hostnamectl.*"), "Virtualization"),
-}
 _PROGRAMS = {"/usr/sbin/pacemakerd": "pacemaker", "/usr/sbin/pcs": "pcs"}
 
 
@@ -114,13 +106,16 @@ class BundleWorld(Direct):
         node, line = self._node, " ".join(command)
         for one in declared("READS"):
             if isinstance(one, Recorded) and one.line == line:
-                return node.output(*output_names(one), having=one.having)
+                text = node.output(*output_names(one), having=one.having)
+                return PlainOutput(0, text, "") if one.plain and text is not None else text
         match command:
             case ["corosync-cmapctl", "-m", "stats", *prefixes]:
                 text = node.output("corosync-cmapctl_-m_stats", having=") = ")
                 return text and "\n".join(
                     one for one in text.splitlines() if one.startswith(tuple(prefixes))
                 )
+            case ["ip", "-j", "addr"]:
+                return outputs.addresses(node)
             case ["ip", "-j", "route", "get", peer, *_]:
                 return outputs.route(node, peer)
             case ["rpm", "-q", "--qf", _, *names]:
@@ -131,7 +126,9 @@ class BundleWorld(Direct):
                 return self.units.show(names)
             case ["systemctl", "list-unit-files", *names]:
                 return self.units.files(names)
-        return _CONVERTED[line](node) if line in _CONVERTED else None
+            case ["systemd-detect-virt"]:
+                return field(node.output("hostnamectl.*"), "Virtualization")
+        return None
 
     def resolve(self, name: str) -> tuple[str, ...] | Unknown:
         found = sorted(self._hosts.mappings(name), key=lambda one: not one.literal.loopback)

@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from hadoctor.collect.probe.configuration import lines
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, Recorded, optional
 from hadoctor.collect.probe.identity import CONTAINERS, virtualization
-from hadoctor.collect.probe.query import ask, running
+from hadoctor.collect.probe.query import ask, field, running
 from hadoctor.collect.probe.systemd import enabled, read_show, show
 from hadoctor.collect.probe.tasks import excerpts
-from hadoctor.collect.probe.world import World
+from hadoctor.collect.probe.world import PlainOutput, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.host import Clock, ClockStep, Synchronization, TimeDaemon
 from hadoctor.model.distributions import CHRONY_FILES, CHRONY_UNITS, anywhere
@@ -111,7 +111,8 @@ def _state(world: World, kinds: list[str]) -> Synchronization | Unknown:
     return found
 
 
-# Reads chronyd's status: `chronyc -c` prints values between commas, chronyc(1).
+# Reads chronyd's status: `chronyc -c` prints values between commas, chronyc(1). Support
+# bundles have the plain output instead.
 
 TRACKING = ("chronyc", "-n", "-c", "tracking")
 _REFERENCE, _ADDRESS, _CHRONY_STRATUM, _TIME, _OFFSET = range(5)
@@ -123,12 +124,11 @@ def chrony_state(world: World) -> Synchronization | Unknown:
     ran = ask(world, *TRACKING)
     if isinstance(ran, Unknown):
         return ran
-    found = read_tracking(ran.out)
+    state = read_plain_tracking(ran.out) if isinstance(ran, PlainOutput) else read_tracking(ran.out)
     sources = ask(world, "chronyc", "-n", "-c", "sources", having=",")
-    if isinstance(found, Unknown) or isinstance(sources, Unknown):
-        return found
-    counted = read_sources(sources.out)
-    return found.with_sources(counted)
+    if isinstance(state, Unknown) or isinstance(sources, Unknown):
+        return state
+    return state.with_sources(read_sources(sources.out, plain=isinstance(sources, PlainOutput)))
 
 
 def refusal(world: World) -> str:
@@ -140,9 +140,30 @@ def refusal(world: World) -> str:
     return next((why for why in fatal if " in file " in why), "")
 
 
-def read_tracking(said: str) -> Synchronization | Unknown:
-    line = next((row for row in said.splitlines() if row.count(",") >= _LEAP), "")
-    fields = line.split(",")
+def read_tracking(output: str) -> Synchronization | Unknown:
+    """Reads the output of `chronyc -c tracking`."""
+    line = next((row for row in output.splitlines() if row.count(",") >= _LEAP), "")
+    return _tracking_state(line.split(","))
+
+
+def read_plain_tracking(output: str) -> Synchronization | Unknown:
+    """Reads the output of `chronyc tracking`."""
+    reference, _, address = field(output, "Reference ID").partition(" ")
+    seconds, _, direction = field(output, "System time").partition(" ")
+    fields = [""] * (_LEAP + 1)
+    fields[_REFERENCE] = reference
+    fields[_ADDRESS] = address.strip("()")
+    fields[_CHRONY_STRATUM] = field(output, "Stratum")
+    fields[_OFFSET] = f"-{seconds}" if "fast" in direction else seconds
+    fields[_LEAP] = field(output, "Leap status")
+    return _tracking_state(fields)
+
+
+def _tracking_state(fields: list[str]) -> Synchronization | Unknown:
+    """Returns the state for the values of a tracking report, in the order of `chronyc -c`.
+
+    Saved facts store these values with commas between them, whichever form they were read from.
+    """
     try:
         stratum, offset = int(fields[_CHRONY_STRATUM]), float(fields[_OFFSET])
     except (ValueError, IndexError):
@@ -151,7 +172,7 @@ def read_tracking(said: str) -> Synchronization | Unknown:
     # clock is behind ("slow of NTP time" in the plain output).
     return Synchronization(
         " ".join(TRACKING),
-        line,
+        ",".join(fields),
         fields[_LEAP].strip() != "Not synchronised",
         "" if fields[_REFERENCE] == "00000000" else fields[_ADDRESS],
         stratum,
@@ -159,11 +180,15 @@ def read_tracking(said: str) -> Synchronization | Unknown:
     )
 
 
-def read_sources(said: str) -> list[tuple[str, bool]]:
-    """The address of each source, and whether it answered one of the last eight requests."""
+def read_sources(output: str, *, plain: bool = False) -> list[tuple[str, bool]]:
+    """Returns the address of each source, and whether it answered one of the last eight requests.
+
+    `output` is from `chronyc -c sources`, or from `chronyc sources` if `plain` is set.
+    """
     found = []
-    for line in said.splitlines():
-        fields = line.split(",")
+    for line in output.splitlines():
+        # The plain form has nothing between the characters for the mode and the state: `^*`.
+        fields = [*line[:2], *line[2:].split()] if plain else line.split(",")
         if len(fields) >= 7 and fields[0] in ("^", "=", "#"):
             found.append((fields[2], fields[5] not in ("0", "")))
     return found
@@ -309,7 +334,13 @@ PROBES = (Probe(Clock, "clock", clock, in_bundle=lambda world: show(world, ("ntp
 
 
 READS = (
-    "chronyc -n -c (tracking|sources)",
+    Recorded(" ".join(TRACKING), "Leap status", ("chronyc_(-n_)?tracking",), plain=True),
+    Recorded(
+        "chronyc -n -c sources",
+        "Stratum",
+        ("chronyc_-n_sources(_-v)?", "chronyc_sources(_-v)?"),
+        plain=True,
+    ),
     "chronyd -p",
     " ".join(VARIABLES),
     "ntpq -n -p",

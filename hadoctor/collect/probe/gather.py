@@ -123,6 +123,9 @@ class Recorded(NamedTuple):
     """A text in every answer, as bundles rarely record exit codes."""
     also: tuple[str, ...] = ()
     """Patterns for other names of the output than the one that sos derives from `line`."""
+    plain: bool = False
+    """Whether bundles have only the program's ordinary text, under the names in `also`, instead of
+    the format that `line` asks for. The probe then gets a `PlainOutput`."""
 
 
 @cache

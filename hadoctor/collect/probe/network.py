@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterator
 
 from hadoctor.collect.probe.configuration import ini, lines
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, Recorded, optional
 from hadoctor.collect.probe.identity import cloud
 from hadoctor.collect.probe.query import ask, grown, twice
 from hadoctor.collect.probe.routes import cluster_interfaces
-from hadoctor.collect.probe.world import World
+from hadoctor.collect.probe.world import PlainOutput, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts.node.network import (
     Bond,
@@ -236,15 +236,21 @@ _USER = re.compile(r'users:\(\("([^"]*)",pid=(\d{1,9})')
 def sockets(world: World) -> Sockets | Unknown:
     ran = ask(optional(world), "ss", "-H", "-a", "-u", "-n", "-p", having=":")
     if not isinstance(ran, Unknown):
-        return Sockets(tuple(read_ss(ran.out)))
+        return Sockets(tuple(read_ss(ran.out, all_protocols=isinstance(ran, PlainOutput))))
     # This source does not show the interfaces that sockets are bound to.
     return world.measure(Sockets)
 
 
-def read_ss(said: str) -> Iterator[UdpSocket]:
-    """Columns: state, queues, local address, peer, process. An address can be 10.0.0.1%eth0:5405."""
-    for line in said.splitlines():
-        words = line.split()
+def read_ss(output: str, *, all_protocols: bool = False) -> Iterator[UdpSocket]:
+    """Yields the UDP sockets in the output of ss.
+
+    The columns are state, two queues, local address, peer and process. With `all_protocols`, as in
+    support bundles, the protocol comes before them. An address can be 10.0.0.1%eth0:5405.
+    """
+    for line in output.splitlines():
+        if all_protocols and not line.startswith("udp "):
+            continue
+        words = line.split()[1:] if all_protocols else line.split()
         if len(words) < 5:
             continue
         address, _, port = words[3].rpartition(":")
@@ -315,6 +321,6 @@ READS = (
     *CONNTRACK_READS,
     "ip -o xfrm policy",
     "tc qdisc show",
-    "ss -H -a -u -n -p",
+    Recorded("ss -H -a -u -n -p", "Netid", ("ss_-(peaonmi|nap|anp)",), plain=True),
     ROUTES,
 )

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable
 from functools import lru_cache
 from typing import TypeVar
 
 from hadoctor.collect.probe.gather import missed
-from hadoctor.collect.probe.world import LIMIT, NAME_MAX, ProcessInfo, Ran, World
+from hadoctor.collect.probe.world import LIMIT, NAME_MAX, PlainOutput, ProcessInfo, Ran, World
 from hadoctor.command import sh
 from hadoctor.facts import Missing, Unknown
 from hadoctor.source import Source
@@ -29,9 +30,9 @@ def ask(
     having: str = "",
 ) -> Ran | Unknown:
     """`codes`: the exit codes that come with an answer. `having`: a text in every answer that is not
-    empty."""
+    empty. It does not apply to a `PlainOutput`, which has another format."""
     ran = world.run(*command, limit=limit)
-    if isinstance(ran, Unknown):
+    if isinstance(ran, Unknown | PlainOutput):
         return ran
     if ran.code not in codes:
         return refused(world, command, complaint(ran))
@@ -60,6 +61,12 @@ def complaint(ran: Ran) -> str:
     said = (ran.err.strip() or ran.out.strip()).splitlines() or ["<"]
     line = next((one for one in said if NO_OPTION in one), said[-1]).strip()
     return f"exit code {ran.code}" if line.startswith("<") else line
+
+
+def field(output: str | None, name: str) -> str:
+    """Returns the value in the first line of the form `name: value`."""
+    match = re.search(rf"(?m)^[ *]{{0,40}}{name} *:(.*)", output or "")
+    return match[1].strip() if match else ""
 
 
 # Reads the XML output of Pacemaker's tools (--output-as=xml).

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from itertools import islice
+from itertools import islice, pairwise
+from typing import NamedTuple
 
 from hadoctor.collect.probe.configuration import corosync, lines
-from hadoctor.collect.probe.gather import Probe, optional
+from hadoctor.collect.probe.gather import Probe, Recorded, optional
 from hadoctor.collect.probe.query import ask
 from hadoctor.collect.probe.systemd import enabled, show
 from hadoctor.collect.probe.tasks import timed_resolve
-from hadoctor.collect.probe.world import World
+from hadoctor.collect.probe.world import PlainOutput, Ran, World
 from hadoctor.facts import Missing, Unknown
 from hadoctor.facts import interfaces as addresses
 from hadoctor.facts.interfaces import Interface, Interfaces
@@ -26,16 +27,74 @@ from hadoctor.facts.node.network import (
     Route,
     Routes,
 )
+from hadoctor.facts.node.running import number
 from hadoctor.model.address import Literal, Name, parse
 from hadoctor.model.addresses import BITS, network
 from hadoctor.model.corosync import Corosync
 from hadoctor.source import Source
 
-# The routes from this host to the other nodes, and its own networks.
+# The routes from this host to the other nodes, and its own networks. A live node answers with
+# the JSON of `ip -j`, a support bundle with the plain text of `ip`.
 
 ROUTES_MOST = 32
 """Maximum number of peers to check."""
 _UNEXPECTED = Unknown("unexpected output of ip")
+REJECTING_TYPES = {
+    "blackhole": "Invalid argument",
+    "prohibit": "Permission denied",
+    "unreachable": "No route to host",
+}
+"""The types of routes that reject packets, each with the error message of `ip route get`."""
+IPV4_TABLE = Recorded(
+    "ip -j -4 route show scope link", " dev ", ("ip_route(_show_table_all)?",), plain=True
+)
+IPV6_TABLE = Recorded("ip -j -6 route show", "", ("ip_-6_route(_show_table_all)?",), plain=True)
+
+
+class TableEntry(NamedTuple):
+    """A route in the plain output of `ip route`. Values that it does not have are empty."""
+
+    line: str
+    rejecting_type: str
+    """A key of REJECTING_TYPES."""
+    destination: str
+    """`default`, a network with its prefix length, or the address of a host."""
+    interface: str
+    gateway: str
+    scope: str
+    metric: int
+    has_preference: bool
+
+
+def read_table_entry(line: str) -> TableEntry:
+    """Reads one line of `ip route`, which must have at least two words."""
+    words = line.split()
+    rejecting_type = words.pop(0) if words[0] in REJECTING_TYPES else ""
+    options = dict(pairwise(words))
+    return TableEntry(
+        line,
+        rejecting_type,
+        words[0],
+        options.get("dev", ""),
+        options.get("via", ""),
+        options.get("scope", ""),
+        number(options.get("metric")),
+        "pref" in words,
+    )
+
+
+def read_main_table(output: str, family: int) -> Iterator[TableEntry]:
+    """Yields the main table's routes for IP version `family` from the plain output of `ip route`."""
+    for line in output.splitlines():
+        words = line.split()
+        if len(words) < 2 or "table" in words:
+            continue
+        entry = read_table_entry(line)
+        base = parse(entry.destination.partition("/")[0])
+        # Only IPv6 routes have a preference.
+        is_default = entry.destination == "default" and (family == 6 or not entry.has_preference)
+        if is_default or (isinstance(base, Literal) and base.family == family):
+            yield entry
 
 
 def routes(world: World) -> Routes | Unknown:
@@ -46,7 +105,7 @@ def routes(world: World) -> Routes | Unknown:
     if isinstance(here, Unknown):
         return here
     neighbours = ask(optional(world), "ip", "-j", "neigh")
-    known = {} if isinstance(neighbours, Unknown) else read_neighbours(neighbours.out)
+    known = {} if isinstance(neighbours, Unknown) else _neighbour_table(neighbours)
     if isinstance(known, Unknown):
         return known
     found = []
@@ -57,7 +116,7 @@ def routes(world: World) -> Routes | Unknown:
     for route, ran in zip(wanted, said, strict=True):
         if isinstance(ran, Unknown):
             return ran
-        way = read_route(route, ran.out) if ran.ok else _refused(route, ran.err)
+        way = _complete_route(route, ran)
         if isinstance(way, Unknown):
             return way
         state, mac = known.get((way.gateway or way.peer, way.interface), ("", ""))
@@ -100,6 +159,16 @@ def pairs(world: World, conf: Corosync, interfaces: Interfaces) -> Iterator[Rout
                 yield Route(link, str(own), str(peer), expected=expected, written=written)
 
 
+def _complete_route(route: Route, result: Ran) -> Route | Unknown:
+    """Returns `route` with the next hop or the error that `ip route get` reports for it."""
+    if not result.ok:
+        return _refused(route, result.err)
+    if isinstance(result, PlainOutput):
+        entry = read_table_entry(result.out)
+        return route._replace(interface=entry.interface, gateway=entry.gateway)
+    return read_route(route, result.out)
+
+
 def read_route(route: Route, said: str) -> Route | Unknown:
     """The first route in the output of `ip -j route get`."""
     import json
@@ -112,6 +181,20 @@ def read_route(route: Route, said: str) -> Route | Unknown:
         )
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
         return _UNEXPECTED
+
+
+def _neighbour_table(result: Ran) -> dict[tuple[str, str], tuple[str, str]] | Unknown:
+    read = read_plain_neighbours if isinstance(result, PlainOutput) else read_neighbours
+    return read(result.out)
+
+
+def read_plain_neighbours(output: str) -> dict[tuple[str, str], tuple[str, str]]:
+    """Returns the state and hardware address in the output of `ip neigh`, by address and interface."""
+    neighbours = {}
+    for words in filter(None, map(str.split, output.splitlines())):
+        options = dict(pairwise(words))
+        neighbours[words[0], options.get("dev", "")] = words[-1], options.get("lladdr", "")
+    return neighbours
 
 
 def read_neighbours(said: str) -> dict[tuple[str, str], tuple[str, str]] | Unknown:
@@ -144,17 +227,27 @@ def _refused(route: Route, said: str) -> Route | Unknown:
 
 
 def networks(world: World) -> NetworkRoutes | Unknown:
-    found: list[NetworkRoute] = []
-    for command in (
-        ("ip", "-j", "-4", "route", "show", "scope", "link"),
-        ("ip", "-j", "-6", "route", "show"),
-    ):
-        ran = ask(world, *command)
-        some = ran if isinstance(ran, Unknown) else read_networks(ran.out)
-        if isinstance(some, Unknown):
-            return some
-        found += some
-    return NetworkRoutes(tuple(found))
+    network_routes: list[NetworkRoute] = []
+    for family, table in ((4, IPV4_TABLE), (6, IPV6_TABLE)):
+        result = ask(world, *table.line.split())
+        if isinstance(result, Unknown):
+            return result
+        is_plain = isinstance(result, PlainOutput)
+        entries = read_plain_networks(result.out, family) if is_plain else read_networks(result.out)
+        if isinstance(entries, Unknown):
+            return entries
+        network_routes += entries
+    return NetworkRoutes(tuple(network_routes))
+
+
+def read_plain_networks(output: str, family: int) -> list[NetworkRoute]:
+    """Returns the routes to networks in the plain output of `ip route`; for IPv4, only those with
+    scope link."""
+    return [
+        NetworkRoute(entry.destination, entry.interface)
+        for entry in read_main_table(output, family)
+        if (family == 6 or entry.scope == "link") and entry.interface and "/" in entry.destination
+    ]
 
 
 def read_networks(said: str) -> list[NetworkRoute] | Unknown:
@@ -324,4 +417,9 @@ PROBES = (
 )
 
 
-READS = (r"ip -j (addr|neigh|route get \S+ from \S+|-4 route show scope link|-6 route show)",)
+READS = (
+    r"ip -j (addr|route get \S+ from \S+)",
+    Recorded("ip -j neigh", "", ("ip_(-s_-s_neigh_show|n_show|-stats_neighbor)",), plain=True),
+    IPV4_TABLE,
+    IPV6_TABLE,
+)

@@ -42,6 +42,13 @@ class Ran(NamedTuple):
         return self.code == 0
 
 
+class PlainOutput(Ran):
+    """A support bundle's answer to a command that asks for JSON, CSV or filtered output.
+
+    Bundles record only the program's ordinary text, which `out` contains unchanged.
+    """
+
+
 class FileStat(NamedTuple):
     """What is known about a file without opening it. `kind`: file, folder, link or other."""
 

@@ -15,6 +15,7 @@ from hadoctor.collect.bundle.load import load
 from hadoctor.collect.bundle.tree import Collected, Tree, events
 from hadoctor.collect.probe.pacemaker import COMMAND, read_cluster
 from hadoctor.collect.probe.query import reply
+from hadoctor.collect.probe.routes import read_table_entry
 from hadoctor.diagnosis.bundles import snapshot
 from hadoctor.facts import interfaces
 from hadoctor.facts.node.cluster import ClusterState
@@ -93,8 +94,8 @@ def test_ip():
     )
     assert ours.interfaces == theirs.interfaces
     for peer, (answer,) in zip(peers, map(json.loads, answers), strict=True):
-        expected = {key: answer.get(key, "") for key in ("dev", "gateway")}
-        assert json.loads(outputs.route(one, peer).out) == [expected]
+        entry = read_table_entry(outputs.route(one, peer).out)
+        assert (entry.interface, entry.gateway) == (answer["dev"], answer.get("gateway", ""))
     assert not outputs.route(one, "10.3.0.1").ok
 
 
