@@ -16,7 +16,7 @@ SLOW = {
         architecture corpus corpus_crm distributions hostile readme sound_sbd tutorial
         """,
     "cli": """
-        automation baseline check check_options completion counting doubts explain fix help
+        automation baseline check completion counting doubts explain fix help
         ineffective no_unearned_pass older overwrite pasted_logs repositories site_rules
         stored_files text_stays_text upgrade watch
         """,

@@ -1,8 +1,4 @@
-"""The command line. Each command has its own module, which is imported when the command is called.
-
-`check`, `history` on files and a plain `diagnose` do without typer, which takes a third of the start:
-`check_options` parses their options.
-"""
+"""The command line. Each command has its own module, which is imported when the command is called."""
 
 from __future__ import annotations
 
@@ -132,31 +128,11 @@ def _run(arguments: list[str]) -> None:
         _complete_for_bash()
     if arguments and arguments[0] in COMMANDS and COMPLETE not in os.environ:
         name, *rest = arguments
-        _try_without_typer(name, rest)
         app = _app(add_completion=False)
         _add(app, name)
         app(rest, prog_name=f"hadoctor {name}")
     else:
         _whole()(arguments, prog_name="hadoctor")
-
-
-def _try_without_typer(name: str, arguments: list[str]) -> None:
-    """Runs the command and exits, unless its arguments need typer."""
-    from hadoctor.cli.options import OF_DIAGNOSE, OF_HISTORY, options_of
-
-    if name == "check" and (options := options_of(arguments)):
-        from hadoctor.cli.check import run_check
-
-        run_check(options)
-    if name == "history" and (options := options_of(arguments, OF_HISTORY)) and options.paths:
-        from hadoctor.cli.history import run_history
-
-        run_history(options)
-    if name == "diagnose" and (options := options_of(arguments, OF_DIAGNOSE)):
-        from hadoctor.cli.observe import run_diagnose
-        from hadoctor.cli.options import for_diagnosis
-
-        run_diagnose(for_diagnosis(options, elsewhere=bool(options.paths)), None, options.paths)
 
 
 def _complete_for_bash() -> NoReturn:

@@ -1,4 +1,4 @@
-"""`hadoctor check` for typer, from the description of its options."""
+"""`hadoctor check`: checks configuration files, and applies fixes to them."""
 
 from __future__ import annotations
 
@@ -7,15 +7,35 @@ import json
 import os
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, nullcontext
-from inspect import Parameter, Signature
+from contextlib import AbstractContextManager, nullcontext, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
 from hadoctor.cli.exit import Exit, fail, name_ineffective, say
-from hadoctor.cli.options import DEFAULT_PATHS, OPTIONS, PARSED_DEFAULTS, Options, for_typer
+from hadoctor.cli.options import (
+    COLOR_CHOICES,
+    DEFAULT_PATHS,
+    FAIL_ON_CHOICES,
+    PARSED_DEFAULTS,
+    Color,
+    ConfigFile,
+    FailOn,
+    Format,
+    Ignore,
+    NoConfig,
+    Open,
+    Options,
+    Output,
+    Platform,
+    Profile,
+    Select,
+    Target,
+    Verbose,
+    codes_option,
+    for_files,
+)
 from hadoctor.cli.output import (
     Destination,
     destination,
@@ -46,55 +66,147 @@ if TYPE_CHECKING:
     from hadoctor.cli.apply_fixes import Fixer
     from hadoctor.facts.node.cluster import Failure
 
-PATHS = typer.Argument(
-    metavar="[PATH]...",
-    help="Files or folders, or - for standard input (default: this node's corosync.conf).",
-)
-
-
-def check(**given: Any) -> None:
-    """Runs with the given options, and the defaults for all others."""
-    found: dict[str, Any] = {
-        name: tuple(value) if isinstance(value, list) else value
-        for name, value in given.items()
-        if value is not None and value != []
-    }
-    run_check(PARSED_DEFAULTS._replace(**found))
-
-
-def _parameters() -> Iterator[Parameter]:
-    several: Any = list[str] | None
-    yield _parameter("paths", Annotated[several, PATHS], None)
-    for option in OPTIONS:
-        default = getattr(PARSED_DEFAULTS, option.field)
-        if isinstance(default, tuple):
-            kind, default = several, None
-        else:
-            kind = bool if not option.metavar else str | None if default is None else str
-        yield _parameter(option.field, Annotated[kind, for_typer(option)], default)
-
-
-def _parameter(name: str, annotation: Any, default: Any) -> Parameter:
-    return Parameter(name, Parameter.KEYWORD_ONLY, default=default, annotation=annotation)
-
-
-_FOUND = tuple(_parameters())
-# typer reads both.
-check.__signature__ = Signature(_FOUND)  # type: ignore[attr-defined]
-check.__annotations__ = {one.name: one.annotation for one in _FOUND}
-
-
-# Runs `hadoctor check` with parsed options. Does not import typer.
-
-FAIL_ON = ("error", "warning", "info")
-COLOR = ("auto", "always", "never")
 WITH_VERDICT = ("human", "html", "json", "json-lines")
 """The formats that have a place for the answer to `--verdict`."""
 
 
+def check(
+    paths: Annotated[
+        list[str] | None,
+        typer.Argument(
+            metavar="[PATH]...",
+            help="Files or folders, or - for standard input (default: this node's corosync.conf).",
+        ),
+    ] = None,
+    format_: Format = PARSED_DEFAULTS.format,
+    output: Output = None,
+    open_: Open = False,
+    select: Select = None,
+    ignore: Ignore = None,
+    target: Target = None,
+    platform: Platform = None,
+    profile: Profile = None,
+    pedantic: Annotated[
+        bool, typer.Option("--pedantic", help="Show info findings, and fail on them.")
+    ] = False,
+    baseline: Annotated[
+        str | None,
+        typer.Option("--baseline", metavar="FILE", help="Hide the findings recorded in this file."),
+    ] = None,
+    write_baseline: Annotated[
+        str | None,
+        typer.Option("--write-baseline", metavar="FILE", help="Record all current findings."),
+    ] = None,
+    no_baseline: Annotated[
+        bool, typer.Option("--no-baseline", help="Ignore the baseline that the settings name.")
+    ] = False,
+    fail_on: FailOn = PARSED_DEFAULTS.fail_on,
+    counted: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--count",
+            metavar="KINDS",
+            help="In folders, also let the findings in these files affect the exit code: scripts,"
+            " playbooks, configurations, documents, templates or all; comma-separated.",
+        ),
+    ] = None,
+    exit_zero: Annotated[
+        bool, typer.Option("--exit-zero", help="Exit with 0 even if there are findings.")
+    ] = False,
+    statistics: Annotated[
+        bool, typer.Option("--statistics", help="Also count the findings by rule.")
+    ] = False,
+    fix: Annotated[bool, typer.Option("--fix", help="Apply the safe fixes.")] = False,
+    unsafe_fixes: Annotated[
+        bool,
+        typer.Option(
+            "--unsafe-fixes",
+            help="With --fix or --diff: also fixes that change what the cluster does.",
+        ),
+    ] = False,
+    fixable: Annotated[
+        list[str] | None, codes_option("--fixable", "Apply only the fixes of these rules.")
+    ] = None,
+    unfixable: Annotated[
+        list[str] | None, codes_option("--unfixable", "Never apply the fixes of these rules.")
+    ] = None,
+    diff: Annotated[
+        bool, typer.Option("--diff", help="Show what --fix would change, and write nothing.")
+    ] = False,
+    ask: Annotated[bool, typer.Option("--ask", help="With --fix: ask for each fix.")] = False,
+    verdict: Annotated[
+        bool,
+        typer.Option(
+            "--verdict",
+            help="Ask Pacemaker's scheduler (crm_simulate) whether the cluster survives the loss"
+            " of each node.",
+        ),
+    ] = False,
+    stdin_name: Annotated[
+        str,
+        typer.Option("--stdin-name", metavar="NAME", help="Name for standard input in the report."),
+    ] = PARSED_DEFAULTS.stdin_name,
+    config: ConfigFile = None,
+    no_config: NoConfig = False,
+    show_files: Annotated[
+        bool, typer.Option("--show-files", help="List the files that would be checked, and exit.")
+    ] = False,
+    pre_commit: Annotated[
+        bool,
+        typer.Option(
+            "--pre-commit",
+            help="Run as a hook: check the files that Git tracks (default: in this folder), skip"
+            " those that do not count, and pass if there is nothing to check.",
+        ),
+    ] = False,
+    color: Color = PARSED_DEFAULTS.color,
+    full: Annotated[
+        bool,
+        typer.Option("--full", help="Show every finding, also info ones, with its source lines."),
+    ] = False,
+    verbose: Verbose = False,
+) -> None:
+    options = Options(
+        paths=tuple(paths) if paths else DEFAULT_PATHS,
+        format=format_,
+        output=tuple(output or ()),
+        open=open_,
+        select=tuple(select or ()),
+        ignore=tuple(ignore or ()),
+        target=tuple(target or ()),
+        platform=platform,
+        profile=profile,
+        pedantic=pedantic,
+        baseline=baseline,
+        write_baseline=write_baseline,
+        no_baseline=no_baseline,
+        fail_on=fail_on,
+        counted=tuple(counted or ()),
+        exit_zero=exit_zero,
+        statistics=statistics,
+        fix=fix,
+        unsafe_fixes=unsafe_fixes,
+        fixable=tuple(fixable or ()),
+        unfixable=tuple(unfixable or ()),
+        diff=diff,
+        ask=ask,
+        verdict=verdict,
+        stdin_name=stdin_name,
+        config=config,
+        no_config=no_config,
+        show_files=show_files,
+        pre_commit=pre_commit,
+        color=color,
+        full=full,
+        verbose=verbose,
+    )
+    # typer would turn a broken pipe into exit code 1, which means that there are findings.
+    with suppress(BrokenPipeError):
+        run_check(options)
+
+
 def run_check(options: Options) -> NoReturn:
     """Checks, prints, and ends the program with the exit code."""
-    from hadoctor.cli.options import for_files
     from hadoctor.engine.run import run
     from hadoctor.facts.subject import counted, noted
 
@@ -262,10 +374,10 @@ def outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Destination
     for name in [options.format, *(one.format for one in found)]:
         if name not in formats:
             fail(f"unknown format {name!r}; choose {', '.join(formats)}", Exit.USAGE)
-    if options.fail_on not in FAIL_ON:
-        fail(f"--fail-on takes {', '.join(FAIL_ON)}, not {options.fail_on!r}", Exit.USAGE)
-    if options.color not in COLOR:
-        fail(f"--color takes {', '.join(COLOR)}, not {options.color!r}", Exit.USAGE)
+    if options.fail_on not in FAIL_ON_CHOICES:
+        fail(f"--fail-on takes {', '.join(FAIL_ON_CHOICES)}, not {options.fail_on!r}", Exit.USAGE)
+    if options.color not in COLOR_CHOICES:
+        fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {options.color!r}", Exit.USAGE)
     return found
 
 

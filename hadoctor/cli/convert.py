@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from hadoctor.cli.options import PARSED_DEFAULTS, Target, one_of
+from hadoctor.cli.options import PARSED_DEFAULTS, StdinName, Target, one_of
 from hadoctor.cli.terminal import working
 
 ALL_FORMS = ("cmap", "cib", "crm", "pcs", "json", "tree")
@@ -27,10 +27,7 @@ def convert(
         ),
     ],
     target: Target = None,
-    stdin_name: Annotated[
-        str,
-        typer.Option("--stdin-name", metavar="NAME", help="Name for standard input in messages."),
-    ] = PARSED_DEFAULTS.stdin_name,
+    stdin_name: StdinName = PARSED_DEFAULTS.stdin_name,
 ) -> None:
     from hadoctor.cli.exit import Exit, fail, name_ineffective
     from hadoctor.cli.options import for_files

@@ -32,6 +32,7 @@ from hadoctor.cli.options import (
     Profile,
     Select,
     Target,
+    Verbose,
     for_diagnosis,
     one_of,
 )
@@ -144,10 +145,7 @@ def diagnose(
     no_config: NoConfig = False,
     fail_on: FailOn = PARSED_DEFAULTS.fail_on,
     color: Color = PARSED_DEFAULTS.color,
-    verbose: Annotated[
-        bool,
-        typer.Option("-v", "--verbose", help="Also show info findings and skipped checks."),
-    ] = False,
+    verbose: Verbose = False,
 ) -> None:
     options = Options(
         platform=platform,

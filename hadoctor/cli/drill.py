@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 import typer
 
 from hadoctor.cli.exit import Exit, fail, name_ineffective
-from hadoctor.cli.options import PARSED_DEFAULTS, Color, Ignore, Options, format_option
+from hadoctor.cli.options import PARSED_DEFAULTS, Color, Ignore, Options, Yes, format_option
 from hadoctor.cli.output import Console, print_json
 from hadoctor.report.text import printable
 
@@ -35,7 +35,7 @@ def drill(
     dry_run: Annotated[
         bool, typer.Option("--dry-run", help="Only show what the scheduler predicts.")
     ] = False,
-    yes: Annotated[bool, typer.Option("--yes", help="Don't ask for confirmation.")] = False,
+    yes: Yes = False,
     allow_down: Annotated[
         bool,
         typer.Option(

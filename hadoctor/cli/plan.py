@@ -16,6 +16,7 @@ from hadoctor.cli.check import rule_set
 from hadoctor.cli.cluster_input import Cluster, read_cluster
 from hadoctor.cli.exit import Exit, fail, name_ineffective
 from hadoctor.cli.options import (
+    COLOR_CHOICES,
     PARSED_DEFAULTS,
     AllNodes,
     Color,
@@ -23,6 +24,7 @@ from hadoctor.cli.options import (
     NoConfig,
     On,
     Options,
+    StdinName,
     Target,
     for_files,
     format_option,
@@ -108,16 +110,12 @@ def plan(
     target: Target = None,
     config: ConfigFile = None,
     no_config: NoConfig = False,
-    stdin_name: Annotated[
-        str,
-        typer.Option("--stdin-name", metavar="NAME", help="Name for standard input in messages."),
-    ] = PARSED_DEFAULTS.stdin_name,
+    stdin_name: StdinName = PARSED_DEFAULTS.stdin_name,
     color: Color = PARSED_DEFAULTS.color,
     verbose: Annotated[
         bool, typer.Option("-v", "--verbose", help="Also show info findings, and all long lists.")
     ] = False,
 ) -> None:
-    from hadoctor.cli.check import COLOR
 
     paths = [change, *(against or ())]
     named = stdin_name != PARSED_DEFAULTS.stdin_name
@@ -126,8 +124,8 @@ def plan(
         fail(f"--format takes {', '.join(FORMATS)}, not {format_!r}", Exit.USAGE)
     if load not in (None, *LOADS):
         fail(f"--load takes {', '.join(LOADS)}, not {load!r}", Exit.USAGE)
-    if color not in COLOR:
-        fail(f"--color takes {', '.join(COLOR)}, not {color!r}", Exit.USAGE)
+    if color not in COLOR_CHOICES:
+        fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {color!r}", Exit.USAGE)
     if against and (all_ or on):
         fail("--all and --on ask live nodes, and cannot be combined with --against", Exit.USAGE)
     if paths.count("-") > 1:

@@ -11,7 +11,7 @@ from typing import Annotated, NamedTuple
 import typer
 
 from hadoctor.cli.exit import Exit, fail, name_ineffective, say
-from hadoctor.cli.options import AllNodes, On
+from hadoctor.cli.options import AllNodes, On, Yes
 from hadoctor.cli.output import outlast_reader
 from hadoctor.cli.repair_job import StopConsent
 from hadoctor.cli.terminal import ask_all, paused, say_unreachable, working, yes_or_no
@@ -53,7 +53,7 @@ def undo(
     all_: AllNodes = False,
     on: On = None,
     list_: Annotated[bool, typer.Option("--list", help="List all repairs.")] = False,
-    yes: Annotated[bool, typer.Option("--yes", help="Don't ask for confirmation.")] = False,
+    yes: Yes = False,
     stop_cluster: Annotated[
         str | None,
         typer.Option(

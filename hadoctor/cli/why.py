@@ -12,7 +12,15 @@ import typer
 from hadoctor.cli import options
 from hadoctor.cli.cluster_input import Cluster, read_cluster
 from hadoctor.cli.exit import Exit, fail, say
-from hadoctor.cli.options import PARSED_DEFAULTS, AllNodes, Color, On, Target, format_option
+from hadoctor.cli.options import (
+    COLOR_CHOICES,
+    PARSED_DEFAULTS,
+    AllNodes,
+    Color,
+    On,
+    Target,
+    format_option,
+)
 from hadoctor.cli.output import colored
 from hadoctor.cli.terminal import working
 from hadoctor.facts import Unknown
@@ -67,12 +75,11 @@ def why(
     target: Target = None,
     color: Color = PARSED_DEFAULTS.color,
 ) -> None:
-    from hadoctor.cli.check import COLOR
 
     if format_ not in FORMATS:
         fail(f"--format takes {', '.join(FORMATS)}, not {format_!r}", Exit.USAGE)
-    if color not in COLOR:
-        fail(f"--color takes {', '.join(COLOR)}, not {color!r}", Exit.USAGE)
+    if color not in COLOR_CHOICES:
+        fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {color!r}", Exit.USAGE)
     nodes = on or ([] if all_ else None)
     run_why(Asked(name, not_on, inputs or (), nodes, target or ()), format_, color)
 
