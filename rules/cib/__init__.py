@@ -1,1 +1,3 @@
+"""Rules that check the CIB as a whole: its syntax, its schema and the cluster properties."""
+
 SCOPE = "pacemaker"

@@ -28,27 +28,29 @@ _TAGS = frozenset(
     "primitive template rkt docker podman lifetime date_spec node"
     " fencing-level instance_attributes meta_attributes".split()
 )
-"""The elements that `_element` checks."""
+"""The tags of the elements that `_check_element` checks."""
 _TOPOLOGY = 9
 """The highest fencing level that the fencer accepts."""
 
 
 class Removed(NamedTuple):
-    """One setting or element of an older release. Those of the same `kind` make one finding."""
+    """A setting or element of an older release. All with the same `kind` are reported in one finding."""
 
     kind: str
-    what: str
+    message: str
     at: Span
-    then: str
-    """What Pacemaker 3, or every release, does with it."""
+    effect: str
+    """What Pacemaker 3, or every release, does with the setting."""
     lost: bool
-    """Whether Pacemaker 3 drops or ignores it; otherwise it translates it."""
+    """Whether Pacemaker 3 drops or ignores the setting; otherwise it translates the setting."""
     fix: Fix | None = None
 
 
 def removed(pacemaker: Pacemaker, *, translated: bool) -> Iterator[Removed]:
-    """`translated`: the CIB has a schema before 3.0. Every release then translates the names that schema
-    3.0 removed."""
+    """Yields the properties, meta attributes and elements that Pacemaker 3 no longer has.
+
+    `translated` says that the CIB has a schema before 3.0. Every release then translates the names that
+    schema 3.0 removed."""
     for setting in pacemaker.properties.all:
         yield from _property(pacemaker, setting, translated=translated)
     for setting in _metas(pacemaker):
@@ -59,57 +61,60 @@ def removed(pacemaker: Pacemaker, *, translated: bool) -> Iterator[Removed]:
 
 
 def _property(pacemaker: Pacemaker, setting: Setting, *, translated: bool) -> Iterator[Removed]:
-    name, other = setting.name, instead(Place.PROPERTY, setting.name)
-    old = option(Place.PROPERTY, name, _OLD)
-    if other:
-        then = "Pacemaker translates it" if translated else "Pacemaker ignores the old name"
-        again = other in pacemaker.properties or not option(Place.PROPERTY, other)
-        better = (
-            None if translated or again else fix(f"rename it to {other}", rename(setting, other))
+    name, new_name = setting.name, instead(Place.PROPERTY, setting.name)
+    old_option = option(Place.PROPERTY, name, _OLD)
+    if new_name:
+        effect = "Pacemaker translates it" if translated else "Pacemaker ignores the old name"
+        cannot_rename = new_name in pacemaker.properties or not option(Place.PROPERTY, new_name)
+        rename_fix = (
+            None
+            if translated or cannot_rename
+            else fix(f"rename it to {new_name}", rename(setting, new_name))
         )
-        what = f"'{name}' is called '{other}' since Pacemaker 2"
-        yield Removed(name, what, setting.name_at, then, not translated, better)
-    elif old and old.name != name:
-        change = rename(setting, old.name)
+        message = f"'{name}' is called '{new_name}' since Pacemaker 2"
+        yield Removed(name, message, setting.name_at, effect, not translated, rename_fix)
+    elif old_option and old_option.name != name:
+        change = rename(setting, old_option.name)
         yield Removed(
             "crmd",
-            f"'{name}' is now called '{old.name}'",
+            f"'{name}' is now called '{old_option.name}'",
             setting.name_at,
             "Pacemaker 3 ignores the old name until 'cibadmin --upgrade' translates it",
             lost=pacemaker.target.since("3.0"),
             fix=None
-            if old.name in pacemaker.properties
+            if old_option.name in pacemaker.properties
             else fix(
-                f"rename it to {old.name}",
+                f"rename it to {old_option.name}",
                 change,
-                # What is not read now will be: the value counts only then.
+                # Pacemaker 3 ignores the old name, so the rename makes the value take effect.
                 applicability=Applicability.UNSAFE if pacemaker.target.since("3.0") else SAFE,
             ),
         )
     elif name == "remove-after-stop":
-        on = values.boolean(setting.value or "") is True
+        enabled = values.boolean(setting.value or "") is True
         change = remove_pair(setting)
         yield Removed(
             name,
             f"obsolete property '{name}'",
             setting.span,
-            "Pacemaker 3 drops it" + ("" if on else f"; '{setting.value}' was the default anyway"),
-            lost=on,
+            "Pacemaker 3 drops it"
+            + ("" if enabled else f"; '{setting.value}' was the default anyway"),
+            lost=enabled,
             fix=fix(
                 f"remove {name}",
                 change,
-                applicability=Applicability.UNSAFE if on else SAFE,
+                applicability=Applicability.UNSAFE if enabled else SAFE,
             ),
         )
     elif name == "stonith-action" and (setting.value or "").lower() == "poweroff":
         change = set_value(setting.pair, "value", "off")
-        what = f"{name} is 'poweroff', the old name of 'off'"
-        then = "Pacemaker 3 translates it"
+        message = f"{name} is 'poweroff', the old name of 'off'"
+        effect = "Pacemaker 3 translates it"
         yield Removed(
             name,
-            what,
+            message,
             setting.at,
-            then,
+            effect,
             lost=False,
             fix=fix(f"set {name}=off", change, applicability=SAFE),
         )
@@ -123,26 +128,26 @@ def _metas(pacemaker: Pacemaker) -> Iterator[Setting]:
 
 def _meta(setting: Setting) -> Iterator[Removed]:
     name = setting.name
-    known = rows(Place.RESOURCE, name)
-    if known and all(row.until and _NEW.since(row.until) for row in known):
-        what = f"obsolete meta attribute '{name}'"
-        yield Removed(name, what, setting.name_at, "Pacemaker 3 drops it", lost=True)
+    variants = rows(Place.RESOURCE, name)
+    if variants and all(row.until and _NEW.since(row.until) for row in variants):
+        message = f"obsolete meta attribute '{name}'"
+        yield Removed(name, message, setting.name_at, "Pacemaker 3 drops it", lost=True)
 
 
 def _element(element: Element) -> Iterator[Removed]:
     if element.tag in ("primitive", "template"):
-        word = element.get("class")
-        if word in ("upstart", "nagios"):
+        agent_class = element.get("class")
+        if agent_class in ("upstart", "nagios"):
             yield Removed(
-                word,
-                f"'{element.id}' has the obsolete resource class '{word}'",
+                agent_class,
+                f"'{element.id}' has the obsolete resource class '{agent_class}'",
                 element.place("class"),
                 "Pacemaker 3 drops it, with its constraints and any group or clone left empty",
                 lost=True,
             )
     elif element.tag == "rkt":
-        then = "Pacemaker 3 drops the whole bundle, with its constraints"
-        yield Removed("rkt", "obsolete bundle of rkt containers", element.span, then, lost=True)
+        effect = "Pacemaker 3 drops the whole bundle, with its constraints"
+        yield Removed("rkt", "obsolete bundle of rkt containers", element.span, effect, lost=True)
     elif element.tag in ("docker", "podman") and element.get("masters") is not None:
         change = rename_attribute(element, "masters", "promoted-max")
         yield Removed(
@@ -154,26 +159,26 @@ def _element(element: Element) -> Iterator[Removed]:
             fix=fix("rename it to promoted-max", change, applicability=SAFE),
         )
     elif element.tag == "lifetime":
-        then = "Pacemaker 3 drops it, or the whole constraint if that has a node and a score"
+        effect = "Pacemaker 3 drops it, or the whole constraint if that has a node and a score"
         yield Removed(
-            "lifetime", "obsolete lifetime of a constraint", element.span, then, lost=True
+            "lifetime", "obsolete lifetime of a constraint", element.span, effect, lost=True
         )
     elif element.tag == "date_spec" and element.get("moon") is not None:
-        then = "Pacemaker 3 drops it; a date_spec with nothing else is then always true"
+        effect = "Pacemaker 3 drops it; a date_spec with nothing else is then always true"
         yield Removed(
-            "moon", "obsolete 'moon' in a date_spec", element.place("moon"), then, lost=True
+            "moon", "obsolete 'moon' in a date_spec", element.place("moon"), effect, lost=True
         )
     elif element.tag == "node" and element.get("type") == "ping":
-        then = "Pacemaker 3 treats it as a cluster node that is lost, and fences it"
-        what = f"'{element.get('uname') or element.id}' has the obsolete node type 'ping'"
-        yield Removed("ping", what, element.place("type"), then, lost=True)
+        effect = "Pacemaker 3 treats it as a cluster node that is lost, and fences it"
+        message = f"'{element.get('uname') or element.id}' has the obsolete node type 'ping'"
+        yield Removed("ping", message, element.place("type"), effect, lost=True)
     elif element.tag == "fencing-level":
         index = values.integer(element.get("index") or "")
         if index is not None and index > _TOPOLOGY:
-            what = f"fencing level {index} is above the maximum of {_TOPOLOGY}"
-            then = NOT_USED
-            yield Removed("level", what, element.place("index"), then, lost=True)
+            message = f"fencing level {index} is above the maximum of {_TOPOLOGY}"
+            effect = NOT_USED
+            yield Removed("level", message, element.place("index"), effect, lost=True)
     elif element.tag in ("instance_attributes", "meta_attributes") and element.get("id-ref"):
-        what = f"the list '{element.get('id-ref')}' is used by reference"
-        then = "Pacemaker 3.0.2 does not find it: the resource runs without its values"
-        yield Removed("id-ref", what, element.place("id-ref"), then, lost=True)
+        message = f"the list '{element.get('id-ref')}' is used by reference"
+        effect = "Pacemaker 3.0.2 does not find it: the resource runs without its values"
+        yield Removed("id-ref", message, element.place("id-ref"), effect, lost=True)

@@ -50,18 +50,19 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 MOST = 500
-"""So many names are compared with those that Pacemaker knows."""
+"""The number of unknown names for which a similar known name is searched."""
 LISTS = {
     Place.RESOURCE: ("a meta attribute of resources", "rsc_defaults", "'pcs resource defaults'"),
     Place.OPERATION: ("an option of operations", "op_defaults", "'pcs resource op defaults'"),
 }
-"""What an option is, and where it belongs: in the CIB, and for users of pcs."""
+"""By the place where an option belongs: what to call the option, its section in the CIB, and the pcs
+command that sets it."""
 
 
 @rule("PCM002", severity=Severity.WARNING, reach=Reach.WORD)
 def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    target, refused, looked = judged(pacemaker), file.refused(), 0
-    usual = {
+    target, refused, unknown_count = judged(pacemaker), file.refused(), 0
+    pacemaker_sets = {
         id(setting.set)
         for setting in pacemaker.properties.all
         if setting.set.id == BOOTSTRAP or option(Place.PROPERTY, setting.name, target)
@@ -82,25 +83,29 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
             continue
         if option(Place.PROPERTY, name, target) or refused(setting.span):
             continue
-        known = rows(Place.PROPERTY, name)
-        if known and all(row.since for row in known) and from_before(pacemaker, known[0].since):
-            if known[0].legacy:
-                continue  # A new name: PCM021.
+        variants = rows(Place.PROPERTY, name)
+        if (
+            variants
+            and all(row.since for row in variants)
+            and from_before(pacemaker, variants[0].since)
+        ):
+            if variants[0].legacy:
+                continue  # PCM021 reports the new name of a renamed property.
             yield Finding(
-                f"'{name}' requires Pacemaker {known[0].since}, but this cluster is older",
+                f"'{name}' requires Pacemaker {variants[0].since}, but this cluster is older",
                 setting.name_at,
                 why=NOT_USED,
             )
-        if known or instead(Place.PROPERTY, name):
-            continue  # Of another release: PCM019, PCM021.
-        looked += 1
-        meant = near(Place.PROPERTY, name, target) if looked < MOST else None
-        own = id(setting.set) not in usual
-        if meant and (not own or _plain(name) == meant):
+        if variants or instead(Place.PROPERTY, name):
+            continue  # PCM019 and PCM021 report the properties of other releases.
+        unknown_count += 1
+        meant = near(Place.PROPERTY, name, target) if unknown_count < MOST else None
+        in_custom_set = id(setting.set) not in pacemaker_sets
+        if meant and (not in_custom_set or _plain(name) == meant):
             message, severity = f"unknown cluster property '{name}'{did_you_mean(meant)}", None
-        elif not own and (place := _elsewhere(name, file.notation)):
+        elif not in_custom_set and (place := _elsewhere(name, file.notation)):
             message, severity = f"'{name}' is not a cluster property but {place}", None
-        elif not own and "_" not in name:
+        elif not in_custom_set and "_" not in name:
             message, severity = f"unknown cluster property '{name}'", Severity.INFO
         else:
             continue
@@ -114,7 +119,8 @@ def unknown_property(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
 
 
 def _backslash_before(setting: Setting) -> Span | None:
-    """The backslash that makes the next statement a part of this one."""
+    """Returns the backslash at the end of the previous line, if it turned the keyword of a new statement
+    into this setting."""
     if setting.value is not None or setting.name not in KEYWORDS:
         return None
     source, text = setting.span.source, setting.span.source.text[: setting.span.start].rstrip()
@@ -126,8 +132,11 @@ def _plain(name: str) -> str:
 
 
 def _elsewhere(name: str, notation: str) -> str | None:
-    for what, section, command in (LISTS[place] for place in elsewhere(name) if place in LISTS):
-        return f"{what}: it belongs in {command if notation.startswith('pcs') else section}"
+    """Returns what the option is and where it belongs, if it is an option of resources or operations."""
+    for description, section, command in (
+        LISTS[place] for place in elsewhere(name) if place in LISTS
+    ):
+        return f"{description}: it belongs in {command if notation.startswith('pcs') else section}"
     return None
 
 

@@ -44,27 +44,32 @@ from hadoctor.phrase import must_be
 from hadoctor.rule import Findings, rule
 from hadoctor.source import suggest
 
-DECIDES = (Type.BOOLEAN, Type.WORD)
+DECIDES = (Type.BOOLEAN, Type.WORD)  # For the other types, an invalid value is only a warning.
 
 
 @rule("PCM003", severity=Severity.ERROR, reach=Reach.WORD)
 def invalid_property_value(pacemaker: Pacemaker) -> Findings:
     target = judged(pacemaker)
     for setting in pacemaker.properties.all:
-        known, value = option(Place.PROPERTY, setting.name, target), setting.value
-        if known is None or known.generated or value is None or known.reads(value, target):
+        definition, value = option(Place.PROPERTY, setting.name, target), setting.value
+        if (
+            definition is None
+            or definition.generated
+            or value is None
+            or definition.reads(value, target)
+        ):
             continue
         if not setting.conditional and pacemaker.properties.get(setting.name) != setting:
-            continue  # It does not count: PCM018.
+            continue  # Another setting overrides this one; PCM018 reports that.
         if any(row.reads(value, target) for row in rows(Place.PROPERTY, setting.name)):
-            continue  # Of another release: PCM013, PCM019.
-        meant = suggest(value, _words(known))
-        default = f" ({known.default})" if known.default else ""
+            continue  # PCM013 and PCM019 report the values of other releases.
+        meant = suggest(value, _words(definition))
+        default = f" ({definition.default})" if definition.default else ""
         yield Finding(
-            must_be(setting.name, known.expected, value),
+            must_be(setting.name, definition.expected, value),
             setting.at,
             why=f"Pacemaker uses the default{default} and only logs the error",
-            severity=None if known.type in DECIDES else Severity.WARNING,
+            severity=None if definition.type in DECIDES else Severity.WARNING,
             fix=fix(f"set {setting.name}={meant}", set_value(setting.pair, "value", meant))
             if meant
             else None,

@@ -55,33 +55,35 @@ def maintenance_left_on(pacemaker: Pacemaker) -> Findings:
     for name, effect in SWITCHES.items():
         setting = pacemaker.property(name)
         if setting is not None and boolean(setting.value or "") is True:
-            unwatched = name == "maintenance-mode"
-            state = "in maintenance" if unwatched else "all resources stopped"
+            unmonitored = name == "maintenance-mode"
+            state = "in maintenance" if unmonitored else "all resources stopped"
             yield Finding(
                 f"{name} is '{setting.value}': {effect}",
                 setting.at,
                 fix=fix(f"remove {name}", remove_pair(setting)),
                 about=(thing.option(name),),
-                intents=(Intent(setting.pair.id, state, unwatched),),
+                intents=(Intent(setting.pair.id, state, unmonitored),),
             )
-    found = [
+    in_maintenance = [
         (node, setting)
         for node in pacemaker.nodes
         if (setting := node.attributes.get("maintenance")) and boolean(setting.value or "") is True
     ]
-    if found:
-        names = quoted([node.name for node, _ in found], 8)
+    if in_maintenance:
+        names = quoted([node.name for node, _ in in_maintenance], 8)
         yield Finding(
             f"nodes {names} are in maintenance"
-            if len(found) > 1
+            if len(in_maintenance) > 1
             else f"node {names} is in maintenance",
-            found[0][1].at,
-            notes=also([setting.at for _, setting in found], "and here"),
+            in_maintenance[0][1].at,
+            notes=also([setting.at for _, setting in in_maintenance], "and here"),
             why="no resource is started, stopped, monitored or recovered there",
-            fix=fix("end the maintenance", *(remove_pair(setting) for _, setting in found)),
-            about=tuple(thing.node(node.name) for node, _ in found),
+            fix=fix(
+                "end the maintenance", *(remove_pair(setting) for _, setting in in_maintenance)
+            ),
+            about=tuple(thing.node(node.name) for node, _ in in_maintenance),
             intents=tuple(
                 Intent(setting.pair.id, f"'{node.name}' in maintenance", unwatched=True)
-                for node, setting in found
+                for node, setting in in_maintenance
             ),
         )

@@ -48,35 +48,35 @@ from hadoctor.rule import Condition, Findings, When, rule
 
 @rule("PCM005", severity=Severity.WARNING, when=When.NOW, shows=Condition.STANDBY)
 def standby_left_on(pacemaker: Pacemaker) -> Findings:
-    found = [
+    in_standby = [
         (node, setting)
         for node in pacemaker.nodes
         if (setting := node.attributes.get("standby")) and boolean(setting.value or "") is True
     ]
-    if not found:
+    if not in_standby:
         return
-    others = len(pacemaker.nodes) - len(found)
-    none = pacemaker.whole and not others and not _more_nodes(pacemaker)
-    names = quoted([node.name for node, _ in found], 8)
-    left = "no node" if none else f"{others} of {len(pacemaker.nodes)} nodes"
+    active_count = len(pacemaker.nodes) - len(in_standby)
+    no_node_left = pacemaker.whole and not active_count and not _more_nodes(pacemaker)
+    names = quoted([node.name for node, _ in in_standby], 8)
+    remaining = "no node" if no_node_left else f"{active_count} of {len(pacemaker.nodes)} nodes"
     yield Finding(
-        (f"nodes {names} are in standby" if len(found) > 1 else f"node {names} is in standby")
-        + (f", which leaves {left} to run resources" if pacemaker.whole else ""),
-        found[0][1].at,
-        notes=also([setting.at for _, setting in found], "and here"),
+        (f"nodes {names} are in standby" if len(in_standby) > 1 else f"node {names} is in standby")
+        + (f", which leaves {remaining} to run resources" if pacemaker.whole else ""),
+        in_standby[0][1].at,
+        notes=also([setting.at for _, setting in in_standby], "and here"),
         why="standby survives reboots: it lasts until someone ends it",
-        severity=Severity.ERROR if none else None,
-        fix=fix("end the standby", *(remove_pair(setting) for _, setting in found)),
-        about=tuple(thing.node(node.name) for node, _ in found),
+        severity=Severity.ERROR if no_node_left else None,
+        fix=fix("end the standby", *(remove_pair(setting) for _, setting in in_standby)),
+        about=tuple(thing.node(node.name) for node, _ in in_standby),
         intents=tuple(
-            Intent(setting.pair.id, f"'{node.name}' in standby") for node, setting in found
+            Intent(setting.pair.id, f"'{node.name}' in standby") for node, setting in in_standby
         ),
     )
 
 
 def _more_nodes(pacemaker: Pacemaker) -> bool:
-    """Returns whether resources make nodes that need not be listed: remote nodes, guests, bundles."""
-    return any(r.kind == "bundle" for r in pacemaker.top) or any(
+    """Returns whether resources create nodes that need not be listed: remote nodes, guests, bundles."""
+    return any(resource.kind == "bundle" for resource in pacemaker.top) or any(
         primitive.meta("remote-node")
         or (primitive.agent and primitive.agent.name == "ocf:pacemaker:remote")
         for primitive in pacemaker.primitives

@@ -42,7 +42,8 @@ def cib_invalid_xml(file: PacemakerFile) -> Findings:
     broken = False
     for finding in file.findings(Topic.SYNTAX):
         broken = True
-        # Whether the real program refuses depends on the release and the fault: no promise.
+        # Whether Pacemaker rejects the file depends on the release and the fault, so the finding does not
+        # claim it.
         yield finding._replace(blocks=None)
     if not broken and file.cib is not None and file.cib.first("configuration") is None:
         yield Finding("<cib> without <configuration>", at=file.cib.span)

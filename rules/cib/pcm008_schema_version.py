@@ -39,29 +39,30 @@ def schema_version(file: PacemakerFile) -> Findings:
     if file.cib is None:
         return
     target = file.targets.pacemaker
-    best = newest(target)
-    named = file.cib.get("validate-with")
+    newest_schema = newest(target)
+    schema = file.cib.get("validate-with")
     at = file.cib.place("validate-with")
-    strict = "Pacemaker 3 rejects the CIB"
-    if named is None:
+    rejected = "Pacemaker 3 rejects the CIB"
+    if schema is None:
         severity = Severity.ERROR if target.since("3.0") else Severity.WARNING
         yield Finding(
-            "the CIB does not name its schema (validate-with)", at, why=strict, severity=severity
+            "the CIB does not name its schema (validate-with)", at, why=rejected, severity=severity
         )
-    elif named == "none":
+    elif schema == "none":
         why = "Pacemaker stores invalid configuration, too, and cannot upgrade this CIB"
         yield Finding("validation of the CIB is off: validate-with is 'none'", at, why=why)
-    elif named not in NAMES:
+    elif schema not in NAMES:
         if target.beyond:
-            return  # It may have schemas of its own.
-        yield Finding(f"unknown schema '{named}'", at, why=strict)
-    elif not may_have(target, first_with_schema(named)):
+            return  # A release newer than all known ones may have new schemas.
+        yield Finding(f"unknown schema '{schema}'", at, why=rejected)
+    elif not may_have(target, first_with_schema(schema)):
         yield Finding(
-            f"schema '{named}' is too new for Pacemaker {target.words}, which supports '{best}'", at
+            f"schema '{schema}' is too new for Pacemaker {target.words}, which supports '{newest_schema}'",
+            at,
         )
-    elif outdated(named, target):
+    elif outdated(schema, target):
         yield Finding(
-            f"outdated schema '{named}'; Pacemaker {target.words} has '{best}'",
+            f"outdated schema '{schema}'; Pacemaker {target.words} has '{newest_schema}'",
             at,
             why="'cibadmin --upgrade' converts the CIB permanently",
             severity=Severity.INFO,

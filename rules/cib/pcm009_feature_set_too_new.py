@@ -40,17 +40,17 @@ def feature_set_too_new(file: PacemakerFile) -> Findings:
     target = file.targets.pacemaker
     if file.cib is None or target.beyond:
         return
-    own, at = file.cib.get("crm_feature_set") or "", file.cib.place("crm_feature_set")
-    features = leading_release(own)
-    unknown = features > release(NEWEST_FEATURES)
+    written, at = file.cib.get("crm_feature_set") or "", file.cib.place("crm_feature_set")
+    features = leading_release(written)
+    newer_than_known = features > release(NEWEST_FEATURES)
     if not may_have(target, first_with_features(features)) or (
-        unknown and target.origin == "chosen"
+        newer_than_known and target.origin == "chosen"
     ):
         yield Finding(
-            f"feature set '{own}' is too new for Pacemaker {target.words},"
+            f"feature set '{written}' is too new for Pacemaker {target.words},"
             f" which supports '{feature_set(target)}'",
             at,
             why=f"nodes with Pacemaker {target.words} cannot use this CIB",
         )
-    elif unknown:
-        yield Unchecked(f"feature set '{own}' is newer than that of any known release", at)
+    elif newer_than_known:
+        yield Unchecked(f"feature set '{written}' is newer than that of any known release", at)

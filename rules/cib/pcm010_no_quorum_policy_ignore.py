@@ -53,30 +53,33 @@ def no_quorum_policy_ignore(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
     setting = pacemaker.property("no-quorum-policy")
     if setting is None or (setting.value or "").lower() != "ignore":
         return
-    said, place, severity = "", None, Severity.WARNING
+    circumstance, key_path, severity = "", None, Severity.WARNING
     if isinstance(corosync, Corosync) and corosync.votes.counted:
         if corosync.votes.two_node_in_force:
-            said, place = "although two_node already keeps one node quorate", "quorum.two_node"
+            circumstance, key_path = (
+                "although two_node already keeps one node quorate",
+                "quorum.two_node",
+            )
         elif corosync.votes.device:
-            said, place = "although there is a quorum device", "quorum.device.model"
-    if place:
+            circumstance, key_path = "although there is a quorum device", "quorum.device.model"
+    if key_path:
         severity = Severity.ERROR
     elif len(pacemaker.members) >= 3:
-        said, severity = f"in a cluster of {len(pacemaker.members)} nodes", Severity.ERROR
+        circumstance, severity = f"in a cluster of {len(pacemaker.members)} nodes", Severity.ERROR
     elif pacemaker.whole and len(pacemaker.members) == 1:
         severity = Severity.INFO
     if pacemaker.fencing is False:
-        severity = min(severity, Severity.WARNING)  # FEN027 is the error.
-    entry = corosync.entry(place) if isinstance(corosync, Corosync) and place else None
+        severity = min(severity, Severity.WARNING)  # FEN027 reports this case as an error.
+    entry = corosync.entry(key_path) if isinstance(corosync, Corosync) and key_path else None
     yield Finding(
-        "no-quorum-policy is 'ignore'" + (f" {said}" if said else ""),
+        "no-quorum-policy is 'ignore'" + (f" {circumstance}" if circumstance else ""),
         setting.at,
         notes=(Note(entry.span, "here"),) if entry else (),
         why="after a network split, both halves keep running and take over each other's resources",
         severity=severity,
         fix=fix(
             "remove no-quorum-policy while the cluster has quorum (default: stop)"
-            if said
+            if circumstance
             else "with two nodes, set two_node: 1 in corosync.conf; then remove no-quorum-policy while"
             " the cluster has quorum",
             remove_pair(setting),

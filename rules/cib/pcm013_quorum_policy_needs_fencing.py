@@ -40,28 +40,30 @@ from hadoctor.rule import Findings, rule
 def quorum_policy_needs_fencing(pacemaker: Pacemaker) -> Findings:
     policy, switch = pacemaker.property("no-quorum-policy"), pacemaker.fencing_switch
     value = (policy.value or "").lower() if policy else ""
-    off = (Note(switch.at, "fencing is off"),) if switch and pacemaker.fencing is False else ()
-    known = option(Place.PROPERTY, "no-quorum-policy", judged(pacemaker))
+    fencing_off_notes = (
+        (Note(switch.at, "fencing is off"),) if switch and pacemaker.fencing is False else ()
+    )
+    definition = option(Place.PROPERTY, "no-quorum-policy", judged(pacemaker))
     if policy and value in ("suicide", "fence"):
-        if known and value not in known.words:
+        if definition and value not in definition.words:
             yield Finding(
                 f"no-quorum-policy '{value}' requires Pacemaker 2.1.9",
                 policy.at,
                 why="older releases use 'stop' instead; they call this policy 'suicide'",
                 fix=fix("set no-quorum-policy=suicide", set_value(policy.pair, "value", "suicide")),
             )
-        elif off:
+        elif fencing_off_notes:
             yield Finding(
                 f"no-quorum-policy '{value}' requires fencing, which is off",
                 policy.at,
-                notes=off,
+                notes=fencing_off_notes,
                 why="Pacemaker uses 'stop' instead",
             )
-    for ticket in pacemaker.tickets if off else ():
+    for ticket in pacemaker.tickets if fencing_off_notes else ():
         if ticket.element.get("loss-policy") == "fence":
             yield Finding(
                 f"loss-policy 'fence' of ticket '{ticket.ticket}' requires fencing, which is off",
                 ticket.element.place("loss-policy"),
-                notes=off,
+                notes=fencing_off_notes,
                 why="Pacemaker uses 'stop' instead",
             )

@@ -61,8 +61,10 @@ def dlm_needs_freeze(pacemaker: Pacemaker) -> Findings:
     )
     if dlm is None or value == "freeze":
         return
-    types = [(primitive, primitive.param("fstype")) for primitive in pacemaker.primitives]
-    shared = next((r for r, type in types if type and type.value == "gfs2"), None)
+    fstypes = [(primitive, primitive.param("fstype")) for primitive in pacemaker.primitives]
+    gfs2 = next(
+        (resource for resource, fstype in fstypes if fstype and fstype.value == "gfs2"), None
+    )
     note = Note(dlm.id_at, "the lock manager") if policy else None
     sets = pacemaker.properties.sets
     edit = (
@@ -73,11 +75,11 @@ def dlm_needs_freeze(pacemaker: Pacemaker) -> Findings:
         else None
     )
     yield Finding(
-        f"{'GFS2 file system' if shared else 'lock manager'} '{(shared or dlm).id}' needs"
+        f"{'GFS2 file system' if gfs2 else 'lock manager'} '{(gfs2 or dlm).id}' needs"
         f" no-quorum-policy 'freeze', not '{value}'{'' if policy else ' (the default)'}",
         policy.at if policy else dlm.id_at,
         notes=(note,) if note else (),
         why="without quorum it cannot stop: the node hangs until it is fenced",
-        severity=None if shared else Severity.INFO,
+        severity=None if gfs2 else Severity.INFO,
         fix=fix("set no-quorum-policy=freeze", edit),
     )

@@ -55,7 +55,7 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import resources
 
 MAX_PATTERNS = 50
-"""With more patterns the comparison would take too long."""
+"""With more `rsc-pattern` constraints than this, matching them would take too long."""
 
 
 @rule("PCM015", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN | Condition.FENCING_BROKEN)
@@ -65,28 +65,28 @@ def opt_in_without_location(pacemaker: Pacemaker) -> Findings:
         return
     if pacemaker.properties.depends("symmetric-cluster"):
         return
-    found = list(_unplaced(pacemaker))
-    if found:
-        names = quoted([resource.id for resource in found])
+    unplaced = list(_unplaced(pacemaker))
+    if unplaced:
+        names = quoted([resource.id for resource in unplaced])
         yield Finding(
             f"symmetric-cluster is '{setting.value}', but no location constraint allows"
             f" {names} on any node",
-            found[0].id_at,
+            unplaced[0].id_at,
             notes=(
                 Note(setting.at, "resources run only where a location constraint allows it"),
-                *also([resource.id_at for resource in found], "this one, too"),
+                *also([resource.id_at for resource in unplaced], "this one, too"),
             ),
             why="without one, a resource never starts",
-            about=resources(*(one.id for resource in found for one in resource.walk())),
+            about=resources(*(part.id for resource in unplaced for part in resource.walk())),
             fix=guided("add a location constraint for each node that may run it"),
         )
 
 
 def _unplaced(pacemaker: Pacemaker) -> Iterator[Resource]:
-    """The outermost resources that no location allows on any node.
+    """Yields the outermost resources that no location constraint allows on any node.
 
-    Tested with crm_simulate of 2.1.5: a score of 0 is enough. A colocation allows no node. A location of
-    a group holds for all members, that of a member for this member only."""
+    Tested with crm_simulate of 2.1.5: a score of 0 is enough. A colocation allows no node. A location of a
+    group applies to all members; a location of a member applies to that member only."""
     allowed: set[str] = set()
     patterns: list[str] = []
     for location in pacemaker.locations:
@@ -95,11 +95,11 @@ def _unplaced(pacemaker: Pacemaker) -> Iterator[Resource]:
         if location.pattern is not None:
             patterns.append(location.pattern)
         for member in location.members():
-            allowed.update(r.id for r in pacemaker.named(member.name))
+            allowed.update(resource.id for resource in pacemaker.named(member.name))
     if len(patterns) > MAX_PATTERNS:
         return
     for resource in pacemaker.top:
-        ids = {one.id for one in resource.walk()}
+        ids = {part.id for part in resource.walk()}
         if not ids & allowed and not any(
             _fits(pattern, id_) for pattern in patterns for id_ in ids
         ):
@@ -109,7 +109,7 @@ def _unplaced(pacemaker: Pacemaker) -> Iterator[Resource]:
 def _allows(location: Location) -> bool:
     """Returns whether a location gives a score of 0 or more, or one that depends on the node."""
     scores = [rule.get("score") for rule in location.rules]
-    scores += [one.element.get("score") for one in location.sets]
+    scores += [resource_set.element.get("score") for resource_set in location.sets]
     scores.append(location.score_text)
     written = [score for score in scores if score is not None]
     if any(rule.get("score-attribute") for rule in location.rules) or not written:
@@ -119,9 +119,9 @@ def _allows(location: Location) -> bool:
 
 def _fits(pattern: str, id_: str) -> bool:
     """Returns whether a pattern matches a resource. A complex pattern counts as a match."""
-    plain = re.escape(pattern) == pattern or re.fullmatch(r"[\w.*^$+-]*", pattern, re.ASCII)
-    # The time for several stars can grow exponentially.
-    if not plain or pattern.count("*") + pattern.count("+") > 3 or len(id_) > 200:
+    simple = re.escape(pattern) == pattern or re.fullmatch(r"[\w.*^$+-]*", pattern, re.ASCII)
+    # The time to match a pattern with several stars can grow exponentially.
+    if not simple or pattern.count("*") + pattern.count("+") > 3 or len(id_) > 200:
         return True
     try:
         return re.search(pattern, id_) is not None

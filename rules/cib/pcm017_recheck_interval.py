@@ -42,10 +42,10 @@ MINUTE = 60_000
 @rule("PCM017", severity=Severity.WARNING)
 def recheck_interval(pacemaker: Pacemaker) -> Findings:
     setting = pacemaker.property("cluster-recheck-interval")
-    size = interval(setting.value or "", pacemaker.target) if setting is not None else None
-    if setting is None or size is None or size >= MINUTE:
+    interval_ms = interval(setting.value or "", pacemaker.target) if setting is not None else None
+    if setting is None or interval_ms is None or interval_ms >= MINUTE:
         return
-    if size == 0:
+    if interval_ms == 0:
         message = f"cluster-recheck-interval is '{setting.value}', which turns the recheck off"
         why = "failures expire and date rules take effect only when something else happens"
     else:
@@ -55,6 +55,6 @@ def recheck_interval(pacemaker: Pacemaker) -> Findings:
         message,
         setting.at,
         why=why,
-        severity=None if size == 0 else Severity.INFO,
+        severity=None if interval_ms == 0 else Severity.INFO,
         fix=fix(use_default("cluster-recheck-interval"), remove_pair(setting)),
     )

@@ -39,7 +39,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("PCM018", severity=Severity.WARNING)
 def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    found: dict[str, list[Setting]] = {}
+    by_name: dict[str, list[Setting]] = {}
     for setting in pacemaker.properties.all:
         # Commands run one after the other: the second one changes the value on purpose.
         if twice(setting) and file.session is None:
@@ -50,27 +50,32 @@ def property_set_twice(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
                 why="the first value is silently lost",
             )
         if not setting.conditional:
-            found.setdefault(setting.name, []).append(setting)
-    for name, settings in found.items():
-        counts = pacemaker.properties.get(name)
-        others = [setting for setting in settings if setting != counts]
-        if counts is None or not others:
+            by_name.setdefault(setting.name, []).append(setting)
+    for name, settings in by_name.items():
+        effective = pacemaker.properties.get(name)
+        overridden = [setting for setting in settings if setting != effective]
+        if effective is None or not overridden:
             continue
-        same = all((s.value or "").lower() == (counts.value or "").lower() for s in others)
-        values = " and ".join(f"'{s.value or ''}'" for s in (counts, *others)[:4])
+        same = all(
+            (setting.value or "").lower() == (effective.value or "").lower()
+            for setting in overridden
+        )
+        values = " and ".join(
+            f"'{setting.value or ''}'" for setting in (effective, *overridden)[:4]
+        )
         yield Finding(
             f"'{name}' is set twice"
             + (
-                f", to '{counts.value}'"
+                f", to '{effective.value}'"
                 if same
-                else f", to {values}; Pacemaker uses '{counts.value}'"
+                else f", to {values}; Pacemaker uses '{effective.value}'"
             ),
-            others[0].span,
-            notes=also([others[0].span, counts.span], "Pacemaker uses this one"),
+            overridden[0].span,
+            notes=also([overridden[0].span, effective.span], "Pacemaker uses this one"),
             severity=Severity.INFO if same else None,
             fix=fix(
                 "remove the one that is ignored",
-                *(remove_pair(s) for s in others),
+                *(remove_pair(setting) for setting in overridden),
                 applicability=Applicability.SAFE if same else Applicability.UNSAFE,
             ),
         )

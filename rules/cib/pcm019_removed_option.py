@@ -49,24 +49,26 @@ from ._removed_in_3 import Removed, removed
 
 @rule("PCM019", severity=Severity.WARNING, reach=Reach.WORD)
 def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
-    new = pacemaker.target.since("3.0")
+    is_version_3 = pacemaker.target.since("3.0")
     refused = file.refused()
-    found: dict[str, list[Removed]] = {}
-    for one in removed(pacemaker, translated=pacemaker.translated):
-        if not refused(one.at) and (one.kind != "id-ref" or pacemaker.target.since("3.0.2")):
-            found.setdefault(one.kind, []).append(one)
-    for group in found.values():
+    by_kind: dict[str, list[Removed]] = {}
+    for setting in removed(pacemaker, translated=pacemaker.translated):
+        if not refused(setting.at) and (
+            setting.kind != "id-ref" or pacemaker.target.since("3.0.2")
+        ):
+            by_kind.setdefault(setting.kind, []).append(setting)
+    for group in by_kind.values():
         first = group[0]
         more = f", and {len(group) - 1} more" if len(group) > 1 else ""
         if not first.lost:
             severity = Severity.INFO
         else:
-            severity = Severity.ERROR if new else Severity.WARNING
+            severity = Severity.ERROR if is_version_3 else Severity.WARNING
         yield Finding(
-            f"{first.what}{more}",
+            f"{first.message}{more}",
             first.at,
-            notes=also([one.at for one in group], "this one, too"),
-            why=first.then,
+            notes=also([setting.at for setting in group], "this one, too"),
+            why=first.effect,
             severity=severity,
             fix=_fix(group),
             data=Dated("pacemaker", proof=from_before(pacemaker, "2")),
@@ -74,11 +76,11 @@ def removed_option(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
 
 
 def _fix(group: list[Removed]) -> Fix | None:
-    fixes = [one.fix for one in group]
+    fixes = [setting.fix for setting in group]
     first = fixes[0]
     if first is None or any(fix is None or not fix.edits for fix in fixes):
         return first if len(group) == 1 else None
     edits = tuple(edit for fix in fixes if fix for edit in fix.edits)
-    worst = [fix.applicability for fix in fixes if fix]
-    safe = all(one is Applicability.SAFE for one in worst)
+    levels = [fix.applicability for fix in fixes if fix]
+    safe = all(level is Applicability.SAFE for level in levels)
     return Fix(first.title, edits, Applicability.SAFE if safe else Applicability.UNSAFE)

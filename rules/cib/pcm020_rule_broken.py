@@ -73,33 +73,34 @@ DATE = re.compile(r"\d{4}-\d\d-\d\d(?:[ T]\d\d:\d\d(?::\d\d)?)?", re.ASCII)
 
 @rule("PCM020", severity=Severity.WARNING)
 def rule_broken(pacemaker: Pacemaker) -> Findings:
-    """Tested with crm_simulate of Pacemaker 2.1.5 at given times, and with crm_verify of 3.0.2."""
-    set_names = {name for node in pacemaker.nodes for name in node.attributes.names()}
-    newer = pacemaker.target.since("3.0")
+    """Checks the rules of the CIB. Tested with crm_simulate of Pacemaker 2.1.5 at given times, and with
+    crm_verify of 3.0.2."""
+    defined_names = {name for node in pacemaker.nodes for name in node.attributes.names()}
+    is_version_3 = pacemaker.target.since("3.0")
     for element in pacemaker.elements:
         if element.tag == "expression":
-            yield from _attribute(element, set_names)
-            yield from _value(element, newer=newer)
+            yield from _attribute(element, defined_names)
+            yield from _value(element, is_version_3=is_version_3)
         elif element.tag == "date_spec":
-            yield from _date_spec(element, newer=newer)
+            yield from _date_spec(element, is_version_3=is_version_3)
         elif element.tag == "date_expression":
             yield from _dates(element)
         elif element.tag == "rule":
             yield from _names(element)
         elif element.tag == "rsc_location":
-            yield from _scores(element, newer=newer)
+            yield from _scores(element, is_version_3=is_version_3)
 
 
-def _attribute(expression: Element, set_names: set[str]) -> Iterator[Finding]:
+def _attribute(expression: Element, defined_names: set[str]) -> Iterator[Finding]:
     name = expression.get("attribute") or ""
-    if name in BUILTIN or name in set_names or DAEMONS.match(name):
+    if name in BUILTIN or name in defined_names or DAEMONS.match(name):
         return
     meant = None
     if name == "uname":
         meant = "#uname"
     elif name.startswith("#"):
-        same = [one for one in BUILTIN if one == name.lower().replace("_", "-")]
-        meant = same[0] if same else suggest(name, BUILTIN)
+        matches = [builtin for builtin in BUILTIN if builtin == name.lower().replace("_", "-")]
+        meant = matches[0] if matches else suggest(name, BUILTIN)
     if meant:
         yield Finding(
             f"unknown node attribute '{name}'{did_you_mean(meant)}",
@@ -109,17 +110,21 @@ def _attribute(expression: Element, set_names: set[str]) -> Iterator[Finding]:
         )
 
 
-def _value(expression: Element, *, newer: bool) -> Iterator[Finding]:
+def _value(expression: Element, *, is_version_3: bool) -> Iterator[Finding]:
     name, operation = expression.get("attribute") or "", expression.get("operation") or ""
     unary = operation.lower() in ("defined", "not_defined")
     if not unary and expression.get("value") is None and operation:
-        then = "never true" if newer else "true where the attribute is not set (Pacemaker 3: never)"
+        outcome = (
+            "never true"
+            if is_version_3
+            else "true where the attribute is not set (Pacemaker 3: never)"
+        )
         yield Finding(
             f"'{name} {operation}' has no value to compare with",
             expression.span,
-            why=f"the expression is {then}",
+            why=f"the expression is {outcome}",
         )
-    elif unary and newer and expression.get("value") is not None:
+    elif unary and is_version_3 and expression.get("value") is not None:
         yield Finding(
             f"'{operation} {name}' must not have a value",
             expression.place("value"),
@@ -127,7 +132,7 @@ def _value(expression: Element, *, newer: bool) -> Iterator[Finding]:
         )
 
 
-def _date_spec(spec: Element, *, newer: bool) -> Iterator[Finding]:
+def _date_spec(spec: Element, *, is_version_3: bool) -> Iterator[Finding]:
     if not set(spec.attributes) - IGNORED_FIELDS:
         yield Finding(
             f"unknown field 'yearsdays' in a date_spec{did_you_mean('yeardays')}"
@@ -139,21 +144,23 @@ def _date_spec(spec: Element, *, newer: bool) -> Iterator[Finding]:
     for name in FIELDS:
         text = spec.get(name)
         if text is not None:
-            yield from _field(spec, name, text, newer=newer)
+            yield from _field(spec, name, text, is_version_3=is_version_3)
 
 
-def _field(spec: Element, name: str, text: str, *, newer: bool) -> Iterator[Finding]:
+def _field(spec: Element, name: str, text: str, *, is_version_3: bool) -> Iterator[Finding]:
     low, high = FIELDS[name]
-    at, found = spec.place(name), RANGE.fullmatch(text)
-    if found is None:
+    at, match = spec.place(name), RANGE.fullmatch(text)
+    if match is None:
         if NOT_A_RANGE.search(text):
-            then = (
-                "it is never true" if newer else "Pacemaker 2.1 ignores it; in 3.0 it is never true"
+            why = (
+                "it is never true"
+                if is_version_3
+                else "Pacemaker 2.1 ignores it; in 3.0 it is never true"
             )
             message = must_be(name, f"a number or a range such as {low}-{high}", text)
-            yield Finding(message, at, why=then)
+            yield Finding(message, at, why=why)
         return
-    start, end = int(found[1]), int(found[2] or found[1])
+    start, end = int(match[1]), int(match[2] or match[1])
     if start > end:
         yield Finding(
             f"{name} is '{text}': the range ends before it starts",
@@ -181,39 +188,52 @@ def _dates(expression: Element) -> Iterator[Finding]:
 
 
 def _names(rule: Element) -> Iterator[Finding]:
-    """`#uname eq a and #uname eq b` is never true, `#uname ne a or #uname ne b` is always true."""
-    either = (rule.get("boolean-op") or "and").lower() == "or"
-    wanted = "ne" if either else "eq"
-    found = [
-        one
-        for one in rule.all("expression")
-        if one.get("attribute") == "#uname" and one.get("operation") == wanted and one.get("value")
+    """Reports a rule that compares `#uname` with several names and always has the same result.
+
+    `#uname eq a and #uname eq b` is never true; `#uname ne a or #uname ne b` is always true."""
+    is_or = (rule.get("boolean-op") or "and").lower() == "or"
+    operation = "ne" if is_or else "eq"
+    comparisons = [
+        expression
+        for expression in rule.all("expression")
+        if expression.get("attribute") == "#uname"
+        and expression.get("operation") == operation
+        and expression.get("value")
     ]
-    names = {(one.get("value") or "").lower() for one in found}
-    if len(names) < 2 or any((one.get("value-source") or "literal") != "literal" for one in found):
+    names = {(comparison.get("value") or "").lower() for comparison in comparisons}
+    if len(names) < 2 or any(
+        (comparison.get("value-source") or "literal") != "literal" for comparison in comparisons
+    ):
         return
-    first, second = found[0], next(o for o in found if o.get("value") != found[0].get("value"))
-    joint, other = ("or", "and") if either else ("and", "or")
+    first, second = (
+        comparisons[0],
+        next(
+            comparison
+            for comparison in comparisons
+            if comparison.get("value") != comparisons[0].get("value")
+        ),
+    )
+    used_op, meant_op = ("or", "and") if is_or else ("and", "or")
     yield Finding(
-        f"'#uname {wanted} {first.get('value')} {joint} #uname {wanted} {second.get('value')}' is"
-        f" {'always' if either else 'never'} true",
+        f"'#uname {operation} {first.get('value')} {used_op} #uname {operation} {second.get('value')}' is"
+        f" {'always' if is_or else 'never'} true",
         first.span,
         why="every name differs from at least one of them; 'and' was probably meant"
-        if either
+        if is_or
         else "a node has only one name; 'or' was probably meant",
-        fix=fix(f"use '{other}'", set_value(rule, "boolean-op", other))
+        fix=fix(f"use '{meant_op}'", set_value(rule, "boolean-op", meant_op))
         if len(rule.children) == 2
         else None,
     )
 
 
-def _scores(location: Element, *, newer: bool) -> Iterator[Finding]:
-    for one in location.all("rule"):
-        if not {"score", "score-attribute", "id-ref"} & set(one.attributes):
+def _scores(location: Element, *, is_version_3: bool) -> Iterator[Finding]:
+    for rule_element in location.all("rule"):
+        if not {"score", "score-attribute", "id-ref"} & set(rule_element.attributes):
             yield Finding(
                 f"rule without a score in '{location.id}'",
-                one.span,
+                rule_element.span,
                 why="Pacemaker 3 ignores the constraint"
-                if newer
+                if is_version_3
                 else "the score defaults to 0; Pacemaker 3 ignores the constraint",
             )

@@ -46,61 +46,73 @@ from hadoctor.target import release
 @rule("PCM021", severity=Severity.INFO, reach=Reach.WORD)
 def deprecated_option(pacemaker: Pacemaker) -> Findings:
     target = judged(pacemaker)
-    old: list[tuple[Setting, Option]] = []
-    new: list[tuple[Setting, Option]] = []
+    old_names: list[tuple[Setting, Option]] = []
+    new_names: list[tuple[Setting, Option]] = []
     for setting in pacemaker.properties.all:
-        known = option(Place.PROPERTY, setting.name, target)
-        later = next((row for row in rows(Place.PROPERTY, setting.name) if row.renamed), None)
-        if known is None and later and later.name == setting.name:
-            if target.pinned or (own_release(pacemaker) or target.release) < release(later.renamed):
-                new.append((setting, later))
-        elif known and known.name != setting.name and known.renamed:
-            if not from_before(pacemaker, known.renamed):
-                old.append((setting, known))
-        elif known and known.deprecated_for(target) and _matters(setting) and not known.until:
-            yield _deprecated(setting, known)
-    yield from _too_new(pacemaker, new)
-    yield from _old(pacemaker, old)
+        definition = option(Place.PROPERTY, setting.name, target)
+        future = next((row for row in rows(Place.PROPERTY, setting.name) if row.renamed), None)
+        if definition is None and future and future.name == setting.name:
+            if target.pinned or (own_release(pacemaker) or target.release) < release(
+                future.renamed
+            ):
+                new_names.append((setting, future))
+        elif definition and definition.name != setting.name and definition.renamed:
+            if not from_before(pacemaker, definition.renamed):
+                old_names.append((setting, definition))
+        elif (
+            definition
+            and definition.deprecated_for(target)
+            and _matters(setting)
+            and not definition.until
+        ):
+            yield _deprecated(setting, definition)
+    yield from _too_new(pacemaker, new_names)
+    yield from _old(pacemaker, old_names)
 
 
-def _too_new(pacemaker: Pacemaker, new: list[tuple[Setting, Option]]) -> Findings:
-    alone = [(setting, row) for setting, row in new if row.legacy[0] not in pacemaker.properties]
-    for setting, row in new:
+def _too_new(pacemaker: Pacemaker, new_names: list[tuple[Setting, Option]]) -> Findings:
+    """Reports properties that are set by a name that the release of the cluster does not know yet."""
+    only_new = [
+        (setting, row) for setting, row in new_names if row.legacy[0] not in pacemaker.properties
+    ]
+    for setting, row in new_names:
         name = row.legacy[0]
-        counts = pacemaker.properties.get(name)
-        if counts is not None and counts.value != setting.value:
+        effective = pacemaker.properties.get(name)
+        if effective is not None and effective.value != setting.value:
             yield Finding(
-                f"'{setting.name}' is '{setting.value}', but '{name}' is '{counts.value}'",
+                f"'{setting.name}' is '{setting.value}', but '{name}' is '{effective.value}'",
                 setting.span,
-                notes=(Note(counts.span, f"releases before {row.renamed} use this one"),),
+                notes=(Note(effective.span, f"releases before {row.renamed} use this one"),),
                 why=f"Pacemaker before {row.renamed} silently ignores the new name",
                 severity=Severity.ERROR,
                 fix=fix(f"remove {setting.name}", remove_pair(setting)),
             )
-    if alone:
-        setting, row = alone[0]
+    if only_new:
+        setting, row = only_new[0]
         yield Finding(
             f"'{setting.name}' requires Pacemaker {row.renamed}; older releases call it"
             f" '{row.legacy[0]}'",
             setting.name_at,
-            notes=also([s.name_at for s, _ in alone], "this one, too"),
+            notes=also([setting.name_at for setting, _ in only_new], "this one, too"),
             why="older releases silently ignore it and use the default",
             severity=Severity.ERROR,
-            fix=fix("use the old names", *(rename(s, one.legacy[0]) for s, one in alone)),
+            fix=fix(
+                "use the old names", *(rename(setting, row.legacy[0]) for setting, row in only_new)
+            ),
             data=Early("pacemaker"),
         )
 
 
 def _matters(setting: Setting) -> bool:
-    """Returns whether dropping the property would change anything: as Pacemaker it speaks of `false`
-    only."""
+    """Returns whether dropping the property would change anything. Like Pacemaker, the rule does not report
+    a value of true."""
     value = boolean(setting.value or "")
     return value is False or value is None
 
 
-def _deprecated(setting: Setting, known: Option) -> Finding:
+def _deprecated(setting: Setting, definition: Option) -> Finding:
     return Finding(
-        f"'{setting.name}' is deprecated since Pacemaker {known.deprecated}"
+        f"'{setting.name}' is deprecated since Pacemaker {definition.deprecated}"
         f" and set to '{setting.value or ''}'",
         setting.span,
         why="a later release will always behave as if it were true"
@@ -110,33 +122,38 @@ def _deprecated(setting: Setting, known: Option) -> Finding:
     )
 
 
-def _old(pacemaker: Pacemaker, old: list[tuple[Setting, Option]]) -> Findings:
-    alone = [(setting, known) for setting, known in old if known.name not in pacemaker.properties]
-    for setting, known in old:
-        newer = pacemaker.properties.get(known.name)
-        if newer is not None and newer.value != setting.value:
+def _old(pacemaker: Pacemaker, old_names: list[tuple[Setting, Option]]) -> Findings:
+    """Reports properties that are still set by their old name."""
+    only_old = [
+        (setting, row) for setting, row in old_names if row.name not in pacemaker.properties
+    ]
+    for setting, row in old_names:
+        effective = pacemaker.properties.get(row.name)
+        if effective is not None and effective.value != setting.value:
             yield Finding(
-                f"'{setting.name}' is '{setting.value}', but '{known.name}' is '{newer.value}'",
+                f"'{setting.name}' is '{setting.value}', but '{row.name}' is '{effective.value}'",
                 setting.span,
                 notes=(
-                    Note(newer.span, "Pacemaker uses this one; older releases use the old name"),
+                    Note(
+                        effective.span, "Pacemaker uses this one; older releases use the old name"
+                    ),
                 ),
                 severity=Severity.ERROR,
                 fix=fix(f"remove {setting.name}", remove_pair(setting)),
             )
-    if alone:
-        setting, known = alone[0]
-        more = f", and {len(alone) - 1} more have new names" if len(alone) > 1 else ""
+    if only_old:
+        setting, row = only_old[0]
+        more = f", and {len(only_old) - 1} more have new names" if len(only_old) > 1 else ""
         yield Finding(
-            f"'{setting.name}' is called '{known.name}' since Pacemaker {known.renamed}{more}",
+            f"'{setting.name}' is called '{row.name}' since Pacemaker {row.renamed}{more}",
             setting.name_at,
-            notes=also([s.name_at for s, _ in alone], "this one, too"),
+            notes=also([setting.name_at for setting, _ in only_old], "this one, too"),
             why="a later release will drop the old names",
-            fix=_rename(alone),
+            fix=_rename(only_old),
         )
 
 
-def _rename(alone: list[tuple[Setting, Option]]) -> Fix:
-    renamed = alone[0][1].renamed
+def _rename(only_old: list[tuple[Setting, Option]]) -> Fix:
+    renamed = only_old[0][1].renamed
     title = f"use the new names, once all nodes have Pacemaker {renamed}"
-    return fix(title, *(rename(setting, known.name) for setting, known in alone))
+    return fix(title, *(rename(setting, row.name) for setting, row in only_old))

@@ -46,11 +46,13 @@ def pasted_session(file: PacemakerFile) -> Findings:
             why="'crm configure load' does not take commands such as this one",
         )
         return
-    script = file.source.file.data.startswith(b"#!") or file.source.name.endswith((".sh", ".bash"))
-    # A script is for another shell, which runs the commands in it; comments load as nothing.
-    refused = not (script or file.commented or file.source.name.endswith((".txt", ".md")))
+    is_script = file.source.file.data.startswith(b"#!") or file.source.name.endswith(
+        (".sh", ".bash")
+    )
+    # A script is run by a shell, not loaded; and crm loads commented-out lines without an error.
+    refused = not (is_script or file.commented or file.source.name.endswith((".txt", ".md")))
     yield Finding(
-        f"{'shell script' if script else 'pasted shell session'}: only the statements in it are checked",
+        f"{'shell script' if is_script else 'pasted shell session'}: only the statements in it are checked",
         at=file.session,
         why="'crm configure load' rejects such a file" if refused else "",
         blocks=Blocks.LOAD if refused else None,

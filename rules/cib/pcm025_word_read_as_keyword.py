@@ -53,9 +53,10 @@ def word_read_as_keyword(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
         if lower in keywords or not lower.startswith(keywords):
             continue
         keyword = next(keyword for keyword in keywords if lower.startswith(keyword))
-        inside = any(child.start == element.start for child in element.children)
-        if not inside:
-            rest = word[len(keyword) :]
+        is_first_pair = any(child.start == element.start for child in element.children)
+        if not is_first_pair:
+            dropped = word[len(keyword) :]
             yield Finding(
-                f"the crm shell reads '{word}' as '{keyword}' and drops '{rest}'", at=element.span
+                f"the crm shell reads '{word}' as '{keyword}' and drops '{dropped}'",
+                at=element.span,
             )

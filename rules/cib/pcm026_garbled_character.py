@@ -44,7 +44,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.source import Span
 
 HARMLESS = ("id", "description")
-"""Attributes in which the shell refuses such a character, or that no program reads."""
+"""Attributes in which the crm shell rejects special characters, or that no program reads."""
 REFERENCE = re.compile(r"&#(\d{3,7});")
 CONTROL = {"\t": ("a tab", "spaces"), "\x7f": ("the control character DEL", "'\\177'")}
 
@@ -59,14 +59,14 @@ def garbled_character(pacemaker: Pacemaker, file: PacemakerFile) -> Findings:
                 at = Span(element.source, value.start, value.end)
                 message = _garbled(at.text, value.text, file.notation)
                 if message:
-                    # The value itself can be a password.
+                    # The message does not show the value, which can be a password.
                     yield Finding(
                         message, at=at, why="the program that reads it gets a wrong value"
                     )
 
 
 def _may_have_some(data: bytes) -> bool:
-    """A quick look: most texts have no such character."""
+    """Returns whether the file may contain an affected character. This quick test rules out most files."""
     return (
         not data.isascii()
         or any(text in data for text in (b"&#", b"&amp;#", b"\x7f"))
@@ -75,13 +75,13 @@ def _may_have_some(data: bytes) -> bool:
 
 
 def _garbled(written: str, stored: str, notation: str) -> str:
-    """What is wrong with a value; empty for a good one."""
-    found = REFERENCE.search(stored)
-    if found and 127 < int(found[1]) <= 0x10FFFF:
-        character = chr(int(found[1]))
+    """Returns a message that says how the value is garbled, or an empty string if it is intact."""
+    reference = REFERENCE.search(stored)
+    if reference and 127 < int(reference[1]) <= 0x10FFFF:
+        character = chr(int(reference[1]))
         if notation == "crm" and character in written:
-            return f"the crm shell stores '{character}' as '{found[0]}'"
-        return f"the value contains '{found[0]}', probably a garbled '{character}'"
+            return f"the crm shell stores '{character}' as '{reference[0]}'"
+        return f"the value contains '{reference[0]}', probably a garbled '{character}'"
     if notation == "crm":
         for character, (name, text) in CONTROL.items():
             if character in written and character not in stored:

@@ -63,11 +63,12 @@ def pcs_old_form(file: PacemakerFile) -> Findings:
 
 
 def _written_for(pcs: Target, forms: "Sequence[OldForm]") -> Finding:
-    first, *others = sorted(forms, key=lambda one: (release(one.gone), one.at.start))
+    """Returns one finding for a file whose command forms show that it was written for an older pcs."""
+    first, *others = sorted(forms, key=lambda form: (release(form.gone), form.at.start))
     return Finding(
         f"written for pcs {pcs.name}: if that is your release, use --target pcs={pcs.name}",
         at=first.at,
-        notes=tuple(Note(one.at, f"now '{one.instead}'") for one in (first, *others)),
+        notes=tuple(Note(form.at, f"now '{form.instead}'") for form in (first, *others)),
         why=f"since {first.gone}, pcs does not accept {first.what}",
         severity=Severity.INFO,
         fix=guided(f"for a newer release, --target pcs={first.gone} lists what to change"),

@@ -49,25 +49,25 @@ from hadoctor.rule import Findings, rule
 def secret_in_cib(pacemaker: Pacemaker, file: SecretsFile | Unknown) -> Findings:
     if isinstance(file, Unknown) or file.in_git is False:
         return
-    found = [
+    secrets = [
         (resource, setting)
         for resource in pacemaker.primitives
         for setting in resource.own_params
         if setting.secret
     ]
-    if not found:
+    if not secrets:
         return
-    resource, first = found[0]
+    resource, first = secrets[0]
     if file.in_git is None:
         yield Unchecked(
             "cannot tell whether Git ignores this file, which contains a password", first.name_at
         )
         return
-    count = f" and {len(found) - 1} more" if len(found) > 1 else ""
+    more = f" and {len(secrets) - 1} more" if len(secrets) > 1 else ""
     yield Finding(
-        f"{first.name} of '{resource.id}'{count} in a file that Git does not ignore",
+        f"{first.name} of '{resource.id}'{more} in a file that Git does not ignore",
         first.name_at,
-        tuple(Note(one.name_at, "this one, too") for _, one in found[1:4]),
+        tuple(Note(setting.name_at, "this one, too") for _, setting in secrets[1:4]),
         why="anyone with a copy of the repository has it",
         fix=guided("change it, remove it from the history, and add the file to .gitignore"),
     )

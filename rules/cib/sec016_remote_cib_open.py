@@ -56,12 +56,12 @@ PORTS = {
 def remote_cib_open(file: PacemakerFile) -> Findings:
     cib = file.cib
     if cib is None:
-        return  # crm text has no place for it
-    for name, (severity, how, why) in PORTS.items():
+        return  # crm syntax cannot express the attributes of <cib>.
+    for name, (severity, weakness, why) in PORTS.items():
         port = cib.get(name)
         if port and port.strip().isdecimal() and int(port) > 0:
             yield Finding(
-                f"{name} is '{port}': remote access to the CIB, {how}",
+                f"{name} is '{port}': remote access to the CIB, {weakness}",
                 cib.place(name),
                 why=why,
                 severity=severity,

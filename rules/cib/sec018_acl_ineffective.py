@@ -48,8 +48,10 @@ ALWAYS = ("root", "hacluster")
 
 @rule("SEC018", severity=Severity.WARNING)
 def acl_ineffective(pacemaker: Pacemaker) -> Findings:
-    lists = [child for section in pacemaker.configuration.all("acls") for child in section.children]
-    users = [one for one in lists if one.tag in ("acl_target", "acl_user", "acl_group")]
+    entries = [
+        child for section in pacemaker.configuration.all("acls") for child in section.children
+    ]
+    users = [entry for entry in entries if entry.tag in ("acl_target", "acl_user", "acl_group")]
     for user in users:
         if user.tag != "acl_group" and user.id in ALWAYS:
             yield Finding(
@@ -62,9 +64,9 @@ def acl_ineffective(pacemaker: Pacemaker) -> Findings:
     off = setting is not None and values.boolean(setting.value or "") is not True
     missing = setting is None and pacemaker.whole
     if users and (off or missing) and not pacemaker.properties.depends("enable-acl"):
-        said = f"is '{setting.value}'" if setting else "is not set"
+        state = f"is '{setting.value}'" if setting else "is not set"
         yield Finding(
-            f"access control lists have no effect: enable-acl {said}",
+            f"access control lists have no effect: enable-acl {state}",
             setting.at if setting else users[0].place("id"),
             notes=(Note(users[0].place("id"), "has no effect"),) if setting else (),
             why="every user in the group haclient can change everything",

@@ -1,1 +1,3 @@
+"""Rules that check a CIB together with the corosync.conf of the same cluster."""
+
 SCOPE = "pair"

@@ -73,11 +73,11 @@ def diskless_sbd_quorum(
         return
     if fence_devices(pacemaker) or (isinstance(sbd, SbdFile) and sbd.sbd.devices):
         return
-    nodes = len(corosync.nodes)
-    if not votes.counted or votes.device or nodes % 2 or nodes == 0:
+    node_count = len(corosync.nodes)
+    if not votes.counted or votes.device or node_count % 2 or node_count == 0:
         return
     two_node = corosync.entry("quorum.two_node")
-    if nodes == 2 and votes.two_node and two_node is not None:
+    if node_count == 2 and votes.two_node and two_node is not None:
         yield Finding(
             f"two_node with diskless SBD as the only fencing ({setting.name} '{setting.value}')",
             two_node.span,
@@ -86,7 +86,7 @@ def diskless_sbd_quorum(
         )
     elif not votes.two_node and not votes.tie_breaking:
         yield Finding(
-            f"{nodes} nodes without a tie breaker, with diskless SBD as the only fencing"
+            f"{node_count} nodes without a tie breaker, with diskless SBD as the only fencing"
             f" ({setting.name} '{setting.value}')",
             corosync.place("quorum"),
             (Note(setting.at, "the watchdog"),),

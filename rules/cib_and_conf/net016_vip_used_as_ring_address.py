@@ -73,7 +73,7 @@ MOVED = {
     "ocf:heartbeat:aws-vpc-move-ip": "ip",
     "ocf:heartbeat:awsvip": "secondary_private_ip",
 }
-"""The parameter with the address that an agent moves."""
+"""For each agent that moves an address between nodes, the parameter that holds the address."""
 
 
 @rule("NET016", severity=Severity.ERROR, explains=("NET021", "NET031"))
@@ -86,9 +86,9 @@ def vip_used_as_ring_address(corosync: Corosync, pacemaker: Pacemaker) -> Findin
         setting = resource.param(name) if name else None
         if setting is None:
             continue
-        found = rings.get(parse((setting.value or "").partition("/")[0]))
-        if found is not None:
-            entry, node = found.entry, found.node
+        ring_member = rings.get(parse((setting.value or "").partition("/")[0]))
+        if ring_member is not None:
+            entry, node = ring_member.entry, ring_member.node
             yield Finding(
                 f"resource '{resource.id}' manages '{setting.value}', the {entry.pair.key} of node"
                 f" '{node.label}'",

@@ -1,4 +1,4 @@
-"""Which resources are tied to a role of a promotable clone."""
+"""Finds the resources that are colocated with a role of a promotable clone."""
 
 from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.model.pacemaker.placement import Tie, colocated
@@ -9,26 +9,31 @@ from hadoctor.model.pacemaker.resources import Resource
 def tied_to_role(
     pacemaker: Pacemaker, resource: Resource, clone: Resource, roles: tuple[str, ...]
 ) -> bool:
-    """Returns whether the resource, or one that it runs with, has a colocation with one of these roles."""
-    bunch, tied = pacemaker.once(_colocations)
-    return any((bunch.get(resource.top, resource.top), clone, role) in tied for role in roles)
+    """Returns whether the resource, or a resource that it runs with, has a colocation with one of these
+    roles of the clone."""
+    representatives, tied = pacemaker.once(_colocations)
+    return any(
+        (representatives.get(resource.top, resource.top), clone, role) in tied for role in roles
+    )
 
 
 def _colocations(
     pacemaker: Pacemaker,
 ) -> tuple[dict[Resource, Resource], set[tuple[Resource, Resource, str]]]:
+    """Returns the representative of each resource, and a (representative, clone, role) for each colocation
+    with a role of a promotable clone."""
     ties = pacemaker.once(colocated)
-    bunch = _representatives(ties)
+    representatives = _representatives(ties)
     tied = set()
     for tie in ties:
-        for one, clone, role in (
+        for resource, clone, role in (
             (tie.follower, tie.leader, tie.as_leader.role),
             (tie.leader, tie.follower, tie.as_follower.role),
         ):
             if clone.promotable and role:
-                word = "unpromoted" if tie.score < 0 and is_promoted(role) else role.lower()
-                tied.add((bunch.get(one.top, one.top), clone.top, word))
-    return bunch, tied
+                role_name = "unpromoted" if tie.score < 0 and is_promoted(role) else role.lower()
+                tied.add((representatives.get(resource.top, resource.top), clone.top, role_name))
+    return representatives, tied
 
 
 def _representatives(ties: tuple[Tie, ...]) -> dict[Resource, Resource]:
@@ -38,11 +43,11 @@ def _representatives(ties: tuple[Tie, ...]) -> dict[Resource, Resource]:
         if tie.score > 0 and not tie.follower.clone and not tie.leader.clone:
             neighbours.setdefault(tie.follower.top, []).append(tie.leader.top)
             neighbours.setdefault(tie.leader.top, []).append(tie.follower.top)
-    found: dict[Resource, Resource] = {}
-    for first in neighbours:
-        todo = [first]
-        for one in todo:
-            if one not in found:
-                found[one] = first
-                todo += neighbours[one]
-    return found
+    representatives: dict[Resource, Resource] = {}
+    for representative in neighbours:
+        todo = [representative]
+        for resource in todo:
+            if resource not in representatives:
+                representatives[resource] = representative
+                todo += neighbours[resource]
+    return representatives

@@ -48,7 +48,7 @@ from ._roles import tied_to_role
 
 @rule("CON160", severity=Severity.WARNING)
 def colocated_with_any_instance(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.sure or not any(one.promotable for one in pacemaker.top):
+    if not pacemaker.sure or not any(top.promotable for top in pacemaker.top):
         return
     for tie in pacemaker.once(colocated):
         follower, clone = tie.follower, tie.leader.top

@@ -56,7 +56,7 @@ from ._roles import tied_to_role
 
 @rule("CON161", severity=Severity.WARNING)
 def ordered_after_start(pacemaker: Pacemaker) -> Findings:
-    if not pacemaker.sure or not any(one.promotable for one in pacemaker.top):
+    if not pacemaker.sure or not any(top.promotable for top in pacemaker.top):
         return
     yield from _after_start(pacemaker)
     if complete(pacemaker):
@@ -68,7 +68,7 @@ def _after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
         follower, clone = tie.follower, tie.leader.top
         if tie.actions != ("start", "start") or follower.clone or not clone.promotable:
             continue
-        if any(one.traits.generated for one in clone.primitives()):
+        if any(primitive.traits.generated for primitive in clone.primitives()):
             continue
         if tied_to_role(pacemaker, follower, clone, PROMOTED) and _unordered(
             pacemaker, follower, clone
@@ -88,19 +88,19 @@ def _after_start(pacemaker: Pacemaker) -> Iterator[Finding]:
 
 
 def _without_order(pacemaker: Pacemaker) -> Iterator[Finding]:
-    # Whoever has ordered the two in any way has thought of it.
-    done = {frozenset((tie.follower.top, tie.leader.top)) for tie in pacemaker.once(ordered)}
+    # Any order between the two shows that the administrator has considered it.
+    handled = {frozenset((tie.follower.top, tie.leader.top)) for tie in pacemaker.once(ordered)}
     stack = Stack(pacemaker)
     for tie in pacemaker.once(colocated):
         follower, clone = tie.follower.top, tie.leader.top
         if tie.score != INFINITY or not is_promoted(tie.as_leader.role) or not clone.promotable:
             continue
-        if follower.clone or frozenset((follower, clone)) in done:
+        if follower.clone or frozenset((follower, clone)) in handled:
             continue
         if pacemaker.whole and stack.stands_on(tie.follower, clone, promoted=True):
-            continue  # CON006 says so.
+            continue  # CON006 reports this.
         if _needs_order(follower, clone) and _unordered(pacemaker, follower, clone):
-            done.add(frozenset((follower, clone)))
+            handled.add(frozenset((follower, clone)))
             yield Finding(
                 f"'{follower.id}' runs with the promoted instance of '{clone.id}',"
                 " but does not wait for the promotion",
@@ -113,17 +113,20 @@ def _without_order(pacemaker: Pacemaker) -> Iterator[Finding]:
 
 
 def _needs_order(resource: Resource, clone: Resource) -> bool:
-    """DRBD does not serve the clients of an address; the service that does has its own order."""
-    agents = list(clone.primitives())
-    if any(agent.traits.unordered or agent.traits.generated for agent in agents):
+    """Returns whether the resource has to wait for the promotion of the clone.
+
+    An IP address need not wait for DRBD, which does not serve its clients. The service that does has its
+    own order constraint."""
+    primitives = list(clone.primitives())
+    if any(primitive.traits.unordered or primitive.traits.generated for primitive in primitives):
         return False
     only_addresses = all(map(is_address, resource.primitives()))
-    return not (only_addresses and all(is_agent(agent, DRBD) for agent in agents))
+    return not (only_addresses and all(is_agent(primitive, DRBD) for primitive in primitives))
 
 
 def _unordered(pacemaker: Pacemaker, resource: Resource, clone: Resource) -> bool:
-    """Returns whether it starts neither after the promotion nor, on purpose, before it."""
+    """Returns whether the resource starts neither after the promotion nor, on purpose, before it."""
     graph = pacemaker.once(Graphs).in_time
-    promotion = [(one.id, "promote.") for one in clone.walk()]
-    start = [(one.id, "start>") for one in resource.walk()]
+    promotion = [(part.id, "promote.") for part in clone.walk()]
+    start = [(part.id, "start>") for part in resource.walk()]
     return graph.reaches(promotion, start) is False and graph.reaches(start, promotion) is False

@@ -42,17 +42,17 @@ from hadoctor.thing import resources
 
 @rule("RES160", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def clone_refused_by_agent(pacemaker: EachResource) -> Findings:
-    for one in pacemaker.services if pacemaker.sure else ():
-        clone, agent = one.clone, one.facts
-        if clone is None or agent is None or is_agent(one, "ocf:linbit:drbd"):
+    for service in pacemaker.services if pacemaker.sure else ():
+        clone, agent = service.clone, service.facts
+        if clone is None or agent is None or is_agent(service, "ocf:linbit:drbd"):
             continue
-        for need, setting, value in unmet(pacemaker, one):
+        for need, setting, value in unmet(pacemaker, service):
             name = setting.name if setting else need.name
-            has = f"not '{setting.value}'" if setting else f"but it defaults to {value}"
+            actual = f"not '{setting.value}'" if setting else f"but it defaults to {value}"
             yield Finding(
-                f"'{clone.id}': {agent.label} requires {name}={need.values[0]}, {has}",
+                f"'{clone.id}': {agent.label} requires {name}={need.values[0]}, {actual}",
                 setting.at if setting else clone.id_at,
                 why="the agent refuses to run",
                 fix=set_meta(clone, name, need.values[0]),
-                about=resources(clone.id, one.id),
+                about=resources(clone.id, service.id),
             )

@@ -48,29 +48,29 @@ def wrong_kind_of_clone(pacemaker: EachResource) -> Findings:
     if not pacemaker.sure:
         return
     for top in pacemaker.top:
-        inside = list(top.primitives())
-        if top.promotable and inside and all(map(_cannot_be_promoted, inside)):
+        primitives = list(top.primitives())
+        if top.promotable and primitives and all(map(_cannot_be_promoted, primitives)):
             setting = top.own_meta.get("promotable")
             yield Finding(
-                f"'{top.id}' is promotable, but the agent of '{inside[0].id}' cannot be promoted",
+                f"'{top.id}' is promotable, but the agent of '{primitives[0].id}' cannot be promoted",
                 setting.at if setting else top.id_at,
                 why="the agent has no promote action",
                 fix=fix("make it an ordinary clone"),
                 about=resources(top.id),
             )
-        for one in inside:
-            if _lacks_clone(pacemaker, one):
-                kind = one.traits.runs_as
+        for primitive in primitives:
+            if _lacks_clone(pacemaker, primitive):
+                kind = primitive.traits.runs_as
                 yield Finding(
-                    f"'{one.id}' is not in a {kind}, which its agent requires",
-                    (one.clone or one).id_at,
+                    f"'{primitive.id}' is not in a {kind}, which its agent requires",
+                    (primitive.clone or primitive).id_at,
                     why="it runs on one node only"
                     if kind == "clone"
                     else "no instance becomes the primary",
                     fix=set_meta(top, "promotable", "true")
                     if top.kind == "clone"
                     else fix(f"put it in a {kind}"),
-                    about=resources(top.id, one.id),
+                    about=resources(top.id, primitive.id),
                 )
 
 

@@ -1,1 +1,3 @@
+"""Rules that check the settings that cloud platforms require."""
+
 SCOPE = "cloud"

@@ -48,16 +48,17 @@ def fence_timeout_too_low_for_platform(pacemaker: Pacemaker, platform: Platform)
     for device in fence_devices(pacemaker):
         if device.type not in platform.fence_agents or device.disabled:
             continue
-        key, size, setting, _ = effective_timeout(pacemaker, device)
-        least = min(platform.fence_timeouts)
-        if size is None or size >= 1000 * least or not (setting or pacemaker.whole):
+        key, timeout_ms, setting, _ = effective_timeout(pacemaker, device)
+        minimum = min(platform.fence_timeouts)
+        if timeout_ms is None or timeout_ms >= 1000 * minimum or not (setting or pacemaker.whole):
             continue
-        better = str(platform.fence_timeout)
+        recommended = str(platform.fence_timeout)
         yield Finding(
-            f"{key} {'is' if setting else 'defaults to'} {seconds(size)}, but {platform.title} needs at least {least}s",
+            f"{key} {'is' if setting else 'defaults to'} {seconds(timeout_ms)}, but {platform.title} needs at least {minimum}s",
             setting.at if setting else device.resource.id_at,
             why="slow fencing counts as failed, and the resources are not recovered",
             fix=fix(
-                f"set {key}={better}", set_value(setting.pair, "value", better) if setting else None
+                f"set {key}={recommended}",
+                set_value(setting.pair, "value", recommended) if setting else None,
             ),
         )

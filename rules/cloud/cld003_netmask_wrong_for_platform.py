@@ -40,14 +40,19 @@ from hadoctor.rule import Findings, rule
 
 @rule("CLD003", severity=Severity.WARNING, layer="resources")
 def netmask_wrong_for_platform(pacemaker: Pacemaker, platform: Platform) -> Findings:
-    for one in addresses(pacemaker) if platform.host_netmask else ():
-        if one.mask and one.literal and one.literal.family == 4 and (one.length or 32) < 32:
-            title = f"set {one.mask.name}=32"
+    for address in addresses(pacemaker) if platform.host_netmask else ():
+        if (
+            address.mask
+            and address.literal
+            and address.literal.family == 4
+            and (address.length or 32) < 32
+        ):
+            title = f"set {address.mask.name}=32"
             yield Finding(
-                f"'{one.resource.id}': {one.mask.name} is '{one.mask.value}', but {platform.title} needs 32",
-                one.mask.at,
+                f"'{address.resource.id}': {address.mask.name} is '{address.mask.value}', but {platform.title} needs 32",
+                address.mask.at,
                 why="the node with the address can lose its route to the other machines",
-                fix=fix(title, set_value(one.mask.pair, "value", "32"))
-                if one.nic
+                fix=fix(title, set_value(address.mask.pair, "value", "32"))
+                if address.nic
                 else fix(f"{title}, and nic"),
             )

@@ -54,31 +54,31 @@ from hadoctor.rule import Findings, rule
 def fence_delay_too_low_for_platform(
     pacemaker: Pacemaker, platform: Platform, corosync: Corosync | Unknown
 ) -> Findings:
-    known = corosync if isinstance(corosync, Corosync) else None
-    if not (pacemaker.whole and pacemaker.fencing and two_nodes(pacemaker, known)):
+    conf = corosync if isinstance(corosync, Corosync) else None
+    if not (pacemaker.whole and pacemaker.fencing and two_nodes(pacemaker, conf)):
         return
     devices = [
-        one
-        for one in fence_devices(pacemaker)
-        if one.type in platform.fence_agents and not one.disabled
+        device
+        for device in fence_devices(pacemaker)
+        if device.type in platform.fence_agents and not device.disabled
     ]
-    if not devices or priority_delay(pacemaker) or (known and known.votes.device):
+    if not devices or priority_delay(pacemaker) or (conf and conf.votes.device):
         return
-    sizes = [
+    delays_ms = [
         values.interval(plain(device.delay), pacemaker.target) or 0
         for device in devices
         if device.may_delay
     ]
-    longest = max(sizes, default=0)
-    # 0 is a delay that differs by node or depends on a rule.
-    if all(sizes) and longest < 1000 * platform.fence_delay:
-        has = f"a fence delay of {seconds(longest)}" if sizes else "no fence delay"
+    longest = max(delays_ms, default=0)
+    # A delay of 0 here means that it differs by node or depends on a rule.
+    if all(delays_ms) and longest < 1000 * platform.fence_delay:
+        actual = f"a fence delay of {seconds(longest)}" if delays_ms else "no fence delay"
         yield Finding(
-            f"two nodes with {has}, but {platform.title} needs {platform.fence_delay}s",
+            f"two nodes with {actual}, but {platform.title} needs {platform.fence_delay}s",
             next(
                 (device.delay.at for device in devices if device.delay), devices[0].resource.id_at
             ),
             why="after a network split the nodes can fence each other",
-            severity=Severity.INFO if sizes else None,
+            severity=Severity.INFO if delays_ms else None,
             fix=fix(f"set pcmk_delay_max={platform.fence_delay} on one device"),
         )

@@ -1,1 +1,3 @@
+"""Rules that check location, colocation and order constraints."""
+
 SCOPE = "pacemaker"

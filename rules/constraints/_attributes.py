@@ -5,12 +5,13 @@ from hadoctor.facts.kinds import PacemakerFile
 
 
 def transient(file: PacemakerFile | Unknown) -> set[str]:
+    """Returns the names of the transient node attributes of all nodes."""
     cib = None if isinstance(file, Unknown) else file.cib
     status = None if cib is None else cib.first("status")
     return {
-        part.get("name") or ""
+        element.get("name") or ""
         for state in (status.all("node_state") if status is not None else ())
         for attributes in state.all("transient_attributes")
-        for part in attributes.walk()
-        if part.tag == "nvpair"
+        for element in attributes.walk()
+        if element.tag == "nvpair"
     }

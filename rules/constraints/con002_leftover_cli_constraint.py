@@ -63,34 +63,36 @@ def leftover_cli_constraint(pacemaker: Pacemaker, identity: Identity | Unknown) 
             continue
         member = next(location.members(), None)
         name = member.name if member is not None else location.pattern or "?"
-        ends = any(one.tag == "date_expression" for rule_ in location.rules for one in rule_.walk())
-        from hadoctor.facts.node.shell import Shell, shell_of  # most checks never need it
+        expires = any(
+            element.tag == "date_expression" for rule_ in location.rules for element in rule_.walk()
+        )
+        from hadoctor.facts.node.shell import Shell, shell_of  # imported late: rarely needed
 
-        pcs = isinstance(identity, Unknown) and pacemaker.notation.startswith("pcs")
-        command = (Shell.PCS if pcs else shell_of(identity)).clear(name)
+        uses_pcs = isinstance(identity, Unknown) and pacemaker.notation.startswith("pcs")
+        command = (Shell.PCS if uses_pcs else shell_of(identity)).clear(name)
         yield Finding(
             f"leftover move constraint '{location.id}' {_does(location)}"
-            + (" until its end date" if ends else ""),
+            + (" until its end date" if expires else ""),
             location.span,
-            why="" if ends else f"it applies until someone runs '{command}'",
-            severity=Severity.INFO if ends else None,
-            fix=None if ends else fix(f"remove {location.id}", remove(location.element)),
+            why="" if expires else f"it applies until someone runs '{command}'",
+            severity=Severity.INFO if expires else None,
+            fix=None if expires else fix(f"remove {location.id}", remove(location.element)),
             intents=(Intent(location.id, f"'{location.id}' in place"),),
         )
 
 
 def _does(location: Location) -> str:
     member = next(location.members(), None)
-    who = f"'{member.name}'" if member is not None else "resources"
+    subject = f"'{member.name}'" if member is not None else "resources"
     role = (
         location.role or (location.rules[0].get("role") if location.rules else "") or ""
     ).lower()
     if role not in ("", "started"):
-        who = f"the {role} instance of {who}"
-    found = only_node(location)
-    if found is None:
-        return f"restricts where {who} can run"
-    node, score = found
+        subject = f"the {role} instance of {subject}"
+    node_and_score = only_node(location)
+    if node_and_score is None:
+        return f"restricts where {subject} can run"
+    node, score = node_and_score
     if score == -INFINITY:
-        return f"bans {who} from '{node}'"
-    return f"pins {who} to '{node}'"
+        return f"bans {subject} from '{node}'"
+    return f"pins {subject} to '{node}'"

@@ -57,37 +57,48 @@ def constraint_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) 
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     if not nodes.complete:
         return
-    ghosts: dict[str, list[tuple[Element, str, bool]]] = {}
+    unknown_nodes: dict[str, list[tuple[Element, str, bool]]] = {}
     for element, attribute, ban in _places(pacemaker):
         name = element.get(attribute) or ""
         if name and not nodes.has(name):
-            ghosts.setdefault(name, []).append((element, attribute, ban))
-    for name, places in ghosts.items():
+            unknown_nodes.setdefault(name, []).append((element, attribute, ban))
+    for name, places in unknown_nodes.items():
         element, attribute, _ = places[0]
-        bans = all(ban for _, _, ban in places)
-        near = nodes.near(name)
+        only_bans = all(ban for _, _, ban in places)
+        meant = nodes.near(name)
 
         yield Finding(
-            f"constraint with unknown node '{name}'{did_you_mean(near)}",
+            f"constraint with unknown node '{name}'{did_you_mean(meant)}",
             element.place(attribute),
-            tuple(Note(e.place(a), "and here") for e, a, _ in places[1:]),
+            tuple(Note(other.place(key), "and here") for other, key, _ in places[1:]),
             why="the constraint has no effect",
-            severity=Severity.INFO if bans and not near else None,
-            fix=_fix(near, [set_value(e, a, near) for e, a, _ in places]) if near else None,
+            severity=Severity.INFO if only_bans and not meant else None,
+            fix=_fix(meant, [set_value(other, key, meant) for other, key, _ in places])
+            if meant
+            else None,
         )
 
 
-def _fix(near: str, edits: list[Edit | None]) -> Fix:
-    return fix(f"use '{near}'", *edits)
+def _fix(meant: str, edits: list[Edit | None]) -> Fix:
+    return fix(f"use '{meant}'", *edits)
 
 
 def _places(pacemaker: Pacemaker) -> Iterator[tuple[Element, str, bool]]:
-    """What names a node: the element, the attribute, and whether it is to keep something away."""
+    """Yields each use of a node name in a location constraint: the element, the attribute, and whether the
+    constraint is a ban."""
     for location in pacemaker.locations:
         if location.node is not None:
             yield location.element, "node", location.score == -INFINITY
-        for one in location.rules:
-            for part in one.walk():
-                literal = (part.get("value-source") or "literal") == "literal"
-                if part.get("attribute") == "#uname" and part.get("operation") == "eq" and literal:
-                    yield part, "value", score(one.get("score") or "INFINITY") == -INFINITY
+        for rule_element in location.rules:
+            for expression in rule_element.walk():
+                literal = (expression.get("value-source") or "literal") == "literal"
+                if (
+                    expression.get("attribute") == "#uname"
+                    and expression.get("operation") == "eq"
+                    and literal
+                ):
+                    yield (
+                        expression,
+                        "value",
+                        score(rule_element.get("score") or "INFINITY") == -INFINITY,
+                    )

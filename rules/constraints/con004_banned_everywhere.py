@@ -57,29 +57,33 @@ def banned_everywhere(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Fin
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
     if not nodes.complete:
         return
-    known = bans(pacemaker, nodes.all)
-    said: set[str] = set()
+    all_bans = bans(pacemaker, nodes.all)
+    reported: set[str] = set()
 
-    def everywhere(resource: Resource) -> bool:
-        one = resource if resource.kind == "primitive" else None
-        wanted = nodes.members if one is not None and is_connection(one) else nodes.all
-        return set(wanted) <= banned_from(resource, known).keys()
+    def is_banned_everywhere(resource: Resource) -> bool:
+        primitive = resource if resource.kind == "primitive" else None
+        possible_nodes = (
+            nodes.members if primitive is not None and is_connection(primitive) else nodes.all
+        )
+        return set(possible_nodes) <= banned_from(resource, all_bans).keys()
 
     for resource in pacemaker.resources.values():
-        if resource.id not in known or resource.is_fencing or passive(resource):
+        if resource.id not in all_bans or resource.is_fencing or passive(resource):
             continue
-        if any(one.id in said for one in resource.lineage) or not everywhere(resource):
+        if any(
+            ancestor.id in reported for ancestor in resource.lineage
+        ) or not is_banned_everywhere(resource):
             continue
-        said.add(resource.id)
-        banned = banned_from(resource, known)
+        reported.add(resource.id)
+        banned = banned_from(resource, all_bans)
         places = list(dict.fromkeys(location.span for location in banned.values()))
-        names = quoted([nodes.members.get(n, n) for n in banned if nodes.has(n)], 8)
+        names = quoted([nodes.members.get(name, name) for name in banned if nodes.has(name)], 8)
         yield Finding(
             f"constraints ban '{resource.id}' from all nodes: {names}",
             places[-1],
             tuple(Note(at, "this one, too") for at in places[:-1]),
             why="it stays stopped as long as these constraints exist",
             fix=fix("remove the constraint for a node that may run it"),
-            about=resources(*(one.id for one in resource.walk())),
+            about=resources(*(part.id for part in resource.walk())),
             data=KeptFromRunning(),
         )

@@ -59,21 +59,21 @@ from hadoctor.thing import resources
     advice="remove one of these constraints",
 )
 def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
-    """Tested with crm_simulate of Pacemaker 2.1.5."""
-    selves = set()
-    both: tuple[Order | Colocation, ...] = (*pacemaker.orders, *pacemaker.colocations)
-    for constraint in both:
-        found = _with_itself(constraint)
-        if found is not None:
-            selves.add(constraint.id)
-            yield found
+    """Checks for cycles and opposed colocations. Tested with crm_simulate of Pacemaker 2.1.5."""
+    self_referring = set()
+    constraints: tuple[Order | Colocation, ...] = (*pacemaker.orders, *pacemaker.colocations)
+    for constraint in constraints:
+        finding = _with_itself(constraint)
+        if finding is not None:
+            self_referring.add(constraint.id)
+            yield finding
     for cycle in pacemaker.once(Graphs).in_time.cycles():
-        if not selves & {constraint.id for constraint in cycle.constraints}:
+        if not self_referring & {constraint.id for constraint in cycle.constraints}:
             text = " before ".join(_names(cycle))
             why = "if all of them have to start, none of them does"
             yield _cycle(cycle, f"circular order: {text}", why)
     for cycle in pacemaker.once(Graphs).together.cycles():
-        if not selves & {constraint.id for constraint in cycle.constraints}:
+        if not self_referring & {constraint.id for constraint in cycle.constraints}:
             text = " with ".join(_names(cycle))
             why = "Pacemaker ignores one of the constraints, so one resource can run without the others"
             yield _cycle(cycle, f"circular colocation: {text}", why, Severity.WARNING)
@@ -81,68 +81,78 @@ def contradictory_constraints(pacemaker: Pacemaker) -> Findings:
 
 
 def _with_itself(constraint: Order | Colocation) -> Finding | None:
-    """The finding on a constraint between a resource and itself."""
-    order = isinstance(constraint, Order)
-    kind = "action" if order else "role"
+    """Returns a finding if the constraint relates a resource to itself."""
+    is_order = isinstance(constraint, Order)
+    kind = "action" if is_order else "role"
     if isinstance(constraint, Colocation) and constraint.score == 0:
         return None
-    for one, other in pairs(constraint):
-        if one.name == other.name and _role(one, kind) == _role(other, kind):
+    for first, second in pairs(constraint):
+        if first.name == second.name and _role(first, kind) == _role(second, kind):
             return Finding(
-                f"'{constraint.id}' orders '{one.name}' after itself"
-                if order
-                else f"'{constraint.id}' colocates '{one.name}' with itself",
+                f"'{constraint.id}' orders '{first.name}' after itself"
+                if is_order
+                else f"'{constraint.id}' colocates '{first.name}' with itself",
                 constraint.span,
                 why="nothing can start: the scheduler of Pacemaker 2.1 fails with an assertion"
-                if order
+                if is_order
                 else "it has no effect",
-                severity=None if order else Severity.WARNING,
-                about=resources(one.name),
+                severity=None if is_order else Severity.WARNING,
+                about=resources(first.name),
             )
     return None
 
 
 def _cycle(cycle: Cycle, message: str, why: str, severity: Severity | None = None) -> Finding:
     first, *others = cycle.constraints
-    notes = tuple(Note(one.span, "this one, too") for one in others)
+    notes = tuple(Note(constraint.span, "this one, too") for constraint in others)
     about = resources(*cycle.resources)
     return Finding(message, first.span, notes, why=why, severity=severity, about=about)
 
 
 def _names(cycle: Cycle) -> list[str]:
-    """The resources of a cycle, quoted; of a long one the first and the last."""
+    """Returns the quoted names of the resources in a cycle. The middle of a long cycle is left out."""
     names = (*cycle.resources, cycle.resources[0])
     shown = names if len(names) <= 12 else (*names[:10], "...", names[-1])
     return [f"'{name}'" for name in shown]
 
 
 def _apart_and_together(pacemaker: Pacemaker) -> Iterator[Finding]:
-    """Pairs with a colocation of -INFINITY that another constraint or a group keeps together."""
+    """Reports pairs with a colocation of -INFINITY that another constraint or a group keeps together."""
     together: dict[tuple[str, str, str, str], Colocation] = {}
     for colocation in pacemaker.colocations:
         if colocation.score == INFINITY and not colocation.element.get("node-attribute"):
-            for one, other in pairs(colocation):
-                together.setdefault(_key(one, other), colocation)
+            for dependent, primary in pairs(colocation):
+                together.setdefault(_key(dependent, primary), colocation)
     for colocation in pacemaker.colocations:
         if colocation.score != -INFINITY or colocation.element.get("node-attribute"):
             continue
-        for one, other in pairs(colocation):
-            same, reverse = together.get(_key(one, other)), together.get(_key(other, one))
+        for dependent, primary in pairs(colocation):
+            same, reverse = (
+                together.get(_key(dependent, primary)),
+                together.get(_key(primary, dependent)),
+            )
             if same is not None or reverse is not None:
-                against = same if same is not None else reverse
-                yield _clash(colocation, against, one, other, never=same is not None)
+                opposed = same if same is not None else reverse
+                yield _clash(colocation, opposed, dependent, primary, never_runs=same is not None)
             else:
-                later = _is_later(pacemaker, one, other)
+                later = _is_later(pacemaker, dependent, primary)
                 if later is not None:
-                    yield _clash(colocation, None, one, other, never=later)
+                    yield _clash(colocation, None, dependent, primary, never_runs=later)
 
 
 def _clash(
-    ban: Colocation, other: Constraint | None, dependent: Member, primary: Member, *, never: bool
+    ban: Colocation,
+    other: Constraint | None,
+    dependent: Member,
+    primary: Member,
+    *,
+    never_runs: bool,
 ) -> Finding:
-    """`other` is None where a group keeps them together; `never`: the dependent resource never runs,
-    as it depends on the same resource in both."""
-    if never:
+    """Returns the finding for two resources that `ban` keeps apart and `other` keeps together.
+
+    `other` is None if a group keeps them together. `never_runs` says that the dependent resource is the
+    same in both, so that it cannot run."""
+    if never_runs:
         why = f"'{dependent.name}' never runs"
     else:
         why = (
@@ -156,26 +166,28 @@ def _clash(
         ban.span,
         () if other is None else (Note(other.span, "keeps them together"),),
         why=why,
-        severity=None if never else Severity.WARNING,
+        severity=None if never_runs else Severity.WARNING,
         about=resources(dependent.name),
     )
 
 
 def _role(member: Member, kind: str) -> str:
+    """Returns the role or action of a member in a comparable form. `kind` is "role" for a colocation and
+    "action" for an order."""
     role = (member.role or "").lower()
     if kind == "role":
         return "promoted" if is_promoted(role) else "" if role == "started" else role
     return role or "start"
 
 
-def _key(one: Member, other: Member) -> tuple[str, str, str, str]:
-    return one.name, _role(one, "role"), other.name, _role(other, "role")
+def _key(dependent: Member, primary: Member) -> tuple[str, str, str, str]:
+    return dependent.name, _role(dependent, "role"), primary.name, _role(primary, "role")
 
 
-def _is_later(pacemaker: Pacemaker, one: Member, other: Member) -> bool | None:
-    """Returns whether the first comes after the second in a group that keeps its members together; None
-    where they are not in such a group. The later member of a group depends on the earlier."""
-    first, second = pacemaker.resources.get(one.name), pacemaker.resources.get(other.name)
+def _is_later(pacemaker: Pacemaker, dependent: Member, primary: Member) -> bool | None:
+    """Returns whether `dependent` comes after `primary` in a group that keeps its members together, or None
+    if they are not in such a group. A later member of a group depends on the earlier ones."""
+    first, second = pacemaker.resources.get(dependent.name), pacemaker.resources.get(primary.name)
     if first is None or second is None or first is second:
         return None
     group = first.parent

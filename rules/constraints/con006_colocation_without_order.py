@@ -55,20 +55,22 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
     stack, graphs = Stack(pacemaker), pacemaker.once(Graphs)
-    said: set[tuple[str, str]] = set()
+    checked: set[tuple[str, str]] = set()
     for colocation in pacemaker.colocations:
         if colocation.score != INFINITY:
             continue
-        for one, other in pairs(colocation):
-            for upper in resources(pacemaker, one):
-                for lower in resources(pacemaker, other):
-                    found = stack.stands_on(upper, lower, promoted=is_promoted(other.role))
-                    if found is None or (upper.id, lower.id) in said:
+        for dependent, primary in pairs(colocation):
+            for upper in resources(pacemaker, dependent):
+                for lower in resources(pacemaker, primary):
+                    user_and_disk = stack.stands_on(
+                        upper, lower, promoted=is_promoted(primary.role)
+                    )
+                    if user_and_disk is None or (upper.id, lower.id) in checked:
                         continue
-                    said.add((upper.id, lower.id))
-                    user, disk = found
-                    orderless = before(graphs.in_time, disk, user) is False
-                    if orderless and before(graphs.in_time, user, disk) is False:
+                    checked.add((upper.id, lower.id))
+                    user, disk = user_and_disk
+                    unordered = before(graphs.in_time, disk, user) is False
+                    if unordered and before(graphs.in_time, user, disk) is False:
                         yield Finding(
                             f"'{user.id}' is colocated with '{lower.id}' but not ordered after it",
                             colocation.span,
@@ -78,18 +80,20 @@ def colocation_without_order(pacemaker: Pacemaker) -> Findings:
     for order in pacemaker.orders:
         if order.mode != "Mandatory":
             continue
-        for one, other in pairs(order):
-            promoted = (one.role or "").lower() == "promote"
-            for lower in resources(pacemaker, one):
-                for upper in resources(pacemaker, other):
-                    found = stack.stands_on(upper, lower, promoted=promoted)
-                    if found is None or (upper.id, lower.id) in said:
+        for first, second in pairs(order):
+            promoted = (first.role or "").lower() == "promote"
+            for lower in resources(pacemaker, first):
+                for upper in resources(pacemaker, second):
+                    user_and_disk = stack.stands_on(upper, lower, promoted=promoted)
+                    if user_and_disk is None or (upper.id, lower.id) in checked:
                         continue
-                    said.add((upper.id, lower.id))
-                    user, disk = found
-                    copies = upper.clone is not None or (lower.clone is not None and not promoted)
+                    checked.add((upper.id, lower.id))
+                    user, disk = user_and_disk
+                    runs_on_many = upper.clone is not None or (
+                        lower.clone is not None and not promoted
+                    )
                     apart = depends(graphs.near, user, disk) is False
-                    if not copies and apart and depends(graphs.near, disk, user) is False:
+                    if not runs_on_many and apart and depends(graphs.near, disk, user) is False:
                         yield Finding(
                             f"'{user.id}' is ordered after '{lower.id}' but not colocated with it",
                             order.span,

@@ -52,15 +52,15 @@ from hadoctor.rule import Findings, rule
 def colocation_direction(pacemaker: Pacemaker) -> Findings:
     stack, graphs = Stack(pacemaker), pacemaker.once(Graphs)
     for colocation in pacemaker.colocations:
-        one, other = colocation.dependent, colocation.primary
-        if colocation.score != INFINITY or one is None or other is None:
+        dependent, primary = colocation.dependent, colocation.primary
+        if colocation.score != INFINITY or dependent is None or primary is None:
             continue
-        for lower in resources(pacemaker, one):
-            for upper in resources(pacemaker, other):
-                found = stack.stands_on(upper, lower, promoted=is_promoted(one.role))
-                if found is None or depends(graphs.together, upper, lower) is not False:
+        for lower in resources(pacemaker, dependent):
+            for upper in resources(pacemaker, primary):
+                user_and_disk = stack.stands_on(upper, lower, promoted=is_promoted(dependent.role))
+                if user_and_disk is None or depends(graphs.together, upper, lower) is not False:
                     continue
-                user, disk = found
+                user, disk = user_and_disk
                 if before(graphs.mandatory, disk, user) is True:
                     yield Finding(
                         f"reversed colocation: '{lower.id}' follows '{upper.id}', which needs it",
@@ -72,16 +72,16 @@ def colocation_direction(pacemaker: Pacemaker) -> Findings:
 
 
 def _turned(colocation: Colocation) -> Fix:
-    """The two and their roles change places."""
+    """Returns a fix that swaps the two resources and their roles."""
     element = colocation.element
     title = "swap the two resources"
     if ("rsc-role" in element.attributes) != ("with-rsc-role" in element.attributes):
         return fix(title)
     names = ("rsc", "with-rsc"), ("rsc-role", "with-rsc-role")
     edits = [
-        set_value(element, a, element.get(b) or "")
+        set_value(element, name, element.get(opposite) or "")
         for pair in names
-        for a, b in (pair, pair[::-1])
-        if a in element.attributes
+        for name, opposite in (pair, pair[::-1])
+        if name in element.attributes
     ]
     return fix(title, *edits)

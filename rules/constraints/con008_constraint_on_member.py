@@ -77,12 +77,15 @@ def constraint_on_member(pacemaker: Pacemaker) -> Findings:
 
 
 def _in_other_group(constraint: Constraint, resource: Resource, pacemaker: Pacemaker) -> bool:
-    """Returns whether it is in a group, and the constraint is not about that group alone."""
+    """Returns whether the resource is a member of a group, and the other resources of the constraint are
+    outside that group."""
     group = resource.parent
     if group is None or group.kind != "group":
         return False
     others = (pacemaker.resources.get(member.name) for member in constraint.members())
-    return all(one is None or one is resource or one.top is not resource.top for one in others)
+    return all(
+        other is None or other is resource or other.top is not resource.top for other in others
+    )
 
 
 def _why(member: Member) -> str:

@@ -55,27 +55,28 @@ WHY = {
 
 @rule("CON009", severity=Severity.WARNING)
 def order_attributes(pacemaker: Pacemaker) -> Findings:
-    found: dict[str, list[tuple[Order, Span]]] = {}
+    by_kind: dict[str, list[tuple[Order, Span]]] = {}
     for order in pacemaker.orders:
-        number, at = _number(order)
-        if number is not None and at is not None:
-            zero, negative = order.mode == "Optional", number.startswith("-")
-            if (zero and order.symmetrical) or (negative and not zero):
-                found.setdefault(order.mode, []).append((order, at))
-            elif pacemaker.notation != "crm":  # There, a score is another way to write the kind.
-                found.setdefault("", []).append((order, at))
+        score, at = _number(order)
+        if score is not None and at is not None:
+            is_zero, is_negative = order.mode == "Optional", score.startswith("-")
+            if (is_zero and order.symmetrical) or (is_negative and not is_zero):
+                by_kind.setdefault(order.mode, []).append((order, at))
+            elif pacemaker.notation != "crm":  # In crm syntax, a score is a way to write the kind.
+                by_kind.setdefault("", []).append((order, at))
         if order.mode == "Serialize" and _true(order.element.get("symmetrical")):
             yield Finding(
                 f"symmetrical has no effect on order '{order.id}' of kind Serialize",
                 order.element.place("symmetrical"),
                 why="Serialize has no direction",
             )
-    for mode, orders in found.items():
+    for mode, orders in by_kind.items():
         yield _finding(mode, orders)
 
 
 def _finding(mode: str, orders: list[tuple[Order, Span]]) -> Finding:
-    """Orders with a score. `mode`: the unexpected kind that the score results in; empty for an expected one."""
+    """Returns one finding for orders that have a score. `mode` is the unexpected kind that the score
+    results in, or empty if the kind is the expected one."""
     names, places = quoted([order.id for order, _ in orders]), [at for _, at in orders]
     several = len(orders) > 1
     if mode:
@@ -98,7 +99,8 @@ def _finding(mode: str, orders: list[tuple[Order, Span]]) -> Finding:
 
 
 def _number(order: Order) -> tuple[str | None, Span | None]:
-    """The score of an order and its place, in XML or in crm text, where it became a kind."""
+    """Returns the score of an order and its span, or None twice. In crm syntax the parser has turned the
+    score into a kind."""
     element = order.element
     if element.get("kind") is None and order.score is not None:
         return order.score_text, element.place("score")
@@ -110,6 +112,7 @@ def _number(order: Order) -> tuple[str | None, Span | None]:
 
 
 def _written(order: Order) -> list[Edit | None]:
+    """Returns the edits that replace the score of an order with the kind that it means."""
     element = order.element
     if element.get("kind") is not None:
         return [set_value(element, "kind", order.mode)]

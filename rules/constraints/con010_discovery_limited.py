@@ -43,23 +43,27 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON010", severity=Severity.WARNING)
 def discovery_limited(pacemaker: Pacemaker) -> Findings:
-    exclusive: dict[str, int] = {}
+    allowed_counts: dict[str, int] = {}
     for location in pacemaker.locations:
         if (location.element.get("resource-discovery") or "") == "exclusive":
             for member in location.members():
-                exclusive[member.name] = exclusive.get(member.name, 0) + (
+                allowed_counts[member.name] = allowed_counts.get(member.name, 0) + (
                     location.score != -INFINITY
                 )
     for location in pacemaker.locations:
-        word = location.element.get("resource-discovery")
-        if location.node is None or location.score is None or word not in ("never", "exclusive"):
+        discovery = location.element.get("resource-discovery")
+        if (
+            location.node is None
+            or location.score is None
+            or discovery not in ("never", "exclusive")
+        ):
             continue
         names = [member.name for member in location.members()]
-        who = f"'{names[0]}'" if names else "resources"
+        subject = f"'{names[0]}'" if names else "resources"
         at = location.element.place("resource-discovery")
-        if word == "never" and location.score != -INFINITY:
+        if discovery == "never" and location.score != -INFINITY:
             yield Finding(
-                f"{who} can run on '{location.node}', but resource-discovery is 'never' there",
+                f"{subject} can run on '{location.node}', but resource-discovery is 'never' there",
                 at,
                 why="the cluster does not see a copy that already runs there, and starts a second one",
                 fix=fix(
@@ -67,9 +71,9 @@ def discovery_limited(pacemaker: Pacemaker) -> Findings:
                     remove_attribute(location.element, "resource-discovery"),
                 ),
             )
-        elif word == "exclusive" and names and not any(exclusive[name] for name in names):
+        elif discovery == "exclusive" and names and not any(allowed_counts[name] for name in names):
             yield Finding(
-                f"{who} can run only on '{location.node}', but is banned there",
+                f"{subject} can run only on '{location.node}', but is banned there",
                 at,
                 why="it runs nowhere",
                 severity=Severity.ERROR,

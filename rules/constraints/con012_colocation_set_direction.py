@@ -50,22 +50,25 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON012", severity=Severity.WARNING)
 def colocation_set_direction(pacemaker: Pacemaker) -> Findings:
-    sets = [
+    with_sets = [
         colocation
         for colocation in pacemaker.colocations
         if colocation.sets and colocation.score == INFINITY
     ]
-    if not sets or not pacemaker.orders:
+    if not with_sets or not pacemaker.orders:
         return
-    in_time, tied = pacemaker.once(Graphs).mandatory, pacemaker.once(Graphs).together
-    for colocation in sets:
+    order_graph, colocation_graph = (
+        pacemaker.once(Graphs).mandatory,
+        pacemaker.once(Graphs).together,
+    )
+    for colocation in with_sets:
         for dependent, primary in pairs(colocation):
-            ones, others = resources(pacemaker, dependent), resources(pacemaker, primary)
-            if len(ones) != 1 or len(others) != 1 or ones[0] is others[0]:
+            dependents, primaries = resources(pacemaker, dependent), resources(pacemaker, primary)
+            if len(dependents) != 1 or len(primaries) != 1 or dependents[0] is primaries[0]:
                 continue
-            if before(in_time, ones[0], others[0]) is not True:
+            if before(order_graph, dependents[0], primaries[0]) is not True:
                 continue
-            if depends(tied, others[0], ones[0]) is not False:
+            if depends(colocation_graph, primaries[0], dependents[0]) is not False:
                 continue
             yield Finding(
                 f"reversed colocation set: '{dependent.name}' follows '{primary.name}' but starts first",
@@ -79,14 +82,14 @@ def colocation_set_direction(pacemaker: Pacemaker) -> Findings:
 
 
 def _turned(colocation: Colocation) -> Fix:
-    """One set the other way round."""
+    """Returns a fix that reverses the resources of the set. With several sets, the fix has no edits."""
     title = "reverse the set"
     if len(colocation.sets) != 1:
         return fix(title)
-    names = list(colocation.sets[0].element.all("resource_ref"))
+    references = list(colocation.sets[0].element.all("resource_ref"))
     edits = [
-        set_value(one, "id", other.id)
-        for one, other in zip(names, reversed(names), strict=True)
-        if one is not other
+        set_value(reference, "id", opposite.id)
+        for reference, opposite in zip(references, reversed(references), strict=True)
+        if reference is not opposite
     ]
     return fix(title, *edits)

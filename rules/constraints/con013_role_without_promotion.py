@@ -60,42 +60,43 @@ from hadoctor.thing import resources
 @rule("CON013", severity=Severity.ERROR, causes=Condition.RESOURCE_STOPPED)
 def role_without_promotion(pacemaker: Pacemaker) -> Findings:
     for constraint in pacemaker.constraints:
-        for member, word, at in _roles(constraint):
-            promoted = word in ("promote", "demote") or is_promoted(word)
+        for member, role, at in _roles(constraint):
+            promoted = role in ("promote", "demote") or is_promoted(role)
             resource = pacemaker.resources.get(member.name)
             if not promoted or resource is None or resource.promotable is not False:
                 continue
             if isinstance(constraint, Order) and constraint.mode != "Mandatory":
                 continue
             if isinstance(constraint, Colocation) and resource.clone and member.attribute != "rsc":
-                continue  # Of a clone that others follow the role is passed over.
+                continue  # Pacemaker ignores the role of a clone that other resources follow.
             implied = isinstance(constraint, Order) and member.role is None
             yield Finding(
                 f"the {_kind(constraint)} expects '{member.name}' to be"
-                f" {'demoted' if word == 'demote' else 'promoted'}, but it is not promotable"
+                f" {'demoted' if role == 'demote' else 'promoted'}, but it is not promotable"
                 + (" (the action defaults to that of the first resource)" if implied else ""),
                 at,
-                why=_why(constraint, member, word),
+                why=_why(constraint, member, role),
                 severity=None if _is_mandatory(constraint) else Severity.WARNING,
-                fix=_start(constraint, member) if implied and word == "promote" else None,
-                about=resources(*(one.name for one in constraint.members())),
+                fix=_start(constraint, member) if implied and role == "promote" else None,
+                about=resources(*(affected.name for affected in constraint.members())),
             )
 
 
 def _roles(constraint: Constraint) -> Iterator[tuple[Member, str, Span]]:
-    """What each member is to be or to do there."""
+    """Yields each member with the role or action that the constraint expects of it, and where that is
+    written."""
     first = constraint.first if isinstance(constraint, Order) else None
     for member in constraint.members():
-        word, at = (member.role or "").lower(), member.role_at
-        if not word and member.attribute == "then" and first is not None:
-            word, at = (first.role or "").lower(), member.at
-        yield member, word, at
+        expected, at = (member.role or "").lower(), member.role_at
+        if not expected and member.attribute == "then" and first is not None:
+            expected, at = (first.role or "").lower(), member.at
+        yield member, expected, at
     if isinstance(constraint, Location):
-        names = list(constraint.members())
-        for one in constraint.rules:
-            role = one.get("role")
-            if role and names:
-                yield names[0], role.lower(), one.place("role")
+        members = list(constraint.members())
+        for rule_element in constraint.rules:
+            role = rule_element.get("role")
+            if role and members:
+                yield members[0], role.lower(), rule_element.place("role")
 
 
 def _is_mandatory(constraint: Constraint) -> bool:
@@ -108,12 +109,14 @@ def _kind(constraint: Constraint) -> str:
     return constraint.kind.removeprefix("rsc_")
 
 
-def _why(constraint: Constraint, member: Member, word: str) -> str:
+def _why(constraint: Constraint, member: Member, action: str) -> str:
     if not isinstance(constraint, Order):
         return f"the {_kind(constraint)} has no effect"
-    if word == "promote" and (member.attribute == "first"):
+    if action == "promote" and (member.attribute == "first"):
         return "the resources after it never start"
-    return f"the order does not delay '{member.name}'" if word == "promote" else "it has no effect"
+    return (
+        f"the order does not delay '{member.name}'" if action == "promote" else "it has no effect"
+    )
 
 
 def _start(constraint: Constraint, member: Member) -> Fix:

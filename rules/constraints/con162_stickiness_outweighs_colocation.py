@@ -53,21 +53,28 @@ def stickiness_outweighs_colocation(pacemaker: Pacemaker) -> Findings:
     if all(abs(colocation.score or 0) in (0, INFINITY) for colocation in pacemaker.colocations):
         return
     ties = pacemaker.once(colocated)
-    sums = {top: min(sum(stickiness(top)), INFINITY) for top in pacemaker.top}
-    bound = {tie.follower.top for tie in ties if tie.score == INFINITY}
+    totals = {top: min(sum(stickiness(top)), INFINITY) for top in pacemaker.top}
+    mandatory_followers = {tie.follower.top for tie in ties if tie.score == INFINITY}
     seen = set()
     for tie in ties:
         follower, leader, score = tie.follower.top, tie.leader.top, abs(tie.score)
-        total = sums[follower]
-        if follower.clone or follower in bound or not 0 < score < total or tie.constraint in seen:
+        total = totals[follower]
+        if (
+            follower.clone
+            or follower in mandatory_followers
+            or not 0 < score < total
+            or tie.constraint in seen
+        ):
             continue
-        if not leader.clone and sums[leader] * INFINITY < total * score:
-            continue  # The other resource gives way.
+        if not leader.clone and totals[leader] * INFINITY < total * score:
+            continue  # The other resource moves instead.
         seen.add(tie.constraint)
-        size = "INFINITY" if total == INFINITY else str(total)
-        members = f" (the sum of {len(follower.children)} members)" if follower.children[1:] else ""
+        total_text = "INFINITY" if total == INFINITY else str(total)
+        sum_remark = (
+            f" (the sum of {len(follower.children)} members)" if follower.children[1:] else ""
+        )
         yield Finding(
-            f"stickiness {size} of '{follower.id}'{members} outweighs the colocation score {tie.score}",
+            f"stickiness {total_text} of '{follower.id}'{sum_remark} outweighs the colocation score {tie.score}",
             tie.constraint.element.place("score"),
             why=f"it stays behind when '{leader.id}' moves"
             if tie.score > 0

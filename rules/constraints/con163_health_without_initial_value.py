@@ -51,32 +51,32 @@ from hadoctor.rule import Condition, Findings, rule
 from ._attributes import transient
 
 SET_AT_START = ("#health-cpu", "#health-iowait", "#health-smart", "#health_disk")
-"""Pacemaker's own health agents set these."""
+"""The attributes that Pacemaker's own health agents set."""
 
 
 @rule("CON163", severity=Severity.ERROR, causes=Condition.RESOURCE_DOWN)
 def health_without_initial_value(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> Findings:
     for location in pacemaker.locations if pacemaker.whole else ():
-        for one in location.rules:
-            name = one.get("score-attribute") or ""
+        for rule_element in location.rules:
+            name = rule_element.get("score-attribute") or ""
             if (
                 not name.startswith("#health")
                 or name in SET_AT_START
                 or name.removeprefix("#health-") in pacemaker.resources
             ):
                 continue
-            guarded = any(part.get("attribute") == name for part in one.walk())
+            guarded = any(expression.get("attribute") == name for expression in rule_element.walk())
             nodes = [node.name for node in pacemaker.members if name not in node.attributes]
             if guarded or not nodes or name in transient(file):
                 continue
             if Hidden.NODE_ATTRIBUTES in pacemaker.hidden:
                 why = f"the output does not show whether a node has '{name}'"
-                yield Unchecked(why, one.place("score-attribute"))
+                yield Unchecked(why, rule_element.place("score-attribute"))
                 continue
             bans = pacemaker.target.before("3.0")
             yield Finding(
                 f"'{name}' has no initial value on {quoted(nodes)}",
-                one.place("score-attribute"),
+                rule_element.place("score-attribute"),
                 why=f"'{location.id}' bans its resources from a node without it"
                 if bans
                 else "Pacemaker before 3.0 would ban the resources from such a node",

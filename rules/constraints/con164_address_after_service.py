@@ -47,7 +47,7 @@ from hadoctor.rule import Findings, rule
 from hadoctor.thing import resources
 
 LISTENS = r"(?i)bind|listen|statusurl|pghost|ldaps?://"
-"""Marks a parameter, by its name or value, as one with the address of the service itself."""
+"""Matches the name or value of a parameter that holds the address on which the service listens."""
 IN_CLOUD = ("ocf:heartbeat:aws-vpc-move-ip", "ocf:heartbeat:aliyun-vpc-move-ip")
 """Agents that also add their address to an interface."""
 SAP = ("SAPInstance", "SAPStartSrv")
@@ -59,21 +59,21 @@ SERVERS = frozenset(
 
 @rule("CON164", severity=Severity.WARNING)
 def address_after_service(pacemaker: Pacemaker) -> Findings:
-    by_ip = {one.text: one.resource for one in addresses(pacemaker) if not one.lvs}
-    said = set()
+    by_ip = {address.text: address.resource for address in addresses(pacemaker) if not address.lvs}
+    reported = set()
     for service, address in _named(pacemaker, by_ip) if by_ip else ():
         if _starts_first(pacemaker, service, address):
-            said.add(address)
+            reported.add(address)
             yield _finding(service, address, certain=True)
     for group in pacemaker.resources.values():
-        first = next(filter(_is_floating, group.children), None)
-        if first is None or first in said:
+        first_address = next(filter(_is_floating, group.children), None)
+        if first_address is None or first_address in reported:
             continue
-        earlier = group.children[: group.children.index(first)]
-        sap = next((one for one in earlier if _kind(one) in SAP), None)
-        early = sap or next((one for one in earlier if _kind(one) in SERVERS), None)
-        if early is not None:
-            yield _finding(early, first, certain=early is sap)
+        earlier = group.children[: group.children.index(first_address)]
+        sap = next((member for member in earlier if _kind(member) in SAP), None)
+        server = sap or next((member for member in earlier if _kind(member) in SERVERS), None)
+        if server is not None:
+            yield _finding(server, first_address, certain=server is sap)
 
 
 def _is_floating(resource: Resource) -> bool:
@@ -85,7 +85,7 @@ def _kind(service: Resource) -> str:
 
 
 def _named(pacemaker: Pacemaker, by_ip: dict[str, Resource]) -> Iterator[tuple[Resource, Resource]]:
-    """Services, each with an address that its parameters name."""
+    """Yields each service with every IP address resource that its parameters say it listens on."""
     for service in pacemaker.services:
         for setting in () if is_address(service) else service.own_params.all:
             text = plain(setting)

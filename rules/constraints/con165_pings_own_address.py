@@ -45,15 +45,17 @@ from hadoctor.rule import Findings, rule
 @rule("CON165", severity=Severity.WARNING, covers=("CON017",))
 def pings_own_address(pacemaker: Pacemaker) -> Findings:
     pings = writers(pacemaker).values()
-    own = {one.text: one.resource for one in addresses(pacemaker)} if pings else {}
+    cluster_addresses = (
+        {address.text: address.resource for address in addresses(pacemaker)} if pings else {}
+    )
     for ping in pings:
         hosts = ping.param("host_list")
-        host = next((one for one in plain(hosts).split() if one in own), None)
+        host = next((word for word in plain(hosts).split() if word in cluster_addresses), None)
         if hosts is not None and host is not None:
             yield Finding(
-                f"'{ping.id}' pings {host}, the cluster's own address '{own[host].id}'",
+                f"'{ping.id}' pings {host}, the cluster's own address '{cluster_addresses[host].id}'",
                 hosts.at,
-                (Note(own[host].id_at, "the address"),),
+                (Note(cluster_addresses[host].id_at, "the address"),),
                 why="the node with the address reaches it even without a network",
                 fix=fix("ping hosts outside the cluster, such as the gateway"),
             )

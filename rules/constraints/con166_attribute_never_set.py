@@ -58,7 +58,7 @@ from hadoctor.syntax.element import Element
 from ._attributes import transient
 
 ELSEWHERE = ("#", "ping", "master-", "fail-count-", "last-failure-", "standby", "maintenance")
-"""Attributes that Pacemaker sets, or that other rules check."""
+"""Prefixes of the attributes that Pacemaker sets, or that other hadoctor rules check."""
 
 
 @rule("CON166", severity=Severity.WARNING)
@@ -67,12 +67,14 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
     if not used:
         return
     patterns = {pattern for service in pacemaker.services for pattern in _patterns(service)}
-    known = transient(file) | {name for node in pacemaker.nodes for name in node.attributes.names()}
+    defined = transient(file) | {
+        name for node in pacemaker.nodes for name in node.attributes.names()
+    }
     named = {name for service in pacemaker.services for name in _named(service)}
-    foreign = next(filter(_is_unknown, pacemaker.services), None)
-    for name, (around, expression) in used.items():
+    unknown_service = next(filter(_is_unknown, pacemaker.services), None)
+    for name, (rule_element, expression) in used.items():
         if (
-            name in known
+            name in defined
             or name in named
             or any(fnmatchcase(name.lower(), pattern.lower()) for pattern in patterns)
         ):
@@ -81,44 +83,47 @@ def attribute_never_set(pacemaker: Pacemaker, file: PacemakerFile | Unknown) -> 
         if Hidden.NODE_ATTRIBUTES in pacemaker.hidden:
             yield Unchecked(f"the output does not show whether a node has '{name}'", at)
             continue
-        if foreign is not None:
-            yield Unchecked(f"the agent of '{foreign.id}' may set the node attribute '{name}'", at)
+        if unknown_service is not None:
+            yield Unchecked(
+                f"the agent of '{unknown_service.id}' may set the node attribute '{name}'", at
+            )
             continue
         meant = suggest(
-            name, sorted(known | named | {pattern for pattern in patterns if "*" not in pattern})
+            name, sorted(defined | named | {pattern for pattern in patterns if "*" not in pattern})
         )
-        switch = (around.get("score") or "").startswith("-") and expression.get("operation") in (
-            "eq",
-            "defined",
-        )
+        is_ban = (rule_element.get("score") or "").startswith("-")
+        is_manual_switch = is_ban and expression.get("operation") in ("eq", "defined")
         yield Finding(
             f"a rule uses the node attribute '{name}', but nothing sets it{did_you_mean(meant)}",
             at,
             why="the condition gives the same result on every node",
-            severity=Severity.INFO if switch and not meant else None,
+            severity=Severity.INFO if is_manual_switch and not meant else None,
         )
 
 
 def _used(pacemaker: Pacemaker) -> Iterator[tuple[str, tuple[Element, Element]]]:
+    """Yields the name of each node attribute that a location constraint uses, with the rule and the
+    expression."""
     for location in pacemaker.locations:
-        for around in location.rules:
-            for part in around.walk():
-                name = part.get("attribute")
+        for rule_element in location.rules:
+            for expression in rule_element.walk():
+                name = expression.get("attribute")
                 if name and not name.startswith(ELSEWHERE) and "%" not in name:
-                    yield name, (around, part)
+                    yield name, (rule_element, expression)
 
 
 def _patterns(resource: Resource) -> Iterator[str]:
+    """Yields shell patterns for the node attributes that the agent of the resource sets."""
     for pattern in resource.traits.sets:
-        given = {own_param.name: plain(own_param) for own_param in resource.own_params}
-        yield pattern.format_map(defaultdict(lambda: "*", given, id=resource.id))
+        params = {param.name: plain(param) for param in resource.own_params}
+        yield pattern.format_map(defaultdict(lambda: "*", params, id=resource.id))
 
 
 def _named(resource: Resource) -> Iterator[str]:
-    """The values of the parameters that name an attribute."""
-    for one in resource.facts.parameters.values() if resource.facts else ():
-        if one.name == "name" or "attr" in one.name:
-            yield plain(resource.param(one.name)) or one.default or ""
+    """Yields the values of the parameters that name a node attribute."""
+    for parameter in resource.facts.parameters.values() if resource.facts else ():
+        if parameter.name == "name" or "attr" in parameter.name:
+            yield plain(resource.param(parameter.name)) or parameter.default or ""
 
 
 def _is_unknown(resource: Resource) -> bool:

@@ -1,1 +1,3 @@
+"""Rules that check the syntax, sections and keys of corosync.conf."""
+
 SCOPE = "corosync"

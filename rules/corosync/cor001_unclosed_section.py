@@ -65,23 +65,23 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
     problems = [problem for problem in corosync.document.problems if problem.kind is Kind.UNCLOSED]
     if not problems:
         return
-    heads = {
+    sections = {
         place.node.name_start: place.node
         for place in outline(corosync.document)
         if isinstance(place.node, Section)
     }
-    # A name of characters that cannot be seen is one to the daemon.
+    # For corosync, a name of invisible characters is still a name.
     kind = Kind.NO_SECTION_NAME
     nameless = {problem.at.line for problem in corosync.document.problems if problem.kind is kind}
     if template(corosync.source.text):
-        del problems[1:]  # one is enough for the tags of a template: COR002
+        del problems[1:]  # One finding is enough; COR002 reports the tags of the template.
     for problem in problems:
-        swallowed = _swallowed(heads.get(problem.at.start))
+        swallowed = _swallowed(sections.get(problem.at.start))
         head = problem.at.text.partition("{")[0].strip()
         name, colon, _ = head.partition(":")
         if not head:
             if problem.at.line in nameless and corosync.target.since("3.0"):
-                continue  # the missing name comes first: COR036
+                continue  # COR036 reports the missing name, which has to be fixed first.
             message = "a section without a name is not closed"
         elif colon and name != head.rstrip(":"):
             shown = name if secret(name) else problem.at.text
@@ -102,19 +102,20 @@ def unclosed_section(corosync: CorosyncFile) -> Findings:
 
 
 def _shows(line: Span) -> Note:
+    """Returns a note for the line whose indentation shows that a brace is missing."""
     text = line.source.text[line.start : line.end]
     at = line._replace(start=line.end - len(text.lstrip()))
-    inside = at.text.startswith("}")
+    is_brace = at.text.startswith("}")
     return Note(
         at,
         "this '}' closes the outer section"
-        if inside
+        if is_brace
         else "the missing '}' belongs above this line",
     )
 
 
 def _swallowed(section: Section | None) -> list[Span]:
-    """The closing braces that stand on the line of a value in this section."""
+    """Returns the closing braces at the end of values in this section."""
     pairs = [child for child in section.children if isinstance(child, Pair)] if section else []
     return [
         Span(pair.source, pair.value_end - 1, pair.value_end)
@@ -124,15 +125,16 @@ def _swallowed(section: Section | None) -> list[Span]:
 
 
 def _close(problem: Problem) -> Fix:
-    """The brace goes in front of the line that shows it, or to the end of the file."""
+    """Returns a fix that adds the brace before the line that shows it is missing, or at the end of the
+    file."""
     source = problem.at.source
-    line = source.line_starts[problem.at.line - 1]
-    indent = source.text[line : min(problem.at.start, line + 80)]
+    line_start = source.line_starts[problem.at.line - 1]
+    indent = source.text[line_start : min(problem.at.start, line_start + 80)]
     if indent.strip(" \t"):
         indent = ""
     end = len(source.data)
     at = source.line_starts[problem.other.line - 1] if problem.other else end
-    broken = "" if at < end or source.data.endswith(b"\n") else "\n"
-    edit = Edit(source.span(at, at), f"{broken}{indent}}}\n")
+    line_break = "" if at < end or source.data.endswith(b"\n") else "\n"
+    edit = Edit(source.span(at, at), f"{line_break}{indent}}}\n")
     where = f"before line {problem.other.line}" if problem.other else "at the end of the file"
     return Fix(f"add '}}' {where}", (edit,), Applicability.GUIDED)

@@ -76,22 +76,22 @@ def text_beside_brace(corosync: CorosyncFile | Unknown, altered: AlteredConf | U
     for problem in problems:
         (tagged if template(_line(problem.at)) else others).append(problem)
     if tagged:
-        tags = [_tag(p.at) for p in tagged]
-        first = "" if _hidden(tagged[0].at) else f": '{tags[0].text}'"
+        tags = [_tag(problem.at) for problem in tagged]
+        first_tag = "" if _hidden(tagged[0].at) else f": '{tags[0].text}'"
         yield Finding(
-            f"template placeholder left in the file{first}",
+            f"template placeholder left in the file{first_tag}",
             at=tags[0],
             notes=also(tags, "another one"),
             why="corosync reads the '{' as the start of a section",
-            blocks=Blocks.LOAD if any(p.refused for p in tagged) else None,
+            blocks=Blocks.LOAD if any(problem.refused for problem in tagged) else None,
         )
     for problem in others:
         yield from _beside(problem)
-    sure = corosync.document.nesting_sure
+    nesting_sure = corosync.document.nesting_sure
     for _, pair in pairs(corosync.document):
-        # Without a blank before it the brace may be meant, as long as none is missing.
-        if swallowed_brace(pair.value) or (not sure and pair.value.endswith("}")):
-            yield _swallowed(pair, sure)
+        # Without a space before it, the brace may belong to the value, unless a brace is missing.
+        if swallowed_brace(pair.value) or (not nesting_sure and pair.value.endswith("}")):
+            yield _swallowed(pair, nesting_sure)
 
 
 def _tag(at: Span) -> Span:
@@ -105,44 +105,44 @@ def _beside(problem: Problem) -> Iterator[Finding]:
     opens = problem.kind is Kind.TEXT_AFTER_OPEN
     text = problem.at.source.text[problem.at.start : problem.at.end]
     if plain(text).strip() in ("", "}") or plain(_line(problem.at)).lstrip().startswith("#"):
-        return  # blanks that are none, or a comment behind odd characters: COR019
+        return  # COR019 reports unusual spaces, and comments after unusual characters.
     if not problem.refused and not text.strip("{ \t"):
-        return  # 2.x takes `totem {{`
+        return  # corosync 2 accepts `totem {{`.
     shown = "'key: …'" if _hidden(problem.at) else f"'{problem.at.text}'"
     message = "unexpected text after '{'" if opens else "'}' must be on a line of its own"
-    lost = (
+    effect = (
         "reads a wrong section name, so the section is lost" if opens else "closes only one section"
     )
     edits = _after_open(problem) if opens else _around_close(problem)
-    safe = Applicability.SAFE if problem.refused else Applicability.UNSAFE
+    applicability = Applicability.SAFE if problem.refused else Applicability.UNSAFE
     yield Finding(
         f"{message}: {shown}",
         at=problem.at,
-        why=REJECTED if problem.refused else f"corosync 2 {lost}",
+        why=REJECTED if problem.refused else f"corosync 2 {effect}",
         blocks=Blocks.LOAD if problem.refused else None,
         severity=None if problem.refused or opens else Severity.WARNING,
-        fix=Fix("use separate lines", edits, safe) if edits else None,
+        fix=Fix("use separate lines", edits, applicability) if edits else None,
     )
 
 
 def _hidden(at: Span) -> bool:
-    """Returns whether the value of the key stands on the line."""
+    """Returns whether the line sets a secret, such as `totem.key`."""
     return secret(_line(at).partition(":")[0].rpartition("{")[2].strip())
 
 
-def _swallowed(pair: Pair, sure: bool) -> Finding:
+def _swallowed(pair: Pair, nesting_sure: bool) -> Finding:
     source, end = pair.source, pair.value_end
     brace = source.span(end - 1, end)
     value = pair.value[:-1].rstrip(" \t")
     cut = source.span(pair.value_start + len(value), end)
     edit = Edit(cut, f"{newline(source)}{_outer_indent(pair)}}}")
-    # Where no brace is missing, taking this one out of the value opens a new hole.
-    safe = Applicability.UNSAFE if sure else Applicability.SAFE
+    # If no brace is missing, moving this one out of the value leaves one too many.
+    applicability = Applicability.UNSAFE if nesting_sure else Applicability.SAFE
     return Finding(
         f"this '}}' does not close the section: it is part of the value of {pair.key_span.text}",
         at=brace,
         why="corosync reads everything after ':' as the value",
-        fix=Fix("move it to its own line", (edit,), safe),
+        fix=Fix("move it to its own line", (edit,), applicability),
     )
 
 
@@ -152,40 +152,41 @@ def _outer_indent(pair: Pair) -> str:
 
 
 def _after_open(problem: Problem) -> tuple[Edit, ...]:
-    """The comment, or the only key and the closing brace, on lines of their own. The text itself
-    is not in the edits: it may be the key."""
+    """Returns edits that move the comment, or the only key and the closing brace, to lines of their own.
+    The edits do not contain the text itself, which may be a secret."""
     source, end = problem.at.source, problem.at.end
     text = source.text[problem.at.start : end]
     outer, name = _indent(problem.at), _line(problem.at).partition("{")[0]
     body = text.strip("{ \t") if text.startswith("{") else text.rstrip(" \t")
-    note = body.startswith("#")
-    closes = not note and body.endswith("}")
+    is_comment = body.startswith("#")
+    closes = not is_comment and body.endswith("}")
     body = body[:-1].rstrip(" \t") if closes else body
-    one = note or not body or (len(_KEY.findall(body)) == 1 and bool(_KEY.match(body)))
-    if not name.strip() or not one or (not note and ("{" in body or "}" in body)):
+    is_single = is_comment or not body or (len(_KEY.findall(body)) == 1 and bool(_KEY.match(body)))
+    if not name.strip() or not is_single or (not is_comment and ("{" in body or "}" in body)):
         return ()
     brace = source.text.rindex("{", 0, problem.at.start) + 1
     start = problem.at.start + text.index(body) if body else end
     inner = outer + ("\t" if "\t" in outer else "    ")
     before = newline(source) + inner if body else ""
-    behind = f"{newline(source)}{outer}}}" if closes else ""
+    after = f"{newline(source)}{outer}}}" if closes else ""
     if not body:
-        return (Edit(source.span(brace, end), behind),)
+        return (Edit(source.span(brace, end), after),)
     first = Edit(source.span(brace, start), before)
-    last = Edit(source.span(start + len(body), end), behind)
-    return (first, last) if behind or last.span.text else (first,)
+    last = Edit(source.span(start + len(body), end), after)
+    return (first, last) if after or last.span.text else (first,)
 
 
 def _around_close(problem: Problem) -> tuple[Edit, ...]:
+    """Returns edits that put each closing brace, and a comment after them, on a line of its own."""
     source = problem.at.source
     text = source.text[problem.at.start : problem.at.end]
-    rest = text.lstrip("} \t")
-    braces = text[: len(text) - len(rest)].count("}")
-    if rest.strip(",; \t") == "":
-        rest = ""
-    if not braces or (rest and not rest.startswith("#")):
+    trailing = text.lstrip("} \t")
+    braces = text[: len(text) - len(trailing)].count("}")
+    if trailing.strip(",; \t") == "":
+        trailing = ""
+    if not braces or (trailing and not trailing.startswith("#")):
         return ()
-    lines = ["}"] * braces + ([rest] if rest else [])
+    lines = ["}"] * braces + ([trailing] if trailing else [])
     return (Edit(problem.at, (newline(source) + _indent(problem.at)).join(lines)),)
 
 
@@ -195,6 +196,7 @@ def _indent(at: Span) -> str:
 
 
 def _line(at: Span) -> str:
-    """The line, as far as the daemon could read it: hostile ones are a megabyte long."""
+    """Returns as much of the line as corosync could read. A line of a hostile file can be a megabyte
+    long."""
     start = at.source.line_starts[at.line - 1]
     return at.source.text[start : start + 1024].partition("\n")[0]

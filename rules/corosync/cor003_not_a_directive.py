@@ -80,10 +80,10 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
     strict = corosync.target.since("3.0")
     for place, line in junk(corosync.document) if starts else ():
         if line.span.start in starts and _own(line):
-            cause = _cause(corosync, place, line)
-            # 2.x drops the line, so a comment in its place changes nothing there.
-            safe = strict or cause.kind == "comment"
-            yield cause._replace(
+            fault = _cause(corosync, place, line)
+            # corosync 2 ignores the line, so turning it into a comment changes nothing there.
+            safe = strict or fault.kind == "comment"
+            yield fault._replace(
                 blocks=Blocks.LOAD if strict else None,
                 applicability=Applicability.SAFE if safe else Applicability.UNSAFE,
                 why=REJECTED
@@ -93,10 +93,10 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
 
 
 def _own(line: Junk) -> bool:
-    """Not the tail of a line that was too long, and not one that only odd characters spoil: both
-    are COR019's."""
-    begins = line.start == 0 or line.source.data[line.start - 1 : line.start] == b"\n"
-    return begins and is_junk(line.text)
+    """Returns whether this rule reports the line. COR019 reports the tail of a line that was too long, and
+    a line that is invalid only because of unusual characters."""
+    at_line_start = line.start == 0 or line.source.data[line.start - 1 : line.start] == b"\n"
+    return at_line_start and is_junk(line.text)
 
 
 def _cause(corosync: CorosyncFile, place: Place, line: Junk) -> LineFault:
@@ -107,7 +107,9 @@ def _cause(corosync: CorosyncFile, place: Place, line: Junk) -> LineFault:
         return LineFault("merge", "unresolved merge conflict", at)
     if tag := template(text):
         return LineFault("template", f"template placeholder left in the file: '{tag}'", at)
-    if sign := next((s for s in (";", "//", "-- ") if text.startswith(s)), "").strip():
+    if sign := next(
+        (prefix for prefix in (";", "//", "-- ") if text.startswith(prefix)), ""
+    ).strip():
         edit = Edit(source.span(at.start, at.start + len(sign)), "#")
         return LineFault("comment", f"comments start with #, not {sign}", at, edit, "change to #")
     if isinstance(below, Section) and below.name_start == below.name_end:
@@ -115,22 +117,22 @@ def _cause(corosync: CorosyncFile, place: Place, line: Junk) -> LineFault:
         edit = Edit(source.span(at.end, brace), " ")
         message = f"the '{{' of section '{at.text}' must be on the same line"
         return LineFault("brace", message, at, edit, "move the '{' up")
-    if found := re.fullmatch(_EQUALS, text):
-        key, sign, value = found.groups()
+    if match := re.fullmatch(_EQUALS, text):
+        key, sign, value = match.groups()
         option = corosync.schema.option(place.path, key)
         gap = source.span(at.start + len(key), at.start + len(key) + len(sign))
         edit = Edit(gap, ": ") if option and takes(option, value) else None
         return LineFault("equals", f"'=' instead of ':' after {key}", at, edit, "change to ':'")
-    found = re.fullmatch(_WORDS, text)
-    if found and (option := corosync.schema.option(place.path, found[1])):
-        gap = source.span(at.start + len(found[1]), at.start + len(found[1]) + len(found[2]))
-        edit = Edit(gap, ": ") if takes(option, found[3]) else None
-        return LineFault("colon", f"missing ':' after {found[1]}", at, edit, "add ':'")
+    match = re.fullmatch(_WORDS, text)
+    if match and (option := corosync.schema.option(place.path, match[1])):
+        gap = source.span(at.start + len(match[1]), at.start + len(match[1]) + len(match[2]))
+        edit = Edit(gap, ": ") if takes(option, match[3]) else None
+        return LineFault("colon", f"missing ':' after {match[1]}", at, edit, "add ':'")
     if re.match(_PROMPT, text):
         return LineFault("prompt", "shell command or prompt in the file", at)
     if text in ("]", ")", ">"):
         return LineFault("bracket", f"'{text}' does not close a section; use '}}'", at)
-    # A long text without blanks may be a piece of the key.
+    # A long text without spaces may be part of the secret key.
     hidden = secret(re.split(r"[^\w.-]", text)[0]) or (len(text) > 24 and " " not in text)
     shown = "" if hidden else f": '{_short(at.text)}'"
     return LineFault("other", f"neither a section nor a 'key: value' line{shown}", at)

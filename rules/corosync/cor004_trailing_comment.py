@@ -79,7 +79,7 @@ def trailing_comment(corosync: CorosyncFile) -> Findings:
     refused = _refused(corosync) if isinstance(corosync, Corosync) else {}
     for place, pair in pairs(corosync.document):
         start = comment(pair.value)
-        # In a section that nothing reads the value does not matter.
+        # In a section that nothing reads, the value does not matter.
         if start is None or (place.path and not is_section(corosync.schema, place.path)):
             continue
         blocks = refused.get(pair.start)
@@ -88,7 +88,7 @@ def trailing_comment(corosync: CorosyncFile) -> Findings:
         )
         shown = "a comment" if secret(pair.key) else f"the comment '{at.text}'"
         option = corosync.schema.option(place.path, pair.key)
-        idle = (
+        unused = (
             option and isinstance(corosync, Corosync) and not option.works_with(corosync.transport)
         )
         yield Finding(
@@ -96,13 +96,14 @@ def trailing_comment(corosync: CorosyncFile) -> Findings:
             at=at,
             why=_WHY[blocks],
             blocks=blocks,
-            severity=None if blocks else Severity.INFO if idle else _severity(option),
+            severity=None if blocks else Severity.INFO if unused else _severity(option),
             fix=_fix(pair, start, blocks),
         )
 
 
 def _refused(corosync: Corosync) -> dict[int, Blocks]:
-    """What corosync rejects, by the offset of the line."""
+    """Returns, by the offset of each rejected line, whether it keeps corosync from loading the file or from
+    starting."""
     addresses = {
         use.entry.pair.start: use.blocks
         for use in uses(corosync)
@@ -112,15 +113,15 @@ def _refused(corosync: Corosync) -> dict[int, Blocks]:
 
 
 def _severity(option: Option | None) -> Severity:
-    free = option is None or option.kind in (Kind.TEXT, Kind.PATH)
-    return Severity.WARNING if free else Severity.ERROR
+    is_free_text = option is None or option.kind in (Kind.TEXT, Kind.PATH)
+    return Severity.WARNING if is_free_text else Severity.ERROR
 
 
 def _fix(pair: Pair, start: int, blocks: Blocks | None) -> Fix | None:
     if start == 0 or secret(pair.key):
-        return None  # the comment is all there is, or it may be a part of the key
+        return None  # The value is only a comment, or the comment may be part of a secret.
     cut = Edit(pair.value_span._replace(start=pair.value_start + start), "")
     text = pair.value[start:].strip(" \t").lstrip("#/").strip(" \t")
     above = insert_above(pair, f"# {text}")
-    safe = Applicability.SAFE if blocks else Applicability.UNSAFE
-    return Fix("move the comment to its own line", (above, cut), safe)
+    applicability = Applicability.SAFE if blocks else Applicability.UNSAFE
+    return Fix("move the comment to its own line", (above, cut), applicability)

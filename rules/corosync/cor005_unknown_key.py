@@ -71,7 +71,7 @@ from hadoctor.thing import option
 
 # Sections in which other programs may keep keys of their own.
 _FREE = ("nodelist.node", "logging.logger_subsys", "logging.logging_daemon")
-# What people write where the right key is not close by its letters.
+# Wrong keys whose correct key is spelt too differently to be found by similarity.
 _MEANT = {
     "nodelist.node.id": "nodeid",
     "nodelist.node.vote": "quorum_votes",
@@ -90,45 +90,48 @@ def unknown_key(corosync: Corosync) -> Findings:
 
 
 def _faults(corosync: Corosync) -> Iterator[LineFault]:
-    said: dict[tuple[str, str], tuple[str, str | None] | None] = {}
+    diagnoses: dict[tuple[str, str], tuple[str, str | None] | None] = {}
     siblings: dict[int, set[str]] = {}
     for place, pair in pairs(corosync.document):
         section, key = place.path, pair.key
         if not section or section not in corosync.schema.sections:
-            continue  # COR017, COR014
+            continue  # COR017 and COR014 report these.
         if corosync.schema.option(section, key) or illegal(key) or not key.strip(":"):
-            continue  # known, COR038
+            continue  # The key is known, or COR038 reports it.
         if section == "totem.interface.member" or section.startswith("uidgid"):
-            continue  # COR039, COR033
+            continue  # COR039 and COR033 report these.
         if len(section) + len(key) + 1 >= PATH_MAX:
-            continue  # COR037
-        if (section, key) not in said:
-            said[section, key] = _judge(corosync, section, key)
-        judged = said[section, key]
-        if judged:
+            continue  # COR037 reports it.
+        if (section, key) not in diagnoses:
+            diagnoses[section, key] = _judge(corosync, section, key)
+        diagnosis = diagnoses[section, key]
+        if diagnosis:
             if id(place.around) not in siblings:
-                inside = place.around.children
-                siblings[id(place.around)] = {c.key for c in inside if isinstance(c, Pair)}
-            there = judged[1] in siblings[id(place.around)]
-            cause = _cause(place, pair, *judged, there)
-            if cause and judged[1] == "bindnetaddr" and corosync.nodes:
-                # The correct key would have no effect, either: NET002.
-                cause = cause._replace(severity=Severity.INFO)
-            if cause:
-                yield cause
+                children = place.around.children
+                siblings[id(place.around)] = {
+                    child.key for child in children if isinstance(child, Pair)
+                }
+            meant_is_set = diagnosis[1] in siblings[id(place.around)]
+            fault = _cause(place, pair, *diagnosis, meant_is_set)
+            if fault and diagnosis[1] == "bindnetaddr" and corosync.nodes:
+                # The correct key would have no effect either; see NET002.
+                fault = fault._replace(severity=Severity.INFO)
+            if fault:
+                yield fault
 
 
 def _judge(corosync: Corosync, section: str, key: str) -> tuple[str, str | None] | None:
-    """What is wrong with the key, and the key that was meant; None: nothing is known to be."""
-    whole = dotted(corosync.schema, f"{section}.{key}") if "." in key else None
-    if whole:
+    """Returns a message about the key and the key that was probably meant, or None if nothing is known to
+    be wrong."""
+    dotted_option = dotted(corosync.schema, f"{section}.{key}") if "." in key else None
+    if dotted_option:
         message = f"{key} has no effect: a number must be set inside its section"
-        # A text counts under its path, too.
-        return (message, None) if whole.kind.bounds else None
-    if other := elsewhen(f"{section}.{key}", corosync.target):
-        return f"{key} {other}", None
+        # corosync does read a text value that is written with a dotted key.
+        return (message, None) if dotted_option.kind.bounds else None
+    if release_remark := elsewhen(f"{section}.{key}", corosync.target):
+        return f"{key} {release_remark}", None
     meant = _MEANT.get(f"{section}.{key}")
-    homes = [s for s in corosync.schema.elsewhere(key) if _plausible(section, s)]
+    homes = [home for home in corosync.schema.elsewhere(key) if _plausible(section, home)]
     if homes and not meant:
         return (
             f"misplaced key '{key}' in section {section}; it belongs in {either(homes[:3])}",
@@ -141,16 +144,17 @@ def _judge(corosync: Corosync, section: str, key: str) -> tuple[str, str | None]
 
 
 def _cause(
-    place: Place, pair: Pair, message: str, meant: str | None, there: bool
+    place: Place, pair: Pair, message: str, meant: str | None, meant_is_set: bool
 ) -> LineFault | None:
-    """`there`: the section also has the key that was meant."""
-    if there and place.path in _FREE:
-        return None  # probably no mistake
+    """Returns the fault for an unknown key. `meant_is_set` says that the section also has the key that was
+    meant."""
+    if meant_is_set and place.path in _FREE:
+        return None  # The key is probably intended.
     return LineFault(
         f"{place.path}.{pair.key}",
         message,
         pair.key_span,
-        rename(pair, meant) if meant and not there else None,
+        rename(pair, meant) if meant and not meant_is_set else None,
         f"change to {meant}",
         Applicability.UNSAFE,
         severity=Severity.ERROR if meant and _decides(place.path, meant) else None,
@@ -160,12 +164,14 @@ def _cause(
 
 
 def _plausible(section: str, home: str) -> bool:
-    """In a section with free keys only a key of totem or quorum itself is surely a misplaced one."""
+    """Returns whether a key in `section` was probably meant for the section `home`.
+
+    In a section that allows any keys, that is certain only for a key of totem or quorum itself."""
     if section.startswith("logging."):
         return home == "logging"
     return section not in _FREE or home in ("totem", "totem.interface", "quorum")
 
 
 def _decides(section: str, meant: str) -> bool:
-    """Returns whether a misspelt key decides on quorum or on who a node is."""
+    """Returns whether the key that was meant affects quorum or the identity of a node or cluster."""
     return section in ("quorum", "nodelist.node") or meant in ("version", "cluster_name")

@@ -64,7 +64,7 @@ def not_an_integer(corosync: CorosyncFile) -> Findings:
         if fault.pair is None or fault.kind not in (FaultKind.NOT_A_NUMBER, FaultKind.OUT_OF_RANGE):
             continue
         if isinstance(corosync, Corosync) and comment(fault.pair.value) is not None:
-            continue  # COR004's finding
+            continue  # COR004 reports the comment.
         low, high = (
             fault.option.kind.bounds if fault.option and fault.option.kind.bounds else (0, 0)
         )
@@ -79,7 +79,8 @@ def not_an_integer(corosync: CorosyncFile) -> Findings:
 
 
 def _fix(fault: CmapFault) -> Fix | None:
-    """Only quotes and the option's own unit can be taken off without asking what was meant."""
+    """Returns a fix that writes the number that was meant. Only the removal of quotes or of the option's
+    own unit is safe."""
     assert fault.pair is not None
     text = fault.pair.value
     bare = text.strip("\"'").strip()
@@ -88,8 +89,8 @@ def _fix(fault: CmapFault) -> Fix | None:
     if number.isascii() and number.isdigit() and _fits(number, fault):
         return Fix(f"change to {number}", (set_value(fault.pair, number),))
     meant = WORDS.get(bare.lower()) or (_milliseconds(bare) if unit == "ms" else None)
-    if not meant and (ended := bare.rstrip(";,").strip()).isascii() and ended.isdigit():
-        meant = ended  # a mark at the end of the line, as other languages have it
+    if not meant and (digits := bare.rstrip(";,").strip()).isascii() and digits.isdigit():
+        meant = digits  # The line ends with `;` or `,`, as in other languages.
     if meant and _fits(meant, fault):
         return Fix(f"change to {meant}", (set_value(fault.pair, meant),), Applicability.UNSAFE)
     return None
@@ -101,8 +102,8 @@ def _fits(number: str, fault: CmapFault) -> bool:
 
 
 def _milliseconds(text: str) -> str | None:
-    """`5s` is `5000`; None for a text that is not a time with a unit."""
-    found = re.fullmatch(r"([0-9]{1,9})\s*([a-z]+)", text.strip().lower())
-    if found is None or found[2] not in UNITS:
+    """Converts a time with a unit to milliseconds: `5s` is `5000`. Returns None for any other text."""
+    match = re.fullmatch(r"([0-9]{1,9})\s*([a-z]+)", text.strip().lower())
+    if match is None or match[2] not in UNITS:
         return None
-    return str(int(found[1]) * UNITS[found[2]])
+    return str(int(match[1]) * UNITS[match[2]])

@@ -59,7 +59,7 @@ def boolean_misspelt(corosync: Corosync) -> Findings:
     yield from findings(
         _cause(word)
         for word in wrong_words(corosync)
-        # What secauth makes of other words is told by SEC009.
+        # SEC009 reports how secauth reads other words.
         if word.switch and word.option.key != "secauth" and not word.blemished
     )
 
@@ -82,7 +82,7 @@ def _cause(word: Word) -> LineFault:
 
 def _meant(word: Word) -> str | None:
     text = word.entry.text.lower()
-    for group in (_ON, _OFF):
-        if text in group:
-            return next(w for w in group if w in word.option.words)
+    for synonyms in (_ON, _OFF):
+        if text in synonyms:
+            return next(synonym for synonym in synonyms if synonym in word.option.words)
     return suggest(text, word.option.words) if text not in word.option.words else text

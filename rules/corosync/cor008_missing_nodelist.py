@@ -59,9 +59,13 @@ def missing_nodelist(corosync: Corosync) -> Findings:
     message, at = _since_3(corosync)
     blocks, why = Blocks.LOAD, "corosync cannot find its own address and rejects the whole file"
     if corosync.target.before("3.0"):
-        member = any(key.startswith("member.") for keys in interfaces for key in keys)
-        if corosync.sections("nodelist.node") or (bind and corosync.transport != "udpu") or member:
-            return  # the nodes are COR022's
+        has_members = any(key.startswith("member.") for keys in interfaces for key in keys)
+        if (
+            corosync.sections("nodelist.node")
+            or (bind and corosync.transport != "udpu")
+            or has_members
+        ):
+            return  # COR022 reports the nodes.
         message = "neither a nodelist nor an interface section with bindnetaddr"
         if bind:
             message = "udpu without a nodelist or member sections"
@@ -80,11 +84,12 @@ def missing_nodelist(corosync: Corosync) -> Findings:
 
 
 def _since_3(corosync: Corosync) -> tuple[str, Span]:
+    """Returns the message and the span of the finding for corosync 3."""
     if not corosync.source.data.strip():
         return "the file is empty: missing nodelist", corosync.place("totem")
-    lists = corosync.sections("nodelist")
+    nodelists = corosync.sections("nodelist")
     if corosync.nodes:
         return "no node has a name or ring0_addr", corosync.nodes[0].span
-    if lists:
-        return "nodelist without nodes", lists[0].head_span
+    if nodelists:
+        return "nodelist without nodes", nodelists[0].head_span
     return "missing nodelist", corosync.place("totem")

@@ -58,10 +58,12 @@ def missing_nodeid(corosync: Corosync) -> Findings:
     missing = [
         node for node in corosync.nodes if node.nodeid_entry is None and (knet or not _ipv6(node))
     ]
-    missing = sorted((n for n in missing if n.addresses), key=lambda n: n.position)
+    missing = sorted((node for node in missing if node.addresses), key=lambda node: node.position)
     if not missing or not corosync.absent("nodelist.node.nodeid"):
         return
-    names = ", ".join(f"'{n.label}'" for n in missing[:3]) + (", …" if len(missing) > 3 else "")
+    names = ", ".join(f"'{node.label}'" for node in missing[:3]) + (
+        ", …" if len(missing) > 3 else ""
+    )
     blocks = Blocks.LOAD if knet and _refused(corosync, missing) else None
     if knet and not blocks and corosync.local is None and set(missing) & set(corosync.candidates):
         yield Unchecked(
@@ -74,22 +76,23 @@ def missing_nodeid(corosync: Corosync) -> Findings:
     elif blocks:
         why = "knet requires a nodeid for every node"
     taken = {node.nodeid for node in corosync.nodes}
-    free = iter(n for n in range(1, 65536) if n not in taken)
-    # A section inside ends the node, and what is put behind that belongs to the next one.
-    whole = all(
-        n.section.closed and not any(isinstance(child, Section) for child in n.section.children)
-        for n in missing
+    free_ids = iter(nodeid for nodeid in range(1, 65536) if nodeid not in taken)
+    # A nested section ends the node, so a key that is added after it would belong to the next node.
+    can_append = all(
+        node.section.closed
+        and not any(isinstance(child, Section) for child in node.section.children)
+        for node in missing
     )
-    edits = tuple(append(n.section, f"nodeid: {next(free, 0)}") for n in missing)
+    edits = tuple(append(node.section, f"nodeid: {next(free_ids, 0)}") for node in missing)
     yield Finding(
         f"no nodeid for {names}",
         at=missing[0].span,
-        notes=also([n.span for n in missing], "here too"),
+        notes=also([node.span for node in missing], "here too"),
         why=why,
         blocks=blocks,
         severity=None if knet else Severity.WARNING,
         fix=Fix("number the nodes, identically on all nodes", edits, Applicability.UNSAFE)
-        if whole
+        if can_append
         else None,
     )
 
@@ -99,7 +102,7 @@ def _refused(corosync: Corosync, missing: list[Node]) -> bool:
         return False
     if corosync.target.since("3.1"):
         return True
-    # 3.0 asks for the id of the local node only, and takes totem.nodeid, too.
+    # corosync 3.0 requires the id of the local node only, and also accepts totem.nodeid.
     candidates = corosync.candidates
     return (
         not corosync.number("totem.nodeid") and bool(candidates) and set(candidates) <= set(missing)
@@ -107,6 +110,7 @@ def _refused(corosync: Corosync, missing: list[Node]) -> bool:
 
 
 def _ipv6(node: Node) -> bool:
-    """Such a node has no id at all: TOT029."""
+    """Returns whether the ring0_addr of the node is an IPv6 address. corosync cannot derive an id from such
+    an address; TOT029 reports that."""
     parsed = address.parse(node.addresses[0].text) if 0 in node.addresses else None
     return isinstance(parsed, address.Literal) and parsed.family == 6

@@ -64,19 +64,19 @@ from hadoctor.rule import Findings, rule
 
 @rule("COR010", severity=Severity.ERROR, reach=Reach.PLACES)
 def duplicate_node(corosync: Corosync) -> Findings:
-    first: dict[tuple[str, str], tuple[Node, Entry]] = {}
-    for node in sorted(corosync.nodes, key=lambda n: n.position):
-        same: list[tuple[str, Entry, Entry]] = []
-        for what, value, entry in _identity(node):
-            other, earlier = first.setdefault((what, value), (node, entry))
+    first_use: dict[tuple[str, str], tuple[Node, Entry]] = {}
+    for node in sorted(corosync.nodes, key=lambda node: node.position):
+        duplicates: list[tuple[str, Entry, Entry]] = []
+        for kind, value, entry in _identity(node):
+            other, earlier = first_use.setdefault((kind, value), (node, entry))
             if other is not node:
-                same.append((what, entry, earlier))
-        if same:
-            what, entry, earlier = same[0]
+                duplicates.append((kind, entry, earlier))
+        if duplicates:
+            kind, entry, earlier = duplicates[0]
             notes = [Note(earlier.span, "the other one")]
-            notes += [Note(again.span, f"same {kind}") for kind, again, _ in same[1:]]
+            notes += [Note(duplicate.span, f"same {kind}") for kind, duplicate, _ in duplicates[1:]]
             yield Finding(
-                f"two nodes with the same {what} '{entry.text}'",
+                f"two nodes with the same {kind} '{entry.text}'",
                 at=entry.span,
                 notes=tuple(notes),
                 why="each host uses the first node that matches, so two hosts may start as the same node",
@@ -85,6 +85,7 @@ def duplicate_node(corosync: Corosync) -> Findings:
 
 
 def _identity(node: Node) -> Iterator[tuple[str, str, Entry]]:
+    """Yields the name and the addresses of a node, each as its kind, its normalized value and its entry."""
     if node.name and node.name.text:
         yield "name", node.name.text, node.name
     for entry in node.addresses.values():

@@ -63,8 +63,8 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
     sections = corosync.sections("totem.interface") if corosync.target.since("3.0") else []
     pairs: list[Pair] = []
     edits: list[Edit] = []
-    link_0: dict[str, str] = {}
-    others: dict[str, str] = {}
+    link_0_settings: dict[str, str] = {}
+    other_settings: dict[str, str] = {}
     for section in sections:
         keys = {child.key: child for child in section.children if isinstance(child, Pair)}
         ring = keys.get("ringnumber")
@@ -72,13 +72,15 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
             pairs.append(ring)
             edits.append(delete(ring) if "linknumber" in keys else rename(ring, "linknumber"))
         if "linknumber" not in keys:
-            mine = link_0 if ring is None or ring.value == "0" else others
-            mine.update((key, pair.value) for key, pair in keys.items() if _works(corosync, key))
+            settings = link_0_settings if ring is None or ring.value == "0" else other_settings
+            settings.update(
+                (key, pair.value) for key, pair in keys.items() if _works(corosync, key)
+            )
     if not pairs:
         return
-    # Settings for another link that link 0 gets instead.
-    misdirected = bool(others.items() - link_0.items())
-    same = all(
+    # Settings that are meant for another link, but that corosync applies to link 0.
+    misdirected = bool(other_settings.items() - link_0_settings.items())
+    fix_keeps_links = all(
         "linknumber" in _keys(section) or _keys(section).get("ringnumber", "0") == "0"
         for section in sections
     )
@@ -94,7 +96,7 @@ def ringnumber_on_corosync3(corosync: Corosync) -> Findings:
         fix=Fix(
             "change to linknumber",
             tuple(edits),
-            Applicability.SAFE if same else Applicability.UNSAFE,
+            Applicability.SAFE if fix_keeps_links else Applicability.UNSAFE,
         )
         if all(pair.value.isascii() and pair.value.isdigit() for pair in pairs)
         else None,

@@ -58,8 +58,10 @@ def unexpected_closing_brace(corosync: CorosyncFile) -> Findings:
     if not problems:
         return
     first = problems[0]
-    early = first.other
-    notes = (Note(early, "the '}' of this section has a different indentation"),) if early else ()
+    suspect = first.other
+    notes = (
+        (Note(suspect, "the '}' of this section has a different indentation"),) if suspect else ()
+    )
     source, line = first.at.source, first.at.line
     starts = [*source.line_starts, len(source.data)]
     yield Finding(

@@ -64,7 +64,7 @@ from hadoctor.phrase import did_you_mean, either
 from hadoctor.rule import Findings, rule
 from hadoctor.syntax.tree import Pair, Section
 
-# Sections of corosync 1: COR011, COR025.
+# COR011 and COR025 report these sections.
 _OLD = ("service", "aisexec", "amf")
 _VITAL = ("totem", "nodelist", "node", "quorum", "device", "interface")
 
@@ -77,23 +77,23 @@ def unknown_section(corosync: Corosync) -> Findings:
         if not isinstance(node, Section) or is_section(corosync.schema, place.own_path):
             continue
         if place.path and not is_section(corosync.schema, place.path):
-            continue  # all of the section around it is unknown
+            continue  # The enclosing section is already reported as unknown.
         if not node.name or node.name_span.line in broken or place.own_path in _OLD:
-            continue  # COR036, COR002, COR011 and COR025
+            continue  # COR036, COR002, COR011 and COR025 report these.
         if illegal(node.name) and any(isinstance(child, Pair) for child in node.children):
-            continue  # COR038, COR019
+            continue  # COR038 and COR019 report these.
         if place.path == "nodelist.node":
             if corosync.target.before("3.1.10"):
                 yield _in_node(place, node)
         elif not place.path.startswith(("uidgid", "totem.interface.member")) and (
-            # COR040 before that release
+            # Before that release, COR040 reports a section inside a logger section.
             not place.path.startswith("logging.l") or corosync.target.since("3.1.10")
         ):
             yield _unknown(corosync, place, node)
 
 
 def _in_node(place: Place, node: Section) -> Finding:
-    behind = [
+    later_keys = [
         child.key_span
         for child in place.around.children[place.place + 1 :]
         if isinstance(child, Pair)
@@ -101,9 +101,9 @@ def _in_node(place: Place, node: Section) -> Finding:
     return Finding(
         f"nested section '{node.name_span.text}' ends this node",
         at=node.head_span,
-        notes=tuple(Note(span, "this key goes to the next node") for span in behind),
+        notes=tuple(Note(span, "this key goes to the next node") for span in later_keys),
         why="before 3.1.10, corosync takes the first '}' as the end of the node",
-        severity=Severity.ERROR if behind else None,
+        severity=Severity.ERROR if later_keys else None,
     )
 
 
@@ -115,12 +115,12 @@ def _unknown(corosync: Corosync, place: Place, node: Section) -> Finding:
         for section in corosync.schema.sections
         if section.rpartition(".")[2] == node.name
     )
-    other = elsewhen(place.own_path, corosync.target)
+    release_remark = elsewhen(place.own_path, corosync.target)
     meant = near_section(corosync.schema, place.own_path)
     fix = None
     message = f"unknown section '{name}'{where}"
-    if other:
-        message = f"section '{name}'{where} {other}"
+    if release_remark:
+        message = f"section '{name}'{where} {release_remark}"
     elif homes:
         at_top = homes[0].startswith("the top")
         message = (
@@ -130,11 +130,11 @@ def _unknown(corosync: Corosync, place: Place, node: Section) -> Finding:
         message += did_you_mean(meant)
         edits = (Edit(node.name_span, meant),)
         fix = Fix(f"change to {meant}", edits, Applicability.UNSAFE)
-    vital = not other and (meant in _VITAL or node.name in _VITAL)
+    essential = not release_remark and (meant in _VITAL or node.name in _VITAL)
     return Finding(
         message,
         at=node.head_span,
         why="corosync ignores everything in it",
-        severity=Severity.ERROR if vital else None,
+        severity=Severity.ERROR if essential else None,
         fix=fix,
     )

@@ -53,64 +53,69 @@ _REPEAT = ("totem.interface.member.memberaddr", "uidgid.uid", "uidgid.gid")
 
 @rule("COR015", severity=Severity.WARNING, reach=Reach.PLACES)
 def duplicate_key(corosync: Corosync) -> Findings:
-    # Before 3.1.10 a section inside of a node ends the node.
-    split = corosync.target.before("3.1.10")
-    found: dict[tuple[int, str], list[Pair]] = {}
+    # Before 3.1.10, a section inside a node ends the node.
+    nesting_ends_node = corosync.target.before("3.1.10")
+    occurrences: dict[tuple[int, str], list[Pair]] = {}
     paths: dict[int, str] = {}
-    odd: dict[int, bool] = {}
+    broken: dict[int, bool] = {}
     for place in outline(corosync.document):
         if not is_section(corosync.schema, place.path) or not isinstance(place.node, Pair):
             continue
-        if id(place.around) not in odd:
-            odd[id(place.around)] = _is_no_section(place, split)
-        if odd[id(place.around)]:
+        if id(place.around) not in broken:
+            broken[id(place.around)] = _is_no_section(place, nesting_ends_node)
+        if broken[id(place.around)]:
             continue
         key = place.node.key
         # Pasted log lines have colons too; other rules report them.
         if illegal(key) or not (place.path or corosync.schema.option("", key)):
             continue
         if key.strip(":") and f"{place.path}.{key}" not in _REPEAT:
-            found.setdefault((id(place.around), key), []).append(place.node)
+            occurrences.setdefault((id(place.around), key), []).append(place.node)
             paths[id(place.around)] = place.path
-    for (section, key), same in found.items():
-        if len(same) > 1:
-            first = paths[section] in _FIRST_COUNTS and key not in ("subsys", "name")
-            # Different values there are rather two nodes or links, with the braces between them lost.
+    for (section, key), duplicates in occurrences.items():
+        if len(duplicates) > 1:
+            first_wins = paths[section] in _FIRST_COUNTS and key not in ("subsys", "name")
+            # Different values there probably mean two nodes or links that lost the braces between them.
             merged = paths[section] in ("nodelist.node", "totem.interface")
             known = corosync.schema.option(paths[section], key) is not None
-            yield _finding(same, first, worthless=known and not merged)
+            yield _finding(duplicates, first_wins, safe_to_remove=known and not merged)
 
 
-def _is_no_section(place: Place, split: bool) -> bool:
-    """Returns whether the section is not really one: it has both sides of a merge conflict (COR003), or a
-    nested section ends the node."""
-    inside = place.around.children
-    if any(isinstance(c, Junk) and c.text.startswith("=======") for c in inside):
+def _is_no_section(place: Place, nesting_ends_node: bool) -> bool:
+    """Returns whether the section really holds two: it has both sides of a merge conflict (see COR003), or
+    a nested section ends the node."""
+    children = place.around.children
+    if any(isinstance(child, Junk) and child.text.startswith("=======") for child in children):
         return True
-    return split and place.path == "nodelist.node" and any(isinstance(c, Section) for c in inside)
+    return (
+        nesting_ends_node
+        and place.path == "nodelist.node"
+        and any(isinstance(child, Section) for child in children)
+    )
 
 
-def _finding(same: list[Pair], first_counts: bool, *, worthless: bool) -> Finding:
-    """`worthless`: nothing is lost with an ignored line, even if its value differs."""
-    counts = same[0] if first_counts else same[-1]
-    dead = [pair for pair in same if pair is not counts]
-    key = counts.key_span.text
-    equal = all(pair.value == counts.value for pair in dead)
-    shown = " with the same value" if equal else f"; corosync uses '{counts.value_span.text}'"
+def _finding(duplicates: list[Pair], first_wins: bool, *, safe_to_remove: bool) -> Finding:
+    """Returns the finding for the lines of one key. `safe_to_remove` says that nothing is lost by removing
+    an ignored line, even if its value differs."""
+    effective = duplicates[0] if first_wins else duplicates[-1]
+    ignored = [pair for pair in duplicates if pair is not effective]
+    key = effective.key_span.text
+    equal = all(pair.value == effective.value for pair in ignored)
+    detail = " with the same value" if equal else f"; corosync uses '{effective.value_span.text}'"
     if secret(key):
-        shown = ""
+        detail = ""
     return Finding(
-        f"duplicate key {key}{shown}",
-        at=dead[0].span,
+        f"duplicate key {key}{detail}",
+        at=ignored[0].span,
         notes=(
-            *(Note(pair.span, "ignored too") for pair in dead[1:9]),
-            Note(counts.span, "this one is used"),
+            *(Note(pair.span, "ignored too") for pair in ignored[1:9]),
+            Note(effective.span, "this one is used"),
         ),
-        why="in this section the first one wins" if first_counts else "the last one wins",
+        why="in this section the first one wins" if first_wins else "the last one wins",
         severity=Severity.INFO if equal else None,
         fix=Fix(
             "remove the ignored lines",
-            tuple(delete(pair) for pair in dead),
-            Applicability.SAFE if equal or worthless else Applicability.UNSAFE,
+            tuple(delete(pair) for pair in ignored),
+            Applicability.SAFE if equal or safe_to_remove else Applicability.UNSAFE,
         ),
     )

@@ -61,14 +61,14 @@ from hadoctor.syntax.tree import Section
 
 @rule("COR016", severity=Severity.ERROR)
 def second_nodelist(corosync: Corosync) -> Findings:
-    lists = [s for s in corosync.sections("nodelist") if _nodes(s)]
-    for later in lists[1:]:
-        lost = min(_nodes(later), _nodes(lists[0]))
-        many = f"the first {lost} nodes" if lost > 1 else "the first node"
+    nodelists = [section for section in corosync.sections("nodelist") if _nodes(section)]
+    for later in nodelists[1:]:
+        lost = min(_nodes(later), _nodes(nodelists[0]))
+        overwritten = f"the first {lost} nodes" if lost > 1 else "the first node"
         yield Finding(
-            f"the second nodelist overwrites {many} of the first one",
+            f"the second nodelist overwrites {overwritten} of the first one",
             at=later.head_span,
-            notes=(Note(lists[0].head_span, "the first nodelist"),),
+            notes=(Note(nodelists[0].head_span, "the first nodelist"),),
             why="corosync counts the nodes of every nodelist from 0, so their keys overwrite each other",
             fix=guided("merge them into one nodelist"),
         )

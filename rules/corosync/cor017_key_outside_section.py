@@ -60,15 +60,17 @@ def key_outside_section(corosync: Corosync) -> Findings:
 
 
 def _faults(corosync: Corosync) -> Iterator[LineFault]:
-    refused = {b.at.start for b in bad_names(corosync) if b.part == "short" and b.fault.refused}
+    refused = {
+        name.at.start for name in bad_names(corosync) if name.part == "short" and name.fault.refused
+    }
     for pair in corosync.document.root.children:
         if not isinstance(pair, Pair) or illegal(pair.key) or not pair.key.strip(":"):
-            continue  # COR038
+            continue  # COR038 reports illegal keys.
         key = pair.key
-        path = dotted(corosync.schema, key)
-        if corosync.schema.option("", key) or (path and not path.kind.bounds):
+        dotted_option = dotted(corosync.schema, key)
+        if corosync.schema.option("", key) or (dotted_option and not dotted_option.kind.bounds):
             continue
-        homes = [s for s in corosync.schema.elsewhere(key) if s]
+        homes = [section for section in corosync.schema.elsewhere(key) if section]
         message = f"{key} is outside any section"
         if homes:
             message += f"; it belongs in {either(homes[:3])}"

@@ -56,7 +56,7 @@ from hadoctor.source import suggest
 _MEANT = {"warn": "warning", "critical": "crit", "fatal": "crit", "trace": "debug", "no": "none"}
 
 _WEAK = ("md5", "sha1", "des", "3des")
-"""Never suggested, however similar."""
+"""Algorithms that are never suggested, however similar their name is."""
 
 
 @rule("COR018", severity=Severity.ERROR, reach=Reach.WORD)
@@ -66,9 +66,9 @@ def invalid_enum(corosync: Corosync) -> Findings:
 
 def _faults(corosync: Corosync) -> Iterator[LineFault]:
     for word in wrong_words(corosync):
-        # On builds without udp the old transports are TOT001's.
-        gone = word.option.words == ("knet",) and word.entry.text in ("udp", "udpu")
-        if not word.switch and not gone and not word.blemished:
+        # TOT001 reports the old transports on builds without udp.
+        removed_transport = word.option.words == ("knet",) and word.entry.text in ("udp", "udpu")
+        if not word.switch and not removed_transport and not word.blemished:
             yield _cause(word, corosync.target.name)
     for fault in corosync.cmap.faults:
         if fault.kind is FaultKind.BAD_DSCP and dscp(bare(fault.at.text)) is None:

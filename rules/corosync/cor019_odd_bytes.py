@@ -75,13 +75,15 @@ from hadoctor.syntax.tree import Junk, Kind, Pair, Section
 
 
 class Part(NamedTuple):
-    """A part of the file, described by `where`. `blocks`: corosync rejects the file because of the
-    characters in it."""
+    """A name, value or line with unusual characters.
+
+    `where` describes it for the message. `blocks` is set if corosync rejects the file because of the
+    characters."""
 
     at: Span
     where: str
     blocks: Blocks | None
-    value: bool = False
+    is_value: bool = False
 
 
 @rule("COR019", severity=Severity.WARNING, explains=("COR008", "COR021"), reach=Reach.STATEMENT)
@@ -95,46 +97,48 @@ def odd_bytes(corosync: CorosyncFile, altered: AlteredConf | Unknown) -> Finding
 
 def _lines(corosync: CorosyncFile) -> Iterator[LineFault]:
     seen = set()
-    # A node's own file is judged as it is, not restored.
-    wide = corosync.source.data.startswith((b"\xff\xfe", b"\xfe\xff"))
-    nul = "the file is saved as UTF-16" if wide else "NUL byte in the line"
+    # The file on a node is checked as it is: it has not been converted from UTF-16.
+    is_utf16 = corosync.source.data.startswith((b"\xff\xfe", b"\xfe\xff"))
+    nul_message = "the file is saved as UTF-16" if is_utf16 else "NUL byte in the line"
     for problem in corosync.document.problems:
         if problem.kind in (Kind.LINE_TOO_LONG, Kind.NUL) and problem.at.start not in seen:
             seen.add(problem.at.start)
             length = problem.at.end - problem.at.start
-            long = problem.kind is Kind.LINE_TOO_LONG
+            is_long = problem.kind is Kind.LINE_TOO_LONG
             yield LineFault(
                 problem.kind.value,
-                too_long("line", length, "bytes", BUFFER - 1) if long else nul,
+                too_long("line", length, "bytes", BUFFER - 1) if is_long else nul_message,
                 problem.at,
                 severity=Severity.ERROR,
                 blocks=Blocks.LOAD if problem.refused else None,
-                why=_effect(corosync, problem.refused, long),
+                why=_effect(corosync, problem.refused, is_long),
             )
 
 
-def _effect(corosync: CorosyncFile, refused: bool, long: bool) -> str:
+def _effect(corosync: CorosyncFile, refused: bool, is_long: bool) -> str:
     if refused:
         return REJECTED
     version = corosync.target.name
-    cut = f"corosync {version} reads every {BUFFER} bytes as a separate line"
-    return cut if long else f"corosync {version} ignores the rest of the line"
+    split_effect = f"corosync {version} reads every {BUFFER} bytes as a separate line"
+    return split_effect if is_long else f"corosync {version} ignores the rest of the line"
 
 
 def _characters(part: Part) -> Iterator[LineFault]:
-    known, raw = look_alikes(), part.at.source.text[part.at.start : part.at.end]
-    chars, start, lettered = characters(raw), part.at.start, False
+    replacements, raw = look_alikes(), part.at.source.text[part.at.start : part.at.end]
+    chars, start, letter_reported = characters(raw), part.at.start, False
     # Typographic quotes around a whole value are not a part of it.
-    around = part.value and len(chars) > 1 and plain(raw)[:1] in "\"'" and not raw[0].isascii()
+    is_quoted = (
+        part.is_value and len(chars) > 1 and plain(raw)[:1] in "\"'" and not raw[0].isascii()
+    )
     for position, char in enumerate(chars):
         end = start + len(char.encode("utf-8", "surrogateescape"))
         at, start = Span(part.at.source, start, end), end
-        if char in known:
-            meant, name = known[char]
-            outer = around and position in (0, len(chars) - 1) and meant in ("'", '"')
-            yield _look_alike(part, at, name, "" if outer else meant)
-        elif not char.isascii() and part.value and not lettered:
-            lettered = True
+        if char in replacements:
+            meant, name = replacements[char]
+            is_outer_quote = is_quoted and position in (0, len(chars) - 1) and meant in ("'", '"')
+            yield _look_alike(part, at, name, "" if is_outer_quote else meant)
+        elif not char.isascii() and part.is_value and not letter_reported:
+            letter_reported = True
             yield LineFault(
                 "letter",
                 f"non-ASCII character in {part.where}",
@@ -145,45 +149,54 @@ def _characters(part: Part) -> Iterator[LineFault]:
 
 
 def _look_alike(part: Part, at: Span, name: str, meant: str) -> LineFault:
-    named = part.where.startswith(("section", "key"))
+    in_name = part.where.startswith(("section", "key"))
     return LineFault(
         name,
         f"{name} in {part.where}",
         at,
         # In a value, a soft hyphen may be all that is left of a real one.
-        None if part.value and at.text == "\u00ad" else Edit(at, meant),
+        None if part.is_value and at.text == "\u00ad" else Edit(at, meant),
         "use plain ASCII characters" if meant else "remove them",
         Applicability.SAFE if part.blocks else Applicability.UNSAFE,
         part.blocks,
-        Severity.ERROR if part.blocks or named else None,
+        Severity.ERROR if part.blocks or in_name else None,
         REJECTED if part.blocks else "corosync reads the character as part of it",
     )
 
 
 def _parts(corosync: CorosyncFile) -> Iterator[Part]:
-    """The parts with unusual characters. Blanks between these parts are ignored by corosync too."""
-    bad = {
-        (b.at.start, b.at.end) for b in bad_names(corosync) if b.fault.refused and only_odd(b.text)
+    """Yields the parts of the file that have unusual characters. Spaces between these parts are skipped, as
+    corosync skips them too."""
+    rejected_names = {
+        (bad_name.at.start, bad_name.at.end)
+        for bad_name in bad_names(corosync)
+        if bad_name.fault.refused and only_odd(bad_name.text)
     }
     refused = refusals(corosync) if isinstance(corosync, Corosync) else {}
     problems = {problem.at.start: problem for problem in corosync.document.problems}
-    heads = {p.at.line for p in problems.values() if p.kind is Kind.TEXT_AFTER_OPEN and p.refused}
+    rejected_head_lines = {
+        problem.at.line
+        for problem in problems.values()
+        if problem.kind is Kind.TEXT_AFTER_OPEN and problem.refused
+    }
 
-    def name(at: Span, where: str) -> Part:
-        comment = plain(at.source.text[at.start : at.end]).strip().startswith("#")
-        refused = (at.start, at.end) in bad or (comment and at.line in heads)
+    def make_part(at: Span, where: str) -> Part:
+        is_comment = plain(at.source.text[at.start : at.end]).strip().startswith("#")
+        refused = (at.start, at.end) in rejected_names or (
+            is_comment and at.line in rejected_head_lines
+        )
         return Part(at, where, Blocks.LOAD if refused else None)
 
     for place in outline(corosync.document):
         node = place.node
         if isinstance(node, Section) and odd(node.source.text[node.name_start : node.name_end]):
-            yield name(node.name_span, f"section name '{plain(node.name)}'")
+            yield make_part(node.name_span, f"section name '{plain(node.name)}'")
         elif isinstance(node, Pair):
             if odd(node.key):
-                yield name(node.key_span, f"key '{plain(node.key)}'")
+                yield make_part(node.key_span, f"key '{plain(node.key)}'")
             if odd(node.value):
                 where = f"the value of {node.key_span.text}"
-                value = name(node.value_span, where)._replace(value=True)
+                value = make_part(node.value_span, where)._replace(is_value=True)
                 yield value._replace(blocks=value.blocks or refused.get(node.start))
         elif isinstance(node, Junk) and not is_junk(node.text):
             problem = problems.get(node.span.start)
@@ -199,7 +212,7 @@ def _parts(corosync: CorosyncFile) -> Iterator[Part]:
 
 
 def _content(at: Span) -> Span:
-    """The whole line without its line end (`\\n` or `\\r\\n`)."""
+    """Returns the span of the whole line without its line end (`\\n` or `\\r\\n`)."""
     start = at.source.line_starts[at.line - 1]
     end = at.source.text.find("\n", start)
     end = len(at.source.data) if end < 0 else end

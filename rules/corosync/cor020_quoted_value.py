@@ -71,7 +71,7 @@ def quoted_value(corosync: CorosyncFile) -> Findings:
             continue
         option = corosync.schema.option(place.path, pair.key)
         if option and (option.kind.bounds or option.key in ("exec_NAME", "provider")):
-            continue  # COR006, the shell's own quotes, QUO006
+            continue  # COR006 reports numbers, QUO006 the provider; exec_NAME may have shell quotes.
         blocks = refused.get(pair.start)
         yield Finding(
             f"quotes around the value of {pair.key_span.text}",
@@ -88,10 +88,11 @@ def quoted_value(corosync: CorosyncFile) -> Findings:
 
 
 def _bare(pair: Pair) -> tuple[Edit, ...]:
-    """Only the quotes are in the edits: the value may be the key."""
+    """Returns edits that remove the quotes. They do not contain the value, which may be a secret."""
     source, start, end = pair.source, pair.value_start, pair.value_end
     return (Edit(source.span(start, start + 1), ""), Edit(source.span(end - 1, end), ""))
 
 
 def _matters(option: Option | None) -> bool:
+    """Returns whether corosync interprets the value of the option, which it does not for free text."""
     return option is not None and option.kind is not Kind.TEXT

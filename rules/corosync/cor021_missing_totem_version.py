@@ -61,16 +61,16 @@ def missing_totem_version(corosync: Corosync) -> Findings:
         )
     if entry or PATH in corosync.cmap.spoiled:
         return
-    # Since 3.0 a line without a colon is refused for itself.
+    # Since 3.0, a line without a colon is an error of its own.
     if corosync.target.since("3.0") and not corosync.absent(PATH):
         return
-    found = corosync.sections("totem")
+    totem_sections = corosync.sections("totem")
     yield Finding(
-        "missing version: 2 in section totem" if found else "missing section totem",
+        "missing version: 2 in section totem" if totem_sections else "missing section totem",
         at=corosync.place("totem"),
         why=why,
         blocks=Blocks.LOAD,
-        fix=Fix("add version: 2", (prepend(found[0], "version: 2"),))
-        if found
+        fix=Fix("add version: 2", (prepend(totem_sections[0], "version: 2"),))
+        if totem_sections
         else guided("add section totem with version: 2"),
     )

@@ -68,7 +68,7 @@ def node_without_address(corosync: Corosync) -> Findings:
             )
         return
     if not corosync.candidates:
-        return  # COR008
+        return  # COR008 reports this.
     if not corosync.nodelist_read:
         yield Finding(
             "the first node has neither ring0_addr nor name",
@@ -80,7 +80,7 @@ def node_without_address(corosync: Corosync) -> Findings:
     knet = corosync.transport == "knet"
     lacking = [
         node
-        for node in sorted(corosync.nodes, key=lambda n: n.position)
+        for node in sorted(corosync.nodes, key=lambda node: node.position)
         if not (node.addresses if knet else 0 in node.addresses)
         and (node.position or node.nameable)
     ]
@@ -90,7 +90,7 @@ def node_without_address(corosync: Corosync) -> Findings:
     yield Finding(
         f"node '{lacking[0].label}' has no {key}",
         at=lacking[0].span,
-        notes=also([n.span for n in lacking], "here too"),
+        notes=also([node.span for node in lacking], "here too"),
         why="it counts towards quorum but is never contacted, and corosync does not start on it",
         blocks=_blocks(corosync) if set(corosync.candidates) <= set(lacking) else None,
         fix=FIX,
@@ -98,8 +98,10 @@ def node_without_address(corosync: Corosync) -> Findings:
 
 
 def _blocks(corosync: Corosync) -> Blocks:
-    """What corosync does on a node without an address. An interface section for the link provides a port, and
-    with a nodeid it does not have to generate one."""
+    """Returns whether corosync fails on loading or on starting, on a node without an address.
+
+    It loads the file if an interface section provides a port for the link, and if it does not have to
+    generate a nodeid."""
     if not corosync.links or any(link.port == 0 for link in corosync.links):
         return Blocks.LOAD
     if corosync.transport != "knet" and not all(node.nodeid for node in corosync.candidates):

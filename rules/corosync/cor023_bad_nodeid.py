@@ -77,21 +77,25 @@ def bad_nodeid(corosync: Corosync) -> Findings:
 
 def _out_of_range(corosync: Corosync) -> Iterator[Finding]:
     strict = corosync.target.since("3.1.5")
-    for bad, what in (
+    for invalid, message in (
         ([node for node in corosync.nodes if node.nodeid == 0], "nodeid 0 is invalid"),
         (
             [node for node in corosync.nodes if (node.nodeid or 0) > MAX],
             f"with knet, nodeid must be at most {MAX}",
         ),
     ):
-        if not bad:
+        if not invalid:
             continue
-        zero = bad[0].nodeid == 0
-        refused = [n for n in bad if (strict and n.addresses) or (zero and n is corosync.local)]
+        is_zero = invalid[0].nodeid == 0
+        refused = [
+            node
+            for node in invalid
+            if (strict and node.addresses) or (is_zero and node is corosync.local)
+        ]
         yield Finding(
-            what if zero else f"{what}, not {bad[0].nodeid}",
-            at=_place(bad[0]),
-            notes=also([_place(n) for n in bad], "here too"),
+            message if is_zero else f"{message}, not {invalid[0].nodeid}",
+            at=_place(invalid[0]),
+            notes=also([_place(node) for node in invalid], "here too"),
             why=REJECTED if refused else "the node never gets a link",
             blocks=Blocks.LOAD if refused and corosync.nodelist_read else None,
             fix=FIX,
@@ -102,13 +106,13 @@ def _duplicates(corosync: Corosync) -> Iterator[Finding]:
     ids = {node.position: _nodeid(corosync, node) for node in corosync.nodes}
     detected = set(_detected(corosync, ids))
     taken = set(ids.values())
-    free = (number for number in count(1) if number not in taken)
-    same: dict[int, list[Node]] = {}
-    for node in sorted(corosync.nodes, key=lambda n: n.position):
+    free_ids = (number for number in count(1) if number not in taken)
+    by_nodeid: dict[int, list[Node]] = {}
+    for node in sorted(corosync.nodes, key=lambda node: node.position):
         number = ids[node.position]
         if number or (number is not None and number in detected):
-            same.setdefault(number, []).append(node)
-    for number, nodes in same.items():
+            by_nodeid.setdefault(number, []).append(node)
+    for number, nodes in by_nodeid.items():
         if len(nodes) < 2:
             continue
         *others, last = nodes
@@ -117,8 +121,11 @@ def _duplicates(corosync: Corosync) -> Iterator[Finding]:
             f"nodes {labels} have the same nodeid {number}",
             at=_place(last),
             notes=tuple(
-                Note(_place(n), "the other one" if n.nodeid_entry else "generated from the address")
-                for n in others[:NOTES_MAX]
+                Note(
+                    _place(node),
+                    "the other one" if node.nodeid_entry else "generated from the address",
+                )
+                for node in others[:NOTES_MAX]
             ),
             why=REJECTED
             if number in detected
@@ -126,12 +133,15 @@ def _duplicates(corosync: Corosync) -> Iterator[Finding]:
             blocks=Blocks.LOAD if number in detected else None,
             fix=FIX
             if others[1:]
-            else FIX._replace(title=f"give '{last.label}' the nodeid {next(free)}, on all nodes"),
+            else FIX._replace(
+                title=f"give '{last.label}' the nodeid {next(free_ids)}, on all nodes"
+            ),
         )
 
 
 def _nodeid(corosync: Corosync, node: Node) -> int | None:
-    """The node id that corosync uses; None without one, and where only the node can tell."""
+    """Returns the node id that corosync uses, or None if there is none or only the node itself can
+    determine it."""
     generates = corosync.transport != "knet"
     configured = node.nodeid
     # Since 3.1 the generated id also replaces a 0.
@@ -143,39 +153,40 @@ def _nodeid(corosync: Corosync, node: Node) -> int | None:
 
 
 def _generated(corosync: Corosync, node: Node) -> int | None:
-    """The node id that corosync makes from an IPv4 address."""
+    """Returns the node id that corosync derives from an IPv4 address."""
     entry = node.addresses.get(0)
     literal = address.parse(entry.text) if entry and entry.path.endswith(".ring0_addr") else None
     if not isinstance(literal, address.Literal) or literal.family != 4:
         return None
-    clear = corosync.text("totem.clear_node_high_bit") == "yes"
-    number = literal.value & (0x7FFFFFFF if clear else 0xFFFFFFFF)
+    clear_high_bit = corosync.text("totem.clear_node_high_bit") == "yes"
+    number = literal.value & (0x7FFFFFFF if clear_high_bit else 0xFFFFFFFF)
     return number if number != 0xFFFFFFFF else None
 
 
 def _detected(corosync: Corosync, ids: dict[int, int | None]) -> Iterator[int]:
-    """The duplicates that corosync detects.
+    """Yields the duplicate ids that corosync detects.
 
-    It walks the nodes in text order (0, 1, 10, 11, 2), compares each with those before it, and stops at
-    the first one with a higher number. So it misses some duplicates among more than ten nodes."""
-    old = corosync.target.before("3.0")
-    first: dict[int, int] = {}
+    It walks the nodes in text order (0, 1, 10, 11, 2), compares each with those before it, and stops at the
+    first one with a higher number. So it misses some duplicates among more than ten nodes."""
+    is_version_2 = corosync.target.before("3.0")
+    first_step: dict[int, int] = {}
     highest: list[int] = []
-    """The highest position up to each place of the walk."""
-    for place, node in enumerate(corosync.nodes):
+    """The highest position seen up to each step of the walk."""
+    for step, node in enumerate(corosync.nodes):
         number = ids[node.position]
         highest.append(max(node.position, highest[-1] if highest else 0))
         if number is not None and _compared(corosync, node):
-            first.setdefault(number, place)
+            first_step.setdefault(number, step)
     for node in corosync.nodes:
         number = ids[node.position]
-        if number is None or (old and 0 not in node.addresses):
+        if number is None or (is_version_2 and 0 not in node.addresses):
             continue
-        if first.get(number, len(highest)) < bisect_left(highest, node.position):
+        if first_step.get(number, len(highest)) < bisect_left(highest, node.position):
             yield number
 
 
 def _compared(corosync: Corosync, other: Node) -> bool:
+    """Returns whether corosync compares the ids of later nodes with the id of `other`."""
     if corosync.target.before("3.0"):
         return 0 in other.addresses
     # 3.0 compares with configured ids only; later releases also with generated ones.

@@ -72,47 +72,49 @@ from hadoctor.thing import option
 @rule("COR024", severity=Severity.INFO, noted=True)
 def missing_node_name(corosync: Corosync, proxmox: Proxmox, cib: CibNames | Unknown) -> Findings:
     links = corosync.links if corosync.target.since("3.0") else ()
-    # The daemon asks as many nodes, counted from the first, as the first link has.
-    asked = len(links[0].members) if len(links) > 1 else 0
+    # corosync checks the names of the first N nodes, where N is the number of nodes on the first link.
+    checked_count = len(links[0].members) if len(links) > 1 else 0
     nameless = sorted(
         (
             node
             for node in corosync.nodes
-            if node.name is None and (node.addresses or node.position < asked)
+            if node.name is None and (node.addresses or node.position < checked_count)
         ),
-        key=lambda n: n.position,
+        key=lambda node: node.position,
     )
-    refused = asked > sum(
-        node.position < asked and node.name is not None for node in corosync.nodes
+    refused = checked_count > sum(
+        node.position < checked_count and node.name is not None for node in corosync.nodes
     )
     if not (nameless or refused) or not corosync.absent("nodelist.node.name"):
         return
-    names = ", ".join(f"'{n.label}'" for n in nameless[:3]) + (", …" if len(nameless) > 3 else "")
+    names = ", ".join(f"'{node.label}'" for node in nameless[:3]) + (
+        ", …" if len(nameless) > 3 else ""
+    )
     names = names or "an empty node section"
-    in_cib = {} if isinstance(cib, Unknown) else cib.by_id
-    # With other node IDs it may be the CIB of another cluster.
-    from_cib = None not in in_cib and set(in_cib) == {node.nodeid for node in corosync.nodes}
+    cib_names = {} if isinstance(cib, Unknown) else cib.by_id
+    # A CIB with other node IDs may belong to another cluster.
+    from_cib = None not in cib_names and set(cib_names) == {node.nodeid for node in corosync.nodes}
     edits = []
     for node in nameless:
         entry, name = node.addresses.get(0), ""
-        if from_cib and re.fullmatch(r"[\w.-]+", in_cib[node.nodeid], re.ASCII):
-            name = in_cib[node.nodeid]
+        if from_cib and re.fullmatch(r"[\w.-]+", cib_names[node.nodeid], re.ASCII):
+            name = cib_names[node.nodeid]
         elif entry and isinstance(address.parse(entry.text), address.Name):
             name = entry.text
         if name and node.section.closed:
             edits.append(append(node.section, f"name: {name}"))
     title = "use the names in the CIB" if from_cib else "use the host names"
-    manager, instead = (
+    manager, fallback = (
         ("Proxmox VE", "ring0_addr") if proxmox.present else ("Pacemaker", "the host name")
     )
     all_known = bool(edits) and len(edits) == len(nameless)
     yield Finding(
         f"no name for {names}",
         at=nameless[0].span if nameless else corosync.place("nodelist"),
-        notes=also([n.span for n in nameless], "here too"),
+        notes=also([node.span for node in nameless], "here too"),
         why="corosync requires names if there are several links, and rejects the whole file"
         if refused
-        else f"{manager} uses {instead} instead",
+        else f"{manager} uses {fallback} instead",
         blocks=Blocks.LOAD if refused else None,
         severity=Severity.ERROR if refused else None,
         about=(option("nodelist.node.name"),),

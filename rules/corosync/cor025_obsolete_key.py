@@ -51,7 +51,7 @@ from hadoctor.syntax.tree import Pair, Section
 SINCE = {"totem.threads": "2", "totem.vsftype": "2", "compatibility": "2"}
 """The first release in which an option of corosync 1 has no effect. For rrp_* it is 3."""
 ELSEWHERE = ("totem.rrp_mode", "totem.interface.ringnumber")
-"""COR026 and COR012. The keys of another transport are TOT002's and TOT011's."""
+"""COR026 and COR012 report these keys. TOT002 and TOT011 report the keys of another transport."""
 
 
 @rule("COR025", severity=Severity.WARNING, reach=Reach.WORD)
@@ -73,15 +73,17 @@ def obsolete_key(corosync: Corosync) -> Findings:
             name, corosync.sections(name), "it belongs to OpenAIS and corosync 1", "2"
         )
     if corosync.nodelist_read and any("ring0_addr" in node.keys for node in corosync.nodes):
-        members = [s for s in corosync.sections("totem.interface.member") if s.children]
+        members = [
+            section for section in corosync.sections("totem.interface.member") if section.children
+        ]
         listed = {entry.text for node in corosync.nodes for entry in node.addresses.values()}
-        equal = all(
+        all_listed = all(
             isinstance(child, Pair) and child.value in listed
             for member in members
             for child in member.children
         )
         why = "corosync uses the nodelist instead, and logs a warning"
-        yield from _sections("member", members, why, "2" if equal else "")
+        yield from _sections("member", members, why, "2" if all_listed else "")
 
 
 def _sections(

@@ -59,7 +59,7 @@ def logfile_dir_missing(corosync: Corosync, files: ClusterFiles | Unknown) -> Fi
         path = entry.text
         folder = path.rpartition("/")[0]
         if not path or (bare(path).startswith("/") and not path.startswith("/")):
-            continue  # COR041; COR020 and COR019
+            continue  # COR041 reports an empty path; COR020 and COR019 report stray characters.
         if path.endswith(("/", "/.", "/..")) or path in (*_DIRECTORIES, ".", ".."):
             yield Finding(
                 f"logfile is a directory: '{entry.span.text}'",

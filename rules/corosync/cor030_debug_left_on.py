@@ -43,22 +43,22 @@ from hadoctor.rule import Findings, rule
 
 @rule("COR030", severity=Severity.INFO, reach=Reach.WORD)
 def debug_left_on(corosync: Corosync) -> Findings:
-    on = [
+    enabled = [
         entry
         for entry in corosync.cmap.entries.values()
         if entry.schema_path in ("logging.debug", "logging.logger_subsys.debug")
         and entry.value in ("on", "trace")
     ]
-    on.sort(key=lambda entry: entry.pair.start)
-    if on:
+    enabled.sort(key=lambda entry: entry.pair.start)
+    if enabled:
         yield Finding(
-            f"debug is {on[0].text}",
-            at=on[0].span,
-            notes=also([entry.span for entry in on], "here too"),
+            f"debug is {enabled[0].text}",
+            at=enabled[0].span,
+            notes=also([entry.span for entry in enabled], "here too"),
             why="it fills the log; you can turn it off while the cluster is running",
             fix=Fix(
                 "set debug: off",
-                tuple(set_value(entry.pair, "off") for entry in on),
+                tuple(set_value(entry.pair, "off") for entry in enabled),
                 Applicability.UNSAFE,
             ),
         )

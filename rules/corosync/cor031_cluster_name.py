@@ -49,12 +49,12 @@ def cluster_name(corosync: Corosync) -> Findings:
         return
     if corosync.target.since("3.0"):
         if not corosync.absent("totem.cluster_name") or not corosync.candidates:
-            return  # COR008
+            return  # COR008 reports a missing nodelist.
         if corosync.target.since("3.1.11"):
-            return  # TOT001
+            return  # TOT001 reports udp in these releases.
     links = corosync.links
-    without = [link for link in links if "mcastaddr" not in link.keys]
-    if without and not any(link.broadcast for link in links):
+    unaddressed = [link for link in links if "mcastaddr" not in link.keys]
+    if unaddressed and not any(link.broadcast for link in links):
         entry = corosync.entry("totem.transport")
         yield Finding(
             "no multicast address for udp: neither cluster_name nor mcastaddr is set",

@@ -61,22 +61,22 @@ _BACKUPS_2 = (".dpkg-old", ".dpkg-new", ".dpkg-dist", ".ucf-old", ".ucf-dist")
 
 
 @rule("COR033", severity=Severity.ERROR)
-def uidgid_unknown(corosync: CorosyncFile | Unknown, extra: UidgidFile | Unknown) -> Findings:
+def uidgid_unknown(corosync: CorosyncFile | Unknown, uidgid_file: UidgidFile | Unknown) -> Findings:
     if isinstance(corosync, CorosyncFile):
         for fault in corosync.cmap.faults:
-            inner = fault.kind is FaultKind.SUBSECTION and fault.path.startswith("uidgid.")
-            if inner or fault.kind is FaultKind.FOREIGN_IN_UIDGID:
-                yield _foreign(fault.at, "section" if inner else "key")
+            is_subsection = fault.kind is FaultKind.SUBSECTION and fault.path.startswith("uidgid.")
+            if is_subsection or fault.kind is FaultKind.FOREIGN_IN_UIDGID:
+                yield _foreign(fault.at, "section" if is_subsection else "key")
         for place, pair in pairs(corosync.document):
             if place.path.split(".")[0] == "uidgid" and pair.key in ("uid", "gid"):
                 yield from _account(pair)
-    if isinstance(extra, UidgidFile):
-        yield from _file(extra.document)
+    if isinstance(uidgid_file, UidgidFile):
+        yield from _file(uidgid_file.document)
 
 
-def _foreign(at: Span, what: str) -> Finding:
+def _foreign(at: Span, kind: str) -> Finding:
     return Finding(
-        f"unknown {what} '{at.text}' in section uidgid; only uid and gid are allowed",
+        f"unknown {kind} '{at.text}' in section uidgid; only uid and gid are allowed",
         at=at,
         why=REJECTED,
         blocks=Blocks.LOAD,
@@ -101,7 +101,7 @@ def _account(pair: Pair) -> Iterator[Finding | Unchecked]:
 
 
 def _file(document: Document) -> Iterator[Finding | Unchecked]:
-    """A file of uidgid.d."""
+    """Checks a file in uidgid.d."""
     name = document.source.name.rpartition("/")[2]
     if name.startswith(".") or name.endswith(_BACKUPS + _BACKUPS_2):
         yield Finding(

@@ -50,7 +50,7 @@ USUAL = {
 @rule("COR035", severity=Severity.INFO)
 def state_and_rt_overrides(corosync: Corosync) -> Findings:
     if corosync.target.before("3.0"):
-        return  # 2.x has none of these keys
+        return  # corosync 2 has none of these keys.
     state_dir = corosync.entry("system.state_dir")
     if state_dir is not None:
         yield Unchecked(
@@ -58,7 +58,7 @@ def state_and_rt_overrides(corosync: Corosync) -> Findings:
         )
     for path, (usual, effect) in USUAL.items():
         entry = corosync.entry(path)
-        # A word that is not in the vocabulary is refused, which another rule says.
-        known = entry is not None and entry.option and entry.value in entry.option.words
-        if entry and known and entry.value not in usual.split():
+        # corosync rejects an invalid word, which another rule reports.
+        valid = entry is not None and entry.option and entry.value in entry.option.words
+        if entry and valid and entry.value not in usual.split():
             yield Finding(f"{entry.pair.key} is '{entry.value}'", at=entry.span, why=effect)

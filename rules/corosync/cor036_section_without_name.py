@@ -52,7 +52,7 @@ from hadoctor.syntax.tree import Junk, Kind, Section
 @rule("COR036", severity=Severity.ERROR)
 def section_without_name(corosync: CorosyncFile) -> Findings:
     strict = corosync.target.since("3.0")
-    tagged = {
+    lines_with_text = {
         problem.at.line
         for problem in corosync.document.problems
         if problem.kind is Kind.TEXT_AFTER_OPEN
@@ -61,9 +61,9 @@ def section_without_name(corosync: CorosyncFile) -> Findings:
         node = place.node
         if not isinstance(node, Section) or node.name_start != node.name_end:
             continue
-        # With a name on the line above it is COR003's, with text behind the brace COR002's.
+        # COR003 reports a name on the line above, and COR002 reports text after the brace.
         above = place.around.children[place.place - 1] if place.place else None
-        if isinstance(above, Junk) or node.head_span.line in tagged:
+        if isinstance(above, Junk) or node.head_span.line in lines_with_text:
             continue
         yield Finding(
             "missing section name before '{'",

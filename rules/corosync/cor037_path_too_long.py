@@ -47,9 +47,9 @@ from hadoctor.rule import Findings, rule
 def path_too_long(corosync: CorosyncFile) -> Findings:
     faults = [fault for fault in corosync.cmap.faults if fault.kind is FaultKind.PATH_TOO_LONG]
     if faults:
-        what = "key" if faults[0].pair else "section"
+        kind = "key" if faults[0].pair else "section"
         yield Finding(
-            too_long(f"{what} path", len(faults[0].path), "characters", PATH_MAX - 1),
+            too_long(f"{kind} path", len(faults[0].path), "characters", PATH_MAX - 1),
             at=faults[0].at,
             notes=also([fault.at for fault in faults], "here too"),
             why=REJECTED,

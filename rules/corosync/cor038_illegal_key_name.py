@@ -65,26 +65,29 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
     version = corosync.target.name
     reported: set[int] = set()
     broken = broken_heads(corosync.document)
-    for bad in bad_names(corosync):
-        pair, refused = bad.fault.pair, bad.fault.refused
+    for bad_name in bad_names(corosync):
+        pair, refused = bad_name.fault.pair, bad_name.fault.refused
         assert pair is not None
         reported.add(pair.start)
-        if bad.part == "short" or only_odd(bad.text):
-            continue  # COR017, COR019
-        if bad.part != "section" or bad.at.line not in broken:  # COR002
-            cause = _cause(corosync, bad, pair)
-            if cause:
-                yield cause._replace(
+        if bad_name.part == "short" or only_odd(bad_name.text):
+            continue  # COR017 and COR019 report these.
+        # COR002 reports a broken section header.
+        if bad_name.part != "section" or bad_name.at.line not in broken:
+            fault = _cause(corosync, bad_name, pair)
+            if fault:
+                yield fault._replace(
                     blocks=Blocks.LOAD if refused else None,
-                    applicability=cause.applicability if refused else Applicability.UNSAFE,
+                    applicability=fault.applicability if refused else Applicability.UNSAFE,
                     why=REJECTED if refused else f"corosync {version} silently ignores it",
                 )
-    empty = {
+    empty_keys = {
         problem.at.start for problem in corosync.document.problems if problem.kind is Kind.EMPTY_KEY
     }
     for _, pair in pairs(corosync.document):
-        if not pair.key.strip(":") and (pair.start not in reported or pair.span.start in empty):
-            refused = pair.span.start in empty
+        if not pair.key.strip(":") and (
+            pair.start not in reported or pair.span.start in empty_keys
+        ):
+            refused = pair.span.start in empty_keys
             yield LineFault(
                 "empty",
                 "missing key before ':'",
@@ -95,36 +98,36 @@ def _faults(corosync: CorosyncFile) -> Iterator[LineFault]:
             )
 
 
-def _cause(corosync: CorosyncFile, bad: BadName, pair: Pair) -> LineFault | None:
+def _cause(corosync: CorosyncFile, bad_name: BadName, pair: Pair) -> LineFault | None:
     edit: Edit | None
-    text, at, source = bad.text, bad.at, bad.at.source
-    signs = " and ".join(f"'{c}'" for c in illegal(shown(text.encode("latin-1")))[:3])
-    signs = signs.replace("' '", "a space")
-    invalid = f"invalid character{'s' if ' and ' in signs else ''} {signs}"
-    if bad.part == "section":
+    text, at, source = bad_name.text, bad_name.at, bad_name.at.source
+    chars = " and ".join(f"'{char}'" for char in illegal(shown(text.encode("latin-1")))[:3])
+    chars = chars.replace("' '", "a space")
+    invalid = f"invalid character{'s' if ' and ' in chars else ''} {chars}"
+    if bad_name.part == "section":
         return LineFault(f"section{at.start}", f"{invalid} in section name '{at.text}'", at)
-    if bad.part == "value":
+    if bad_name.part == "value":
         key = source.text[: at.start].rpartition("\n")[2].partition(":")[0].strip()
         return LineFault(f"value{at.start}", f"{invalid} in {key} '{at.text}'", at)
     if not text.strip(":"):
         return LineFault("empty", "missing key before ':'", at)
     if text.startswith(_MARKERS):
-        return None  # a merge conflict: COR003
-    if sign := next((s for s in (";", "//", "--") if text.startswith(s)), ""):
+        return None  # COR003 reports a merge conflict.
+    if sign := next((prefix for prefix in (";", "//", "--") if text.startswith(prefix)), ""):
         edit = Edit(source.span(at.start, at.start + len(sign)), "#")
         return LineFault("comment", f"comments start with #, not {sign}", at, edit, "change to #")
     if re.match(r"\+|-[ \t]", text):
         return LineFault("diff", f"leftover line of a diff: it starts with '{text[0]}'", at)
-    found = re.fullmatch(_EQUALS, source.text[at.start : pair.value_start].rstrip(" \t:"))
-    if found and corosync.schema.option(bad.path, found[1]):
-        gap = source.span(at.start + found.end(1), at.start + found.end(2))
-        message = f"'=' instead of ':' after {found[1]}"
+    match = re.fullmatch(_EQUALS, source.text[at.start : pair.value_start].rstrip(" \t:"))
+    if match and corosync.schema.option(bad_name.path, match[1]):
+        gap = source.span(at.start + match.end(1), at.start + match.end(2))
+        message = f"'=' instead of ':' after {match[1]}"
         return LineFault("equals", message, at, Edit(gap, ": "), "change to ':'")
     if re.match(_PROMPT, text):
         return LineFault("prompt", "shell command or prompt in the file", at)
-    meant = "".join(c for c in plain(text) if not illegal(c))
-    edit = rename(pair, meant) if corosync.schema.option(bad.path, meant) else None
-    # Other languages begin a comment with such a sign: the line may be meant to have no effect.
-    safe = Applicability.UNSAFE if text[0] in "!%*/<>" else Applicability.SAFE
+    meant = "".join(char for char in plain(text) if not illegal(char))
+    edit = rename(pair, meant) if corosync.schema.option(bad_name.path, meant) else None
+    # Other languages start a comment with such a character, so the line may be meant to have no effect.
+    applicability = Applicability.UNSAFE if text[0] in "!%*/<>" else Applicability.SAFE
     message = f"{invalid} in key '{at.text}'"
-    return LineFault(f"key{signs}", message, at, edit, f"change to {meant}", safe)
+    return LineFault(f"key{chars}", message, at, edit, f"change to {meant}", applicability)

@@ -58,9 +58,9 @@ def foreign_key_in_member(corosync: CorosyncFile) -> Findings:
         or (fault.kind is FaultKind.SUBSECTION and fault.path.startswith("totem.interface.member."))
     ]
     if faults:
-        what = "key" if faults[0].kind is FaultKind.FOREIGN_IN_MEMBER else "section"
+        kind = "key" if faults[0].kind is FaultKind.FOREIGN_IN_MEMBER else "section"
         yield Finding(
-            f"unknown {what} '{faults[0].at.text}' in section member; only memberaddr is allowed",
+            f"unknown {kind} '{faults[0].at.text}' in section member; only memberaddr is allowed",
             at=faults[0].at,
             notes=also([fault.at for fault in faults], "here too"),
             why=REJECTED,

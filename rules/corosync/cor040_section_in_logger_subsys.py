@@ -62,41 +62,42 @@ _SPECIAL = ("logging.logger_subsys", "logging.logging_daemon")
 @rule("COR040", severity=Severity.ERROR)
 def section_in_logger_subsys(corosync: Corosync) -> Findings:
     if corosync.target.since("3.1.10"):
-        return  # only an unknown section there: COR014
+        return  # These releases treat it as an unknown section, which COR014 reports.
     for place in outline(corosync.document):
         if place.path in _SPECIAL and isinstance(place.node, Section):
-            around = place.around.head_span
-            fails = _crashes(place.around)
+            outer_head = place.around.head_span
+            crashes = _crashes(place.around)
             yield Finding(
                 f"nested section '{place.node.name_span.text}' in {place.around.name}",
                 at=place.node.head_span,
-                notes=(Note(around, "this section cannot contain others"),),
+                notes=(Note(outer_head, "this section cannot contain others"),),
                 why="corosync crashes while reading the file"
-                if fails
+                if crashes
                 else "corosync applies the outer section twice, and would crash if that had one more key",
-                blocks=Blocks.LOAD if fails else None,
+                blocks=Blocks.LOAD if crashes else None,
             )
 
 
-def _crashes(special: Section) -> bool:
-    """Whether corosync before 3.1.10 crashes on a logger_subsys or logging_daemon with sections.
+def _crashes(logger: Section) -> bool:
+    """Returns whether corosync before 3.1.10 crashes on a logger_subsys or logging_daemon with nested
+    sections.
 
-    At each `}` in there it stores the collected values and frees them. A value that is not set again is
-    then used and freed a second time. It rejects the file if the name is missing at the first `}`.
-    """
-    needed = "name" if special.name.endswith("daemon") else "subsys"
-    fresh: dict[str, bool] = {}  # the collected values, and whether they are not freed yet
-    stack: list[Iterator[Node]] = [iter(special.children)]
+    At each `}` inside it, corosync stores the collected values and frees them. A value that is not set
+    again is then used and freed a second time. corosync rejects the file if the name is missing at the
+    first `}`."""
+    name_key = "name" if logger.name.endswith("daemon") else "subsys"
+    allocated: dict[str, bool] = {}  # for each collected value: whether it is not freed yet
+    stack: list[Iterator[Node]] = [iter(logger.children)]
     while stack:
         child = next(stack[-1], None)
         if isinstance(child, Section):
             stack.append(iter(child.children))
         elif isinstance(child, Pair):
-            key = child.key if child.key in ("subsys", needed) else "items"
-            fresh[key] = fresh.get(key, True) or key != "items"
+            key = child.key if child.key in ("subsys", name_key) else "items"
+            allocated[key] = allocated.get(key, True) or key != "items"
         elif child is None:
-            if needed not in fresh or not all(fresh.values()):
+            if name_key not in allocated or not all(allocated.values()):
                 return True
-            fresh = dict.fromkeys(fresh, False)
+            allocated = dict.fromkeys(allocated, False)
             stack.pop()
     return False

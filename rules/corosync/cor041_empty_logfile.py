@@ -45,7 +45,7 @@ def empty_logfile(corosync: Corosync) -> Findings:
     for entry in logfiles(corosync):
         if not entry.text:
             section = entry.path.rpartition(".")[0]
-            # Where the file is wanted, taking the key away turns an error into silence.
+            # If a log file is wanted, removing the key would only hide the error.
             switch = corosync.text(f"{section}.to_logfile")
             wanted = switch in ("yes", "on")
             yield Finding(

@@ -54,14 +54,14 @@ def fencing_disabled(pacemaker: Pacemaker) -> Findings:
     switch = pacemaker.fencing_switch
     if switch is None or pacemaker.fencing is not False:
         return
-    data = next((service for service in pacemaker.services if _keeps_data(service)), None)
-    severity = Severity.WARNING if data is None else Severity.ERROR
+    with_data = next((service for service in pacemaker.services if _keeps_data(service)), None)
+    severity = Severity.WARNING if with_data is None else Severity.ERROR
     if pacemaker.whole and len(pacemaker.members) == 1:
         severity = Severity.INFO
     devices = [device for device in fence_devices(pacemaker) if not device.disabled]
-    what = f", although '{data.id}' stores data" if data is not None else ""
+    remark = f", although '{with_data.id}' stores data" if with_data is not None else ""
     yield Finding(
-        f"fencing is off{what}: {switch.name} is '{switch.value}'",
+        f"fencing is off{remark}: {switch.name} is '{switch.value}'",
         switch.at,
         tuple(Note(device.resource.id_at, "unused fence device") for device in devices[:4]),
         why="a node that only seems dead keeps running, and its resources are started a second time",

@@ -56,22 +56,22 @@ def no_fence_device(pacemaker: Pacemaker) -> Findings:
         return
     switch = pacemaker.fencing_switch
     name = pacemaker.spellings("fencing-enabled")[0]
-    have = pacemaker.property("have-watchdog")
-    watched = have is not None and values.boolean(have.value or "") is True
+    have_watchdog = pacemaker.property("have-watchdog")
+    sbd_runs = have_watchdog is not None and values.boolean(have_watchdog.value or "") is True
     state = f"{name} is '{switch.value}'" if switch is not None else f"{name} defaults to true"
-    first = next(iter(pacemaker.configuration.all("crm_config")), pacemaker.configuration)
-    place = first.children[0].span if first.children else pacemaker.services[0].id_at
+    crm_config = next(iter(pacemaker.configuration.all("crm_config")), pacemaker.configuration)
+    place = crm_config.children[0].span if crm_config.children else pacemaker.services[0].id_at
     timeout = pacemaker.spellings("fencing-watchdog-timeout")[0]
     yield Finding(
         f"{state}, but there is no fence device"
-        + (f", and SBD runs without {timeout}" if watched else ""),
+        + (f", and SBD runs without {timeout}" if sbd_runs else ""),
         switch.at if switch is not None else place,
         why="a lost node cannot be fenced, so its resources are never started elsewhere"
-        if watched
+        if sbd_runs
         else "the cluster does not start any resource",
         fix=guided(
             f"add a fence device, or set {timeout} to twice SBD_WATCHDOG_TIMEOUT (not with two_node)"
-            if watched
+            if sbd_runs
             else "add a fence device for every node"
         ),
     )

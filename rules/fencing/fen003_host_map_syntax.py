@@ -54,24 +54,24 @@ from hadoctor.thing import resources
 def host_map_syntax(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         yield from _map(device)
-        names = device.param("pcmk_host_list")
-        if names is not None and any(char in (names.value or "") for char in ":="):
+        host_list = device.param("pcmk_host_list")
+        if host_list is not None and any(char in (host_list.value or "") for char in ":="):
             yield Finding(
-                f"pcmk_host_list of '{device.id}' contains ports: '{names.value}'",
-                names.at,
+                f"pcmk_host_list of '{device.id}' contains ports: '{host_list.value}'",
+                host_list.at,
                 why="the fencer ignores the ports and passes the names of the nodes to the agent",
-                fix=fix("rename it to pcmk_host_map", rename(names, "pcmk_host_map"))
+                fix=fix("rename it to pcmk_host_map", rename(host_list, "pcmk_host_map"))
                 if device.param("pcmk_host_map") is None
                 else None,
                 about=resources(device.id),
             )
-        base = device.param("pcmk_delay_base")
-        broken = delays(base.value or "").broken if base is not None else ()
-        if base is not None and broken:
+        delay_base = device.param("pcmk_delay_base")
+        broken = delays(delay_base.value or "").broken if delay_base is not None else ()
+        if delay_base is not None and broken:
             yield Finding(
                 f"pcmk_delay_base of '{device.id}' contains '{broken[0]}', which is neither a time nor"
                 " a pair node:time",
-                base.at,
+                delay_base.at,
                 why="the fencer does not wait",
                 severity=Severity.WARNING,
             )
@@ -87,12 +87,12 @@ def _map(device: FenceDevice) -> Findings:
         meant = text
         for start, end in reversed(commas):
             meant = meant[:start] + ";" + meant[end:]
-        read = " and ".join(f"'{entry.node}'" for entry in device.map.entries[:3])
+        read_nodes = " and ".join(f"'{entry.node}'" for entry in device.map.entries[:3])
         yield Finding(
             f"pcmk_host_map of '{device.id}' separates nodes with a comma: '{text}'",
             setting.at,
             why=f"a comma only separates ports: the fencer reads {len(device.map.entries)} instead of"
-            f" {len(commas) + 1} pairs, for {read}",
+            f" {len(commas) + 1} pairs, for {read_nodes}",
             fix=fix("separate the pairs with ';'", set_value(setting.pair, "value", meant)),
             about=resources(device.id),
         )
@@ -102,23 +102,23 @@ def _map(device: FenceDevice) -> Findings:
         yield _line_break(device, setting, meant)
         return
     empty = [entry.node for entry in device.map.entries if not entry.port]
-    lost = [word for word in device.map.lost if not LINE_BREAK.fullmatch(word)]
-    wrong = (*lost, *(f"{node}:" for node in empty))
+    ignored = [word for word in device.map.lost if not LINE_BREAK.fullmatch(word)]
+    wrong = (*ignored, *(f"{node}:" for node in empty))
     if wrong:
         yield Finding(
             f"pcmk_host_map of '{device.id}' contains '{wrong[0]}', which is not a pair node:port",
             setting.at,
             why="the fencer ignores it; a space ends a pair"
-            if lost
+            if ignored
             else "the agent gets an empty port for this node",
             about=resources(device.id),
         )
     ports: dict[str, str] = {}
     for node, port in device.map.entries:
-        before = ports.setdefault(node.lower(), port)
-        if before != port:
+        earlier = ports.setdefault(node.lower(), port)
+        if earlier != port:
             yield Finding(
-                f"pcmk_host_map of '{device.id}' contains '{node}' twice, with '{before}' and '{port}'",
+                f"pcmk_host_map of '{device.id}' contains '{node}' twice, with '{earlier}' and '{port}'",
                 setting.at,
                 why="the fencer uses the last one; for several ports, write node:1,2",
                 severity=Severity.WARNING,
@@ -141,7 +141,7 @@ def _line_break(device: FenceDevice, setting: Setting, meant: str) -> Finding:
 
 
 def _ports(device: FenceDevice, text: str) -> dict[str, str]:
-    """The port that the agent reads for each node, once Pacemaker has stored the map."""
+    """Returns the port that the agent reads for each node, once Pacemaker has stored the map."""
     if device.target.before("2.1.8"):
         text = text.replace("\r", "\\r").replace("\n", "\\n")
     return {node: port.rstrip("\r\n") for node, port in host_map(text).ports.items()}

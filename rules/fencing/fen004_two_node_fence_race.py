@@ -48,22 +48,22 @@ from hadoctor.rule import Findings, rule
 
 @rule("FEN004", severity=Severity.WARNING)
 def two_node_fence_race(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
-    known = corosync if isinstance(corosync, Corosync) else None
-    if not pacemaker.whole or pacemaker.fencing is not True or not two_nodes(pacemaker, known):
+    conf = corosync if isinstance(corosync, Corosync) else None
+    if not pacemaker.whole or pacemaker.fencing is not True or not two_nodes(pacemaker, conf):
         return
     devices = racing(pacemaker)
     if not devices or any(device.may_delay for device in devices) or priority_delay(pacemaker):
         return
-    if known is not None and known.votes.device:
+    if conf is not None and conf.votes.device:
         return
-    sure = known is not None
+    certain = conf is not None
     yield Finding(
         "two nodes, but no fence device has a delay",
         devices[0].resource.id_at,
         tuple(Note(device.resource.id_at, "this one, too") for device in devices[1:]),
         why="after a network split the nodes fence each other, and both can go down"
-        + ("" if sure else ", unless a quorum device decides"),
-        severity=None if sure else Severity.INFO,
+        + ("" if certain else ", unless a quorum device decides"),
+        severity=None if certain else Severity.INFO,
         fix=_fix(devices),
     )
 
@@ -72,7 +72,11 @@ def _fix(devices: list[FenceDevice]) -> Fix:
     if len(devices) > 1:
         title = "add pcmk_delay_base=10s to the device that fences the more important node"
         return guided(title)
-    sets = [s for s in devices[0].resource.own_params.sets if s.first("rule") is None]
+    sets = [
+        param_set
+        for param_set in devices[0].resource.own_params.sets
+        if param_set.first("rule") is None
+    ]
     return fix(
         "add pcmk_delay_max=15s, a random delay",
         add_pair(sets[-1], "pcmk_delay_max", "15s") if sets else None,

@@ -51,7 +51,7 @@ from hadoctor.rule import Condition, Findings, rule
 from hadoctor.thing import daemon, option
 
 
-# corosync.conf is asked for because the file of SBD often lies beside that.
+# The rule requests corosync.conf only because the SBD file is often next to it.
 @rule(
     "FEN006",
     severity=Severity.ERROR,
@@ -64,34 +64,34 @@ def watchdog_timeout_mismatch(
     setting = fencing.watchdog_timeout(pacemaker)
     if setting is None or pacemaker.properties.depends(setting.name):
         return
-    have = pacemaker.property("have-watchdog")
-    if have is not None and fencing.runs(pacemaker) is False:
+    have_watchdog = pacemaker.property("have-watchdog")
+    if have_watchdog is not None and fencing.runs(pacemaker) is False:
         yield Finding(
-            f"{setting.name} is '{setting.value}', but have-watchdog is '{have.value}'",
+            f"{setting.name} is '{setting.value}', but have-watchdog is '{have_watchdog.value}'",
             setting.at,
-            (Note(have.at, "SBD was not running when Pacemaker started"),),
+            (Note(have_watchdog.at, "SBD was not running when Pacemaker started"),),
             why="Pacemaker shuts down on every node without SBD",
             about=(option(setting.name),),
         )
-    size = values.milliseconds(setting.value or "", pacemaker.target)
-    own = sbd.sbd.get("SBD_WATCHDOG_TIMEOUT") if isinstance(sbd, SbdFile) else None
-    if size is None or own is None or not isinstance(sbd, SbdFile):
+    timeout_ms = values.milliseconds(setting.value or "", pacemaker.target)
+    variable = sbd.sbd.get("SBD_WATCHDOG_TIMEOUT") if isinstance(sbd, SbdFile) else None
+    if timeout_ms is None or variable is None or not isinstance(sbd, SbdFile):
         return
-    least = sbd.sbd.watchdog_timeout
-    if size <= least:
+    sbd_ms = sbd.sbd.watchdog_timeout
+    if timeout_ms <= sbd_ms:
         yield Finding(
             f"{setting.name} '{setting.value}' is"
-            f" {'not longer' if size == least else 'shorter'} than SBD_WATCHDOG_TIMEOUT '{own.value}'",
+            f" {'not longer' if timeout_ms == sbd_ms else 'shorter'} than SBD_WATCHDOG_TIMEOUT '{variable.value}'",
             setting.at,
-            (Note(own.at, "the watchdog resets a node only after this time"),),
+            (Note(variable.at, "the watchdog resets a node only after this time"),),
             why="a lost node may still run when its resources are started elsewhere"
-            if size == least
+            if timeout_ms == sbd_ms
             else "Pacemaker notices this and shuts down",
-            severity=Severity.WARNING if size == least else None,
+            severity=Severity.WARNING if timeout_ms == sbd_ms else None,
             # Equal timeouts stop neither Pacemaker nor corosync.
-            about=(option(setting.name), daemon("sbd")) if size == least else (),
+            about=(option(setting.name), daemon("sbd")) if timeout_ms == sbd_ms else (),
             fix=fix(
-                f"set {setting.name}={2 * least // 1000}s, twice that time",
-                set_value(setting.pair, "value", f"{2 * least // 1000}s"),
+                f"set {setting.name}={2 * sbd_ms // 1000}s, twice that time",
+                set_value(setting.pair, "value", f"{2 * sbd_ms // 1000}s"),
             ),
         )

@@ -63,8 +63,8 @@ from hadoctor.thing import node, resources
     advice="let the device run on a node other than its target",
 )
 def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
-    known = corosync if isinstance(corosync, Corosync) else None
-    for device, bans, only_on in unusable_devices(pacemaker, known):
+    conf = corosync if isinstance(corosync, Corosync) else None
+    for device, bans, only_on in unusable_devices(pacemaker, conf):
         role = device.resource.meta("target-role") if device.disabled else None
         if role is not None:
             reason = "it is stopped (target-role)"
@@ -87,8 +87,13 @@ def fence_devices_unusable(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
 
 
 def _start(device: Resource, role: Setting) -> Fix:
-    """Without the role of a group or of rsc_defaults, other resources could start, too."""
-    owner = next((one for one in device.lineage if one.own_meta.get(role.name) == role), None)
-    if owner is None or not all(one.is_fencing for one in owner.primitives()):
+    """Returns a fix that starts the device.
+
+    It does not remove a target-role that also applies to other resources, such as that of a group or of
+    rsc_defaults, because those would start too."""
+    owner = next(
+        (holder for holder in device.lineage if holder.own_meta.get(role.name) == role), None
+    )
+    if owner is None or not all(primitive.is_fencing for primitive in owner.primitives()):
         return fix("start the device: set target-role=Started on it")
     return fix("start the device: remove target-role", remove_pair(role))

@@ -64,12 +64,14 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
         if device.targets is None:
             return
         covered |= device.targets
-    # Those under another name are FEN010's.
+    # FEN010 reports the nodes that a device lists under a wrong name.
     misnamed = {nodes.near(name) for name in covered if not nodes.has(name)}
-    wanted = {k: n for k, n in nodes.members.items() if len(nodes.members) > 1}
-    wanted.update(nodes.connected)
-    missing = [n for key, n in wanted.items() if key not in covered and n not in misnamed]
-    if missing and len(missing) < len(wanted):
+    to_fence = {key: name for key, name in nodes.members.items() if len(nodes.members) > 1}
+    to_fence.update(nodes.connected)
+    missing = [
+        name for key, name in to_fence.items() if key not in covered and name not in misnamed
+    ]
+    if missing and len(missing) < len(to_fence):
         places = {node.name: node.name_at for node in pacemaker.nodes}
         places.update(
             {
@@ -78,12 +80,12 @@ def node_without_fencing(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> 
                 if primitive.id in missing
             }
         )
-        at = [places[name] for name in missing if name in places]
+        spans = [places[name] for name in missing if name in places]
         yield Finding(
             f"no fence device for {quoted(missing, 6)}",
-            at[0] if at else devices[0].resource.id_at,
+            spans[0] if spans else devices[0].resource.id_at,
             (
-                *(Note(place, "this one, too") for place in at[1:]),
+                *(Note(place, "this one, too") for place in spans[1:]),
                 *(
                     Note(
                         device.resource.id_at,

@@ -55,34 +55,38 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
     if not nodes.complete:
         return
     devices = fence_devices(pacemaker)
-    everywhere = {name for device in devices for name in device.targets or ()}
+    all_targets = {name for device in devices for name in device.targets or ()}
     for device in devices:
-        said: set[str] = set()
+        reported: set[str] = set()
         for parameter in ("pcmk_host_list", "pcmk_host_map"):
             setting = device.param(parameter)
             if setting is None:
                 continue
             text = setting.value or ""
             if parameter == "pcmk_host_map" and any(misjoined(text)):
-                continue  # FEN003 says what is wrong there.
+                continue  # FEN003 reports the syntax error.
             listed = (
                 [entry.node for entry in device.map.entries] if "map" in parameter else device.list
             )
-            ghosts = [n for n in dict.fromkeys(listed) if not nodes.has(n) and n not in said]
-            if not ghosts:
+            unknown = [
+                name
+                for name in dict.fromkeys(listed)
+                if not nodes.has(name) and name not in reported
+            ]
+            if not unknown:
                 continue
-            said.update(ghosts)
-            near = nodes.near(ghosts[0])
-            uncovered = near is not None and near.lower() not in everywhere
+            reported.update(unknown)
+            near = nodes.near(unknown[0])
+            uncovered = near is not None and near.lower() not in all_targets
             yield Finding(
-                f"{parameter} of '{device.id}': unknown node{'s' if ghosts[1:] else ''}"
-                f" {quoted(ghosts, 6)}{did_you_mean(near)}",
+                f"{parameter} of '{device.id}': unknown node{'s' if unknown[1:] else ''}"
+                f" {quoted(unknown, 6)}{did_you_mean(near)}",
                 setting.at,
                 why=f"'{near}' cannot be fenced under this name"
                 if uncovered
                 else "this entry has no effect",
                 severity=Severity.ERROR if uncovered else Severity.INFO,
-                fix=_renamed(setting, {name: nodes.near(name) for name in ghosts})
+                fix=_renamed(setting, {name: nodes.near(name) for name in unknown})
                 if uncovered
                 else None,
                 about=(*resources(device.id), *((node(near),) if near else ())),
@@ -90,7 +94,8 @@ def host_list_unknown_node(pacemaker: Pacemaker, corosync: Corosync | Unknown) -
 
 
 def _renamed(setting: Setting, meant: dict[str, str | None]) -> Fix | None:
-    """The nearest names in place of those that no node has; not where one of them has none."""
+    """Returns a fix that replaces each unknown name with the most similar node name, or None if one of them
+    has no similar name."""
     text = setting.value or ""
     for name, near in meant.items():
         if near is None:

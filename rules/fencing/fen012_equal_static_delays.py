@@ -56,24 +56,27 @@ from hadoctor.rule import Findings, rule
 
 @rule("FEN012", severity=Severity.WARNING)
 def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
-    known = corosync if isinstance(corosync, Corosync) else None
-    if not pacemaker.whole or pacemaker.fencing is not True or not two_nodes(pacemaker, known):
+    conf = corosync if isinstance(corosync, Corosync) else None
+    if not pacemaker.whole or pacemaker.fencing is not True or not two_nodes(pacemaker, conf):
         return
-    if priority_delay(pacemaker) or (known is not None and known.votes.device):
+    if priority_delay(pacemaker) or (conf is not None and conf.votes.device):
         return
     devices = racing(pacemaker)
-    sizes = {_fixed(device) for device in devices}
-    if len(sizes) != 1 or not devices or len(devices) > 2:
+    delays_ms = {_fixed(device) for device in devices}
+    if len(delays_ms) != 1 or not devices or len(devices) > 2:
         return
-    size = sizes.pop()
-    each = {frozenset(device.targets or ()) for device in devices}
+    delay_ms = delays_ms.pop()
+    target_sets = {frozenset(device.targets or ()) for device in devices}
     if len(devices) == 1 and devices[0].targets is not None and len(devices[0].targets) < 2:
-        return  # It fences one of them; FEN009 says that the other cannot be fenced.
-    if not size or (len(devices) == 2 and (len(each) != 2 or any(len(t) != 1 for t in each))):
+        return  # FEN009 reports that the other node cannot be fenced.
+    if not delay_ms or (
+        len(devices) == 2
+        and (len(target_sets) != 2 or any(len(targets) != 1 for targets in target_sets))
+    ):
         return
     settings = [device.delay for device in devices if device.delay is not None]
     if not settings:
-        return  # Less than a second is no delay at all: FEN004.
+        return  # A delay below one second counts as none, which FEN004 reports.
     yield Finding(
         "both fence devices have the same delay"
         if len(devices) == 2
@@ -90,7 +93,8 @@ def equal_static_delays(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> F
 
 
 def _fixed(device: FenceDevice) -> int | None:
-    """Milliseconds of a fixed delay for all nodes, where that is all."""
+    """Returns the delay of the device in milliseconds, or None unless it is fixed and the same for all
+    nodes."""
     if any(map(device.depends, DELAYS)):
         return None
     if values.interval(device.text("pcmk_delay_max") or "0", device.target):
@@ -98,6 +102,6 @@ def _fixed(device: FenceDevice) -> int | None:
     times = delays(device.text("pcmk_delay_base") or "0").times
     if len(times) != 1 or times[0][0]:
         return None
-    fencer = values.interval(times[0][1], device.target)
-    agent = values.integer(device.text("delay") or "0", device.target)
-    return None if fencer is None or agent is None else fencer + 1000 * agent
+    fencer_ms = values.interval(times[0][1], device.target)
+    agent_seconds = values.integer(device.text("delay") or "0", device.target)
+    return None if fencer_ms is None or agent_seconds is None else fencer_ms + 1000 * agent_seconds

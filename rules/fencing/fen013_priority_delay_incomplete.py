@@ -52,7 +52,8 @@ def priority_delay_incomplete(pacemaker: Pacemaker) -> Findings:
     if any(service.meta_depends("priority") for service in pacemaker.services):
         return
     priorities = {
-        values.score((found.value if (found := service.meta("priority")) else None) or "0") or 0
+        values.score((priority.value if (priority := service.meta("priority")) else None) or "0")
+        or 0
         for service in pacemaker.services
     }
     if pacemaker.services and priorities == {0}:
@@ -62,13 +63,13 @@ def priority_delay_incomplete(pacemaker: Pacemaker) -> Findings:
             why="all nodes have the same priority, so none of them waits",
         )
         return
-    size = values.interval(setting.value or "", pacemaker.target) or 0
+    delay_ms = values.interval(setting.value or "", pacemaker.target) or 0
     for device in fence_devices(pacemaker):
         delay = device.param("pcmk_delay_max")
         longest = (
             values.interval(delay.value or "", pacemaker.target) if delay is not None else None
         )
-        if delay is not None and longest and 2 * longest > size:
+        if delay is not None and longest and 2 * longest > delay_ms:
             yield Finding(
                 f"priority-fencing-delay '{setting.value}' is less than twice pcmk_delay_max"
                 f" '{delay.value}' of '{device.id}'",

@@ -58,13 +58,18 @@ HIGHEST = 9
 @rule("FEN015", severity=Severity.ERROR, causes=Condition.FENCING_FAILED)
 def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
     nodes = NodeNames(pacemaker, corosync if isinstance(corosync, Corosync) else None)
-    said: set[tuple[str, str]] = set()
-    used: dict[str, set[str]] = {}
+    reported: set[tuple[str, str]] = set()
+    used_devices: dict[str, set[str]] = {}
     for level in pacemaker.fencing_levels:
-        yield from _devices(pacemaker, level, said, used)
+        yield from _devices(pacemaker, level, reported, used_devices)
         target = level.get("target")
-        if target and nodes.complete and not nodes.has(target) and ("target", target) not in said:
-            said.add(("target", target))
+        if (
+            target
+            and nodes.complete
+            and not nodes.has(target)
+            and ("target", target) not in reported
+        ):
+            reported.add(("target", target))
             near = nodes.near(target)
             yield Finding(
                 f"fencing level for unknown node '{target}'{did_you_mean(near)}",
@@ -95,17 +100,26 @@ def topology_broken(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findi
 
 
 def _devices(
-    pacemaker: Pacemaker, level: Element, said: set[tuple[str, str]], used: dict[str, set[str]]
+    pacemaker: Pacemaker,
+    level: Element,
+    reported: set[tuple[str, str]],
+    used_devices: dict[str, set[str]],
 ) -> Findings:
-    who = "/".join(level.get(n) or "" for n in ("target", "target-attribute", "target-value"))
-    who += level.get("target-pattern") or ""
-    before = used.setdefault(who, set())
+    """Checks the devices of one level.
+
+    `reported` holds the names that already have a finding. `used_devices` holds, for each target, the
+    devices of the levels checked so far. Both are updated."""
+    target_key = "/".join(
+        level.get(attribute) or "" for attribute in ("target", "target-attribute", "target-value")
+    )
+    target_key += level.get("target-pattern") or ""
+    earlier = used_devices.setdefault(target_key, set())
     for name in _names(level):
         resource = pacemaker.resources.get(name)
-        if not name or ("device", name) in said:
+        if not name or ("device", name) in reported:
             continue
         if resource is None and pacemaker.whole:
-            said.add(("device", name))
+            reported.add(("device", name))
             near = suggest(name, [device.id for device in pacemaker.fence_devices])
             yield Finding(
                 f"fencing level with unknown device '{name}'{did_you_mean(near)}",
@@ -114,15 +128,15 @@ def _devices(
                 fix=guided("correct the name in the level, or create that fence device"),
             )
         elif resource is not None and resource.agent is not None and not resource.is_fencing:
-            said.add(("device", name))
+            reported.add(("device", name))
             yield Finding(
                 f"fencing level with '{name}', which is not a fence device ({resource.agent.name})",
                 level.place("devices"),
                 why="the level always fails",
                 fix=guided("replace it in the level with a fence device of that node"),
             )
-        elif name in before and resource is not None and not _is_kdump(resource):
-            said.add(("device", name))
+        elif name in earlier and resource is not None and not _is_kdump(resource):
+            reported.add(("device", name))
             yield Finding(
                 f"'{name}' is in two fencing levels for the same target",
                 level.place("devices"),
@@ -130,29 +144,36 @@ def _devices(
                 fix=guided("use another device in the later level, or delete that level"),
                 severity=Severity.INFO,
             )
-        before.add(name)
+        earlier.add(name)
 
 
 def _for_other_nodes(pacemaker: Pacemaker, nodes: NodeNames) -> Findings:
-    """Only an error if it leaves a node no level: the fencer goes on to the next one."""
+    """Reports levels with a device that cannot fence the target of the level.
+
+    That is an error only if the node has no other usable level, since the fencer continues with the next
+    one."""
     # A device that names an unknown node has its own finding.
-    fences = {
-        one.id: targets
-        for one in (fence_devices(pacemaker) if pacemaker.fencing_levels else ())
-        if (targets := one.targets) and all(map(nodes.has, targets))
+    targets_of = {
+        device.id: targets
+        for device in (fence_devices(pacemaker) if pacemaker.fencing_levels else ())
+        if (targets := device.targets) and all(map(nodes.has, targets))
     }
     useless: list[tuple[Element, str, str]] = []
     usable = set()
     for level in pacemaker.fencing_levels:
         target = level.get("target") or ""
-        wrong = [n for n in _names(level) if n in fences and target.lower() not in fences[n]]
+        wrong = [
+            device_id
+            for device_id in _names(level)
+            if device_id in targets_of and target.lower() not in targets_of[device_id]
+        ]
         if wrong and nodes.has(target):
             useless.append((level, target, wrong[0]))
         else:
             usable.add(target)
     for level, target, name in useless:
         yield Finding(
-            f"fencing level for '{target}' with '{name}', which fences only {quoted(sorted(fences[name]))}",
+            f"fencing level for '{target}' with '{name}', which fences only {quoted(sorted(targets_of[name]))}",
             level.place("devices"),
             why="the level always fails",
             fix=guided(f"replace it in the level with a device that can fence '{target}'"),

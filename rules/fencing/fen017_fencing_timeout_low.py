@@ -64,36 +64,36 @@ from hadoctor.rule import Findings, rule
 def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Findings:
     if pacemaker.fencing is not True:
         return
-    first = None if isinstance(disks, Unknown) else disks.first
-    if first is not None and first.msgwait:
-        yield from _messages(pacemaker, first)
-    found = fencing_timeout(pacemaker)
-    if found is None:
+    first_disk = None if isinstance(disks, Unknown) else disks.first
+    if first_disk is not None and first_disk.msgwait:
+        yield from _messages(pacemaker, first_disk)
+    timeout = fencing_timeout(pacemaker)
+    if timeout is None:
         return
-    size, setting = found
+    timeout_ms, setting = timeout
     if setting is None and not pacemaker.whole:
         return
     name = setting.name if setting is not None else pacemaker.spellings("fencing-timeout")[0]
-    says = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
+    state = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
     watchdog = watchdog_timeout(pacemaker)
-    wait = values.milliseconds(watchdog.value or "", pacemaker.target) if watchdog else None
-    if watchdog is not None and wait and 5 * size < 6 * wait:
+    wait_ms = values.milliseconds(watchdog.value or "", pacemaker.target) if watchdog else None
+    if watchdog is not None and wait_ms and 5 * timeout_ms < 6 * wait_ms:
         yield Finding(
-            f"{says}, but {watchdog.name} is '{watchdog.value}'",
+            f"{state}, but {watchdog.name} is '{watchdog.value}'",
             setting.at if setting is not None else watchdog.at,
             (Note(watchdog.at, "the cluster waits that long"),) if setting is not None else (),
             why="watchdog fencing counts as failed before the node has reset itself"
-            if 6 * size <= 5 * wait
-            else _margin(wait),
-            severity=Severity.ERROR if 6 * size <= 5 * wait else None,
+            if 6 * timeout_ms <= 5 * wait_ms
+            else _margin(wait_ms),
+            severity=Severity.ERROR if 6 * timeout_ms <= 5 * wait_ms else None,
         )
     if pacemaker.target.since("3.0"):
         return
     for device in fence_devices(pacemaker):
         delay = None if effective_timeout(pacemaker, device).own else _longest(device)
-        if delay is not None and delay[1] >= size:
+        if delay is not None and delay[1] >= timeout_ms:
             yield Finding(
-                f"{says}, but '{device.id}' waits up to {delay[1] // 1000}s before it fences",
+                f"{state}, but '{device.id}' waits up to {delay[1] // 1000}s before it fences",
                 setting.at if setting is not None else device.resource.id_at,
                 (Note(device.resource.id_at, "the device"),),
                 why="fencing counts as failed while the device still waits",
@@ -101,41 +101,48 @@ def fencing_timeout_low(pacemaker: Pacemaker, disks: SbdDisks | Unknown) -> Find
 
 
 def _messages(pacemaker: Pacemaker, disk: SbdDisk) -> Findings:
-    """A finding about a device's own timeout has the device's ID as its data."""
-    wait = 1000 * disk.msgwait
+    """Reports SBD fence devices whose timeout is not at least 20% longer than the msgwait of the disk.
+
+    A finding about a device's own timeout has the device's ID as its data."""
+    wait_ms = 1000 * disk.msgwait
     for device in fence_devices(pacemaker):
-        name, size, setting, own = effective_timeout(pacemaker, device)
-        if not device.is_sbd or device.disabled or size is None or 5 * size >= 6 * wait:
+        name, timeout_ms, setting, per_device = effective_timeout(pacemaker, device)
+        if (
+            not device.is_sbd
+            or device.disabled
+            or timeout_ms is None
+            or 5 * timeout_ms >= 6 * wait_ms
+        ):
             continue
         if setting is None and not pacemaker.whole:
             continue
-        says = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
-        if own:
-            says = f"{name} gives '{device.id}' {seconds(size)}"
+        state = f"{name} is '{setting.value}'" if setting is not None else f"{name} defaults to 60s"
+        if per_device:
+            state = f"{name} gives '{device.id}' {seconds(timeout_ms)}"
         yield Finding(
-            f"{says}, but msgwait of '{disk.path}' is {disk.msgwait}s",
+            f"{state}, but msgwait of '{disk.path}' is {disk.msgwait}s",
             setting.at if setting is not None else device.resource.id_at,
             (Note(device.resource.id_at, "the device waits that long"),),
             why="fencing by disk counts as failed before it is complete"
-            if size <= wait
-            else _margin(wait),
-            severity=Severity.ERROR if size <= wait else None,
-            data=device.id if own else None,
+            if timeout_ms <= wait_ms
+            else _margin(wait_ms),
+            severity=Severity.ERROR if timeout_ms <= wait_ms else None,
+            data=device.id if per_device else None,
         )
 
 
-def _margin(wait: int) -> str:
-    return f"too little margin: it should be at least 20% longer ({-(-6 * wait // 5000)}s)"
+def _margin(wait_ms: int) -> str:
+    return f"too little margin: it should be at least 20% longer ({-(-6 * wait_ms // 5000)}s)"
 
 
 def _longest(device: FenceDevice) -> tuple[str, int] | None:
-    """The longest delay of a device, in milliseconds."""
+    """Returns the parameter that sets the longest delay of a device, and that delay in milliseconds."""
     if device.disabled:
         return None
-    most, base = device.param("pcmk_delay_max"), device.param("pcmk_delay_base")
-    if most is not None:
-        size = values.interval(most.value or "", device.target)
-        return ("pcmk_delay_max", size) if size else None
-    times = delays(base.value or "").times if base is not None else ()
-    sizes = [values.interval(time, device.target) or 0 for _, time in times]
-    return ("pcmk_delay_base", max(sizes)) if any(sizes) else None
+    delay_max, delay_base = device.param("pcmk_delay_max"), device.param("pcmk_delay_base")
+    if delay_max is not None:
+        max_ms = values.interval(delay_max.value or "", device.target)
+        return ("pcmk_delay_max", max_ms) if max_ms else None
+    times = delays(delay_base.value or "").times if delay_base is not None else ()
+    delays_ms = [values.interval(time, device.target) or 0 for _, time in times]
+    return ("pcmk_delay_base", max(delays_ms)) if any(delays_ms) else None

@@ -37,14 +37,14 @@ from hadoctor.phrase import quoted
 from hadoctor.rule import Findings, rule
 
 LEAST = 10_000
-"""Milliseconds; nobody needs to know more often."""
+"""No fence device needs to be monitored more often than this."""
 
 
 @rule("FEN020", severity=Severity.WARNING)
 def fence_monitor(pacemaker: Pacemaker) -> Findings:
     if pacemaker.fencing is False:
         return
-    unwatched = []
+    unmonitored = []
     for device in fence_devices(pacemaker):
         if device.is_sbd or device.type == KDUMP or device.disabled or _open(pacemaker, device.id):
             continue
@@ -53,33 +53,34 @@ def fence_monitor(pacemaker: Pacemaker) -> Findings:
             for op in device.resource.operations
             if op.name == "monitor"
         ]
-        if not any(size for op, size in monitors if op.enabled):
-            unwatched.append(device)
-        for op, size in monitors:
-            if size and size < LEAST:
+        if not any(interval_ms for op, interval_ms in monitors if op.enabled):
+            unmonitored.append(device)
+        for op, interval_ms in monitors:
+            if interval_ms and interval_ms < LEAST:
                 yield Finding(
                     f"'{device.id}': monitor interval '{op.interval}' is very short for a fence device",
                     op.place("interval"),
                     why="some boards and clouds block frequent logins; once a minute is enough",
                     severity=Severity.INFO,
                 )
-    if unwatched:
-        first, *others = unwatched
+    if unmonitored:
+        first, *others = unmonitored
         yield Finding(
-            f"fence devices {quoted([one.id for one in unwatched])} have no monitor"
+            f"fence devices {quoted([device.id for device in unmonitored])} have no monitor"
             if others
             else f"fence device '{first.id}' has no monitor",
             first.resource.id_at,
-            tuple(Note(one.resource.id_at, "no monitor") for one in others),
+            tuple(Note(device.resource.id_at, "no monitor") for device in others),
             why="nobody notices a broken device until it is needed",
             fix=guided("add op monitor interval=60s"),
         )
 
 
 def _open(pacemaker: Pacemaker, name: str) -> bool:
-    """Returns whether its operations stand elsewhere, in a part that is not here."""
+    """Returns whether the resource takes operations from a reference or template that is not in the
+    input."""
     element = pacemaker.resources[name].element
-    references = [one.get("id-ref") for one in element.all("operations")]
+    references = [operations.get("id-ref") for operations in element.all("operations")]
     if any(reference is not None and pacemaker.find(reference) is None for reference in references):
         return True
     return bool(element.get("template")) and pacemaker.resources[name].template is None

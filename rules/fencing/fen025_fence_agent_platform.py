@@ -42,8 +42,12 @@ from hadoctor.rule import Findings, rule
 def fence_agent_platform(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         resource = device.resource
-        group = next((one for one in resource.lineage if one.kind == "group"), None)
-        services = [] if group is None else [p for p in group.primitives() if not p.is_fencing]
+        group = next((holder for holder in resource.lineage if holder.kind == "group"), None)
+        services = (
+            []
+            if group is None
+            else [member for member in group.primitives() if not member.is_fencing]
+        )
         if group is not None and services:
             yield Finding(
                 f"fence device '{device.id}' is in group '{group.id}' with '{services[0].id}'",

@@ -46,19 +46,23 @@ from hadoctor.rule import Findings, rule
 
 @rule("FEN026", severity=Severity.INFO)
 def needless_fence_delay(pacemaker: Pacemaker, corosync: Corosync | Unknown) -> Findings:
-    known = corosync if isinstance(corosync, Corosync) else None
+    conf = corosync if isinstance(corosync, Corosync) else None
     policy = pacemaker.property("no-quorum-policy")
     ignored = policy is not None and (policy.value or "").lower() == "ignore"
     if not pacemaker.whole or ignored or pacemaker.properties.depends("no-quorum-policy"):
         return
-    nodes = NodeNames(pacemaker, known)
-    device_votes = known is not None and known.votes.counted and known.votes.device
-    odd = len(nodes.members) >= 3 and len(nodes.members) % 2 == 1
-    if not nodes.complete or not (odd or device_votes):
+    nodes = NodeNames(pacemaker, conf)
+    has_qdevice = conf is not None and conf.votes.counted and conf.votes.device
+    odd_count = len(nodes.members) >= 3 and len(nodes.members) % 2 == 1
+    if not nodes.complete or not (odd_count or has_qdevice):
         return
-    settings = [d.delay for d in fence_devices(pacemaker) if d.delay is not None and not d.disabled]
+    settings = [
+        device.delay
+        for device in fence_devices(pacemaker)
+        if device.delay is not None and not device.disabled
+    ]
     if settings:
-        why = "a quorum device" if device_votes else f"{len(nodes.members)} nodes"
+        why = "a quorum device" if has_qdevice else f"{len(nodes.members)} nodes"
         yield Finding(
             f"needless {settings[0].name} '{settings[0].value}': with {why}, quorum decides who fences",
             settings[0].at,

@@ -55,8 +55,8 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 from hadoctor.thing import option
 
-DEADTIME = 20
-USUAL_MSGWAIT = 30
+DEADTIME = 20  # seconds
+USUAL_MSGWAIT = 30  # seconds
 
 
 @rule(
@@ -75,14 +75,14 @@ def sbd_delay_exceeds_deadtime(
     if startup is not None and values.boolean(startup.value or "") is False:
         return
     setting = pacemaker.property("dc-deadtime")
-    written = values.milliseconds(setting.value or "", pacemaker.target) if setting else None
-    deadtime = written // 1000 if written else DEADTIME
-    first = None if isinstance(disks, Unknown) else disks.first
-    wait = sbd.sbd.delay(first.msgwait if first else None)
+    deadtime_ms = values.milliseconds(setting.value or "", pacemaker.target) if setting else None
+    deadtime = deadtime_ms // 1000 if deadtime_ms else DEADTIME
+    disk = None if isinstance(disks, Unknown) else disks.first
+    wait = sbd.sbd.delay(disk.msgwait if disk else None)
     if (USUAL_MSGWAIT if wait is None else wait) > deadtime:
-        time = f"{wait} s" if wait else f"msgwait (usually {USUAL_MSGWAIT} s or more)"
+        duration = f"{wait} s" if wait else f"msgwait (usually {USUAL_MSGWAIT} s or more)"
         yield Finding(
-            f"SBD_DELAY_START '{delay.value}' delays Pacemaker by {time}, but dc-deadtime is {deadtime} s",
+            f"SBD_DELAY_START '{delay.value}' delays Pacemaker by {duration}, but dc-deadtime is {deadtime} s",
             delay.at,
             why="if the two nodes are not started together, the later one is fenced",
             severity=None if values.boolean(delay.value) else Severity.INFO,

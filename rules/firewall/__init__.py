@@ -1,1 +1,3 @@
+"""Rules that check the firewall of a node."""
+
 SCOPE = "node"

@@ -1,11 +1,12 @@
-"""The messages with which the nodes of an IPv6 link find each other's MAC addresses.
+"""Finds firewall rules that block IPv6 neighbour discovery, with which nodes learn each other's MAC
+addresses.
 
-Sources: RFC 4861; Linux, net/ipv6/ndisc.c, nf_conntrack_proto_icmpv6.c. The sender multicasts a
-question to all hosts whose address ends in the same bits, from the address it wants to send from;
-the answer comes back by unicast. Both sides also learn the other's MAC address from the question,
-so communication only fails if both kinds of message are lost. They are never tracked, so no rule
-for replies lets them in.
-"""
+The sender multicasts a solicitation to all hosts whose address ends in the same bits, from the address it
+wants to send from; the advertisement comes back by unicast. Both sides also learn the other's MAC address
+from the solicitation, so communication only fails if both kinds of message are lost. Connection tracking
+ignores them, so no rule for replies lets them in.
+
+Sources: RFC 4861; Linux, net/ipv6/ndisc.c, nf_conntrack_proto_icmpv6.c."""
 
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
@@ -22,7 +23,7 @@ _SOLICITED = 0xFF0200000000000000000001FF000000
 
 
 class Deaf(NamedTuple):
-    """All messages in one direction are dropped."""
+    """A rule that drops all neighbour discovery messages to or from some peers."""
 
     direction: Direction
     rule: Rule
@@ -30,27 +31,35 @@ class Deaf(NamedTuple):
 
 
 def deaf(
-    ruleset: RuleSet, corosync: Corosync, host: Host, near: Callable[[Literal, Literal], bool]
+    ruleset: RuleSet,
+    corosync: Corosync,
+    host: Host,
+    same_network: Callable[[Literal, Literal], bool],
 ) -> Iterator[Deaf]:
-    """`near`: whether the second address is in the network of the first, which is one of this
-    host's."""
-    found: dict[Direction, list[tuple[Rule, str]]] = {}
+    """Yields each direction in which the firewall drops all discovery messages of a peer.
+
+    `same_network` says whether its second argument is in the network of the first, an address of this
+    host."""
+    blocked: dict[Direction, list[tuple[Rule, str]]] = {}
     for link in corosync.links:
         for end in ends(link, host):
-            if end.own.family != 6 or not near(end.own, end.peer):
+            if end.own.family != 6 or not same_network(end.own, end.peer):
                 continue
             packets = tuple(_messages(end))
-            for way in Direction:
-                judged = [judge(ruleset, packet) for packet in packets if packet.direction is way]
-                rule = judged[0].verdict.rule
-                if rule and all(one.standing is Standing.SHUT for one in judged):
-                    found.setdefault(way, []).append((rule, end.label))
-    for way, all_ in found.items():
-        yield Deaf(way, all_[0][0], tuple(dict.fromkeys(peer for _, peer in all_)))
+            for direction in Direction:
+                results = [
+                    judge(ruleset, packet) for packet in packets if packet.direction is direction
+                ]
+                rule = results[0].verdict.rule
+                if rule and all(result.standing is Standing.SHUT for result in results):
+                    blocked.setdefault(direction, []).append((rule, end.label))
+    for direction, blocks in blocked.items():
+        yield Deaf(direction, blocks[0][0], tuple(dict.fromkeys(peer for _, peer in blocks)))
 
 
 def _messages(end: End) -> Iterator[Packet]:
-    for one in pair(end, DISCOVERY, _ASK, _ASK, ""):
-        group = Literal(6, _SOLICITED | one.destination.value & 0xFFFFFF)
-        yield one._replace(destination=group, cast=Cast.MULTICAST)
+    """Yields the solicitations and advertisements between this host and one peer, in both directions."""
+    for packet in pair(end, DISCOVERY, _ASK, _ASK, ""):
+        group = Literal(6, _SOLICITED | packet.destination.value & 0xFFFFFF)
+        yield packet._replace(destination=group, cast=Cast.MULTICAST)
     yield from pair(end, DISCOVERY, _ANSWER, _ANSWER, "")

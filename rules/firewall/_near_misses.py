@@ -1,9 +1,8 @@
-"""Rules that were meant to accept the cluster's packets, but have the wrong protocol or port.
+"""Finds rules that were meant to accept the cluster's packets, but have the wrong protocol or port.
 
-This is not guessed from text: the same packet with another protocol or port is tested against the
-rules. It is a near miss if a rule that names its port accepts it, while the cluster's own packet is
-blocked.
-"""
+The text of the rules is not interpreted: the same packet with another protocol or port is tested against
+them. It is a near miss if a rule that names its port accepts it, while the cluster's own packet is
+blocked."""
 
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -21,67 +20,76 @@ WIDE = 64
 
 
 class Miss(NamedTuple):
+    """A rule that accepts another protocol or port than the cluster uses."""
+
     standing: Standing
-    """The standing of the missed packets: SHUT or LUCK."""
+    """What happens to the cluster's packets: they are blocked, or allowed only as replies."""
     wanted: str
-    """`udp/5407`"""
+    """The protocol and port that the cluster uses, such as `udp/5407`."""
     opened: str
-    """`udp/5405`"""
+    """The protocol and port that the rule accepts, such as `udp/5405`."""
     same_protocol: bool
     rule: Rule
 
 
 def misses(ruleset: RuleSet, corosync: Corosync, host: Host) -> Iterator[Miss]:
-    """One result for each rule and missed port."""
+    """Yields one near miss for each rule and missed port."""
     incoming = [
-        one
-        for one in packets(corosync, host)
-        if one.direction is Direction.IN and one.cast is Cast.UNICAST
+        packet
+        for packet in packets(corosync, host)
+        if packet.direction is Direction.IN and packet.cast is Cast.UNICAST
     ]
-    numbers = tuple(dict.fromkeys((*(p.destination_port.low for p in incoming), *USUAL)))
+    port_numbers = tuple(
+        dict.fromkeys((*(packet.destination_port.low for packet in incoming), *USUAL))
+    )
     seen: set[tuple[str, str, int]] = set()
     for packet in incoming:
-        judged = judge(ruleset, packet)
-        standing = judged.standing
-        if standing not in (Standing.SHUT, Standing.LUCK) or _meant(judged.verdict.rule):
+        result = judge(ruleset, packet)
+        standing = result.standing
+        if standing not in (Standing.SHUT, Standing.LUCK) or _meant(result.verdict.rule):
             continue
-        found = _near(ruleset, packet, numbers)
-        if found is None:
+        accepted = _near(ruleset, packet, port_numbers)
+        if accepted is None:
             continue
-        near, rule = found
+        similar, rule = accepted
         key = packet.protocol_and_port, rule.place, rule.number
         if key not in seen:
             seen.add(key)
-            same = near.protocol == packet.protocol
-            yield Miss(standing, packet.protocol_and_port, near.protocol_and_port, same, rule)
+            same_protocol = similar.protocol == packet.protocol
+            yield Miss(
+                standing, packet.protocol_and_port, similar.protocol_and_port, same_protocol, rule
+            )
 
 
-def _near(ruleset: RuleSet, packet: Packet, numbers: tuple[int, ...]) -> tuple[Packet, Rule] | None:
-    """The similar packet that is accepted, and the rule that accepts it."""
-    new = packet._replace(state=State.NEW, replies=False)
-    others = [new._replace(protocol="udp" if packet.protocol != "udp" else "tcp")]
-    others += [
-        new._replace(
+def _near(
+    ruleset: RuleSet, packet: Packet, port_numbers: tuple[int, ...]
+) -> tuple[Packet, Rule] | None:
+    """Returns an accepted packet that differs only in its protocol or port, and the rule that accepts
+    it."""
+    fresh = packet._replace(state=State.NEW, replies=False)
+    variants = [fresh._replace(protocol="udp" if packet.protocol != "udp" else "tcp")]
+    variants += [
+        fresh._replace(
             source_port=port(number) if packet.replies else packet.source_port,
             destination_port=port(number),
         )
-        for number in numbers
+        for number in port_numbers
         if number != packet.destination_port.low
     ]
-    for one in others:
-        found = verdict(ruleset, one)
-        if isinstance(found, Allowed) and found.rule and _names_port(found.rule, one):
-            return one, found.rule
+    for variant in variants:
+        outcome = verdict(ruleset, variant)
+        if isinstance(outcome, Allowed) and outcome.rule and _names_port(outcome.rule, variant):
+            return variant, outcome.rule
     return None
 
 
 def _meant(rule: Rule | None) -> bool:
     """Returns whether a rule blocks exactly this port or peer, so that no other rule was meant to accept
     it."""
-    special = {Field.DPORT, Field.SADDR}
+    specific = {Field.DPORT, Field.SADDR}
     tests = rule.tests if rule else ()
     return any(
-        isinstance(test, Condition) and not special.isdisjoint(test.fields) for test in tests
+        isinstance(test, Condition) and not specific.isdisjoint(test.fields) for test in tests
     )
 
 

@@ -1,4 +1,5 @@
-"""What findings about packets concern: links, nodes and ports."""
+"""Builds the parts of findings about blocked packets: the message, the evidence, and the affected links,
+nodes and ports."""
 
 from collections.abc import Iterator
 
@@ -21,13 +22,14 @@ def message(obstacle: Obstacle) -> str:
 
 
 def seen(obstacle: Obstacle, rules: RuleSet) -> Span:
-    """The decisive rule, under the name of the tool that people manage it with."""
-    found = manager(obstacle, rules)
-    place = f"{found.tool}, {obstacle.place}" if found else obstacle.place
+    """Returns the decisive rule as evidence, with the name of the tool that manages it."""
+    managed_by = manager(obstacle, rules)
+    place = f"{managed_by.tool}, {obstacle.place}" if managed_by else obstacle.place
     return evidence(place or "nft list ruleset", obstacle.text)
 
 
 def manager(obstacle: Obstacle, rules: RuleSet) -> Keeper | None:
+    """Returns the tool that manages the decisive rule, such as ufw or firewalld, if there is one."""
     rule = obstacle.rule
     if rule is None:
         return None
@@ -46,14 +48,14 @@ def manager(obstacle: Obstacle, rules: RuleSet) -> Keeper | None:
 
 
 def concerned(obstacle: Obstacle) -> tuple[Thing, ...]:
-    """What the blocked packets are for."""
+    """Returns the ports, links and nodes that the blocked packets are for."""
     return tuple(dict.fromkeys(_concerned(obstacle)))
 
 
 def _concerned(obstacle: Obstacle) -> Iterator[Thing]:
     for packet in obstacle.packets:
-        out = packet.direction is Direction.OUT
-        yield port(packet.protocol, packet.destination_port.low, out=out)
+        outgoing = packet.direction is Direction.OUT
+        yield port(packet.protocol, packet.destination_port.low, out=outgoing)
         service, _, number = packet.service.partition(" ")
         if service == "link":
             yield from links(int(number))
@@ -62,7 +64,7 @@ def _concerned(obstacle: Obstacle) -> Iterator[Thing]:
 
 
 def missed(miss: Miss, corosync: Corosync) -> tuple[Thing, ...]:
-    """What the packets are for that a rule should have accepted."""
+    """Returns the port and the links whose packets the rule should have accepted."""
     protocol, _, number = miss.wanted.partition("/")
-    hit = (link.number for link in corosync.links if str(link.port) == number)
-    return port(protocol, int(number)), *links(*hit)
+    link_numbers = (link.number for link in corosync.links if str(link.port) == number)
+    return port(protocol, int(number)), *links(*link_numbers)

@@ -85,7 +85,7 @@ def cluster_port_blocked(
     running: RunningMap | Unknown,
     knet: KnetLinks | Unknown,
     log: Log | Unknown,
-    trails: Trails | Unknown,
+    packet_paths: Trails | Unknown,
 ) -> Findings:
     host = crossing.host
     if isinstance(host, Unknown):
@@ -97,72 +97,80 @@ def cluster_port_blocked(
     for name in nameless(corosync, host) if rules.tables or rules.doubts else ():
         why = f"whether the firewall blocks '{name}': its address is unknown"
         yield Unchecked(why, corosync.place("nodelist"))
-    for one in obstacles(rules, corosync, host):
-        at = seen(one, rules)
-        if one.standing is Standing.UNKNOWN:
-            lost = "" if isinstance(running, Unknown) else _lost(one, running, knet, log)
-            if one.text and lost:
-                dropped = _dropped(one, trails)
-                fits = dropped or _unheard(one, running, knet)
+    for obstacle in obstacles(rules, corosync, host):
+        at = seen(obstacle, rules)
+        if obstacle.standing is Standing.UNKNOWN:
+            outage = "" if isinstance(running, Unknown) else _lost(obstacle, running, knet, log)
+            if obstacle.text and outage:
+                dropped = _dropped(obstacle, packet_paths)
+                confirmed = dropped or _unheard(obstacle, running, knet)
                 yield Finding(
-                    f"a rule may block {one.what}: {one.why}",
+                    f"a rule may block {obstacle.what}: {obstacle.why}",
                     at,
-                    why=f"{lost}: " + (DROPPED if dropped else "this may be the cause"),
+                    why=f"{outage}: " + (DROPPED if dropped else "this may be the cause"),
                     fix=guided("exempt these packets from the rule") if dropped else None,
-                    severity=Severity.ERROR if fits else Severity.WARNING,
-                    about=concerned(one),
-                    data=one,
+                    severity=Severity.ERROR if confirmed else Severity.WARNING,
+                    about=concerned(obstacle),
+                    data=obstacle,
                 )
             else:
-                yield Unchecked(f"whether a rule blocks {one.what}: {one.why}", at)
-        elif one.standing is Standing.LUCK:
+                yield Unchecked(f"whether a rule blocks {obstacle.what}: {obstacle.why}", at)
+        elif obstacle.standing is Standing.LUCK:
             yield Finding(
-                message(one),
+                message(obstacle),
                 at,
                 why="this works only while connection tracking remembers the connection",
                 severity=Severity.WARNING,
-                about=concerned(one),
-                data=one,
+                about=concerned(obstacle),
+                data=obstacle,
             )
         else:
-            found = manager(one, rules)
-            special = f"; {found.hopeless}" if found and found.hopeless else ""
+            managed_by = manager(obstacle, rules)
+            remark = f"; {managed_by.hopeless}" if managed_by and managed_by.hopeless else ""
             yield Finding(
-                message(one),
+                message(obstacle),
                 at,
-                why=f"this node and its peers cannot reach each other on this port{special}",
-                about=concerned(one),
-                data=one,
+                why=f"this node and its peers cannot reach each other on this port{remark}",
+                about=concerned(obstacle),
+                data=obstacle,
             )
 
 
-def _unheard(one: Obstacle, running: RunningMap | Unknown, knet: KnetLinks | Unknown) -> bool:
+def _unheard(obstacle: Obstacle, running: RunningMap | Unknown, knet: KnetLinks | Unknown) -> bool:
     """Returns whether exactly these packets are lost: those to a node whose own packets still arrive."""
     if isinstance(running, Unknown) or isinstance(knet, Unknown):
         return False
-    deaf = {node.name for node in absent(running, knet) if node.one_way}
-    return any(packet.direction is Direction.OUT and packet.peer in deaf for packet in one.packets)
+    one_way_peers = {node.name for node in absent(running, knet) if node.one_way}
+    return any(
+        packet.direction is Direction.OUT and packet.peer in one_way_peers
+        for packet in obstacle.packets
+    )
 
 
-def _dropped(one: Obstacle, trails: Trails | Unknown) -> bool:
+def _dropped(obstacle: Obstacle, packet_paths: Trails | Unknown) -> bool:
     """Returns whether exactly these packets arrive at the interface, but none gets through the firewall."""
-    seen = () if isinstance(trails, Unknown) else trails.trails
-    ends = {(t.name, t.port) for t in seen if t.dropped >= REPEATED and not t.passed}
-    incoming = (packet for packet in one.packets if packet.direction is not Direction.OUT)
-    return any((packet.peer, packet.destination_port.low) in ends for packet in incoming)
+    paths = () if isinstance(packet_paths, Unknown) else packet_paths.trails
+    dropped_from = {
+        (path.name, path.port) for path in paths if path.dropped >= REPEATED and not path.passed
+    }
+    incoming = (packet for packet in obstacle.packets if packet.direction is not Direction.OUT)
+    return any((packet.peer, packet.destination_port.low) in dropped_from for packet in incoming)
 
 
-def _lost(one: Obstacle, running: RunningMap, knet: KnetLinks | Unknown, log: Log | Unknown) -> str:
-    """The nodes or links that are down, or keep going down, and need these packets."""
-    gone = {node.name for node in absent(running, None)}
-    if gone:
-        return f"{listed(sorted(gone))} {'is' if len(gone) == 1 else 'are'} missing"
+def _lost(
+    obstacle: Obstacle, running: RunningMap, knet: KnetLinks | Unknown, log: Log | Unknown
+) -> str:
+    """Returns a phrase about the missing nodes, or about a link that needs these packets and is down or
+    keeps going down. It is empty if all is well."""
+    missing = {node.name for node in absent(running, None)}
+    if missing:
+        return f"{listed(sorted(missing))} {'is' if len(missing) == 1 else 'are'} missing"
     if isinstance(knet, Unknown):
         return ""
     troubled = [(state, "is down") for state in knet.links if not state.connected]
     if isinstance(log, Log):
         troubled += [(flap.state, "keeps going down") for flap in flapping(running, knet, log)]
-    needed = {(packet.service, packet.peer) for packet in one.packets}
+    needed = {(packet.service, packet.peer) for packet in obstacle.packets}
     for state, trouble in troubled:
         link, peer = f"link {state.link}", running.name(state.nodeid)
         if (link, peer) in needed:

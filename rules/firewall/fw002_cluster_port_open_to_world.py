@@ -66,10 +66,10 @@ def cluster_port_open_to_world(corosync: Corosync, crossing: Crossing) -> Findin
     host = crossing.host
     if isinstance(host, Unknown):
         return  # FW001 reports that.
-    for door in () if corosync.crypto.on else doors(crossing.rules, corosync, host):
+    for opening in () if corosync.crypto.on else doors(crossing.rules, corosync, host):
         yield Finding(
-            f"the firewall accepts {door.what} from any address",
-            evidence(door.rule.place, door.rule.text),
+            f"the firewall accepts {opening.what} from any address",
+            evidence(opening.rule.place, opening.rule.text),
             why="encryption is off: anyone who can reach this port can impersonate a node",
-            data=door,
+            data=opening,
         )

@@ -50,12 +50,15 @@ KEEPERS = ("ufw", "firewalld")
 
 @rule("FW006", severity=Severity.WARNING, advice="keep one of them, and disable the other")
 def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
-    for one, other in combinations([unit for unit in firewall.units if unit.boots], 2):
-        if f"{other.name}.service" in one.conflicts or f"{one.name}.service" in other.conflicts:
+    for first, second in combinations([unit for unit in firewall.units if unit.boots], 2):
+        if (
+            f"{second.name}.service" in first.conflicts
+            or f"{first.name}.service" in second.conflicts
+        ):
             continue
-        why = _why(one, other)
+        why = _why(first, second)
         if why:
-            names = (one.name, other.name)
+            names = (first.name, second.name)
             yield Finding(
                 f"{listed(names)} both load firewall rules at boot",
                 evidence(sh("systemctl is-enabled -- {}", names), "enabled"),
@@ -63,11 +66,14 @@ def firewall_managers_collide(firewall: FirewallUnits) -> Findings:
             )
 
 
-def _why(one: FirewallUnit, other: FirewallUnit) -> str:
-    names = {one.name, other.name}
+def _why(first: FirewallUnit, second: FirewallUnit) -> str:
+    """Returns how the two units get in each other's way, or an empty string if they do not."""
+    names = {first.name, second.name}
     if names == set(KEEPERS):
         return "a packet passes only if both accept it"
-    flusher = next((u for u in (one, other) if u.name == "nftables" and u.flushes), None)
+    flusher = next(
+        (unit for unit in (first, second) if unit.name == "nftables" and unit.flushes), None
+    )
     if flusher and names & set(KEEPERS):
         return "nftables deletes all other rules when it starts, and may start last"
     return ""

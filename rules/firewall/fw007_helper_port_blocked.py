@@ -94,12 +94,12 @@ def helper_port_blocked(
         pcsd=pcsd is not None and pcsd.active == "active",
         dlm=any(resource.agent == "ocf:pacemaker:controld" for resource in resources),
     )
-    for one in met(crossing.rules, packets):
-        if one.standing is Standing.SHUT:
+    for obstacle in met(crossing.rules, packets):
+        if obstacle.standing is Standing.SHUT:
             yield Finding(
-                f"the firewall blocks {one.what} ({one.service})",
-                seen(one, crossing.rules),
-                why=f"{one.service} does not work on this node",
-                about=concerned(one),
-                data=one,
+                f"the firewall blocks {obstacle.what} ({obstacle.service})",
+                seen(obstacle, crossing.rules),
+                why=f"{obstacle.service} does not work on this node",
+                about=concerned(obstacle),
+                data=obstacle,
             )

@@ -85,15 +85,15 @@ def neighbour_discovery_blocked(
     if isinstance(crossing.host, Unknown):
         return  # FW001 reports that.
 
-    def near(own: Literal, peer: Literal) -> bool:
-        local = interfaces.own(own)
+    def in_same_network(address: Literal, peer: Literal) -> bool:
+        local = interfaces.own(address)
         return local is not None and local.network.holds(peer)
 
-    for one in deaf(crossing.rules, corosync, crossing.host, near):
-        way = "from" if one.direction is Direction.IN else "to"
+    for blocked in deaf(crossing.rules, corosync, crossing.host, in_same_network):
+        preposition = "from" if blocked.direction is Direction.IN else "to"
         yield Finding(
-            f"the firewall blocks IPv6 neighbour discovery {way} {listed(one.peers)}",
-            evidence(one.rule.place, one.rule.text),
+            f"the firewall blocks IPv6 neighbour discovery {preposition} {listed(blocked.peers)}",
+            evidence(blocked.rule.place, blocked.rule.text),
             why="the link fails as soon as the kernel forgets the hardware address",
             fix=guided("accept ICMPv6 before this rule, at least the types 135 and 136"),
         )

@@ -80,20 +80,22 @@ WHY = "the clock drifts away from those of the other nodes"
 )
 def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Findings:
     servers = clock.state.servers if clock.state else ()
-    own_port = NTP if any(one.kind == "ntp" for one in clock.running) else EPHEMERAL
-    by_server = [_requests(server, own_port, interfaces) for server in servers]
+    source_port = NTP if any(daemon.kind == "ntp" for daemon in clock.running) else EPHEMERAL
+    by_server = [_requests(server, source_port, interfaces) for server in servers]
     if not by_server or not all(by_server):
         return  # A reference clock needs no network.
     requests = [packet for packets in by_server for packet in packets]
-    shut = [one for one in met(crossing.rules, requests) if one.standing is Standing.SHUT]
-    if sum(len(one.packets) for one in shut) == len(requests):
-        for one in shut:
+    blocked = [
+        obstacle for obstacle in met(crossing.rules, requests) if obstacle.standing is Standing.SHUT
+    ]
+    if sum(len(obstacle.packets) for obstacle in blocked) == len(requests):
+        for obstacle in blocked:
             yield Finding(
-                f"the firewall blocks {one.what} (NTP)",
-                seen(one, crossing.rules),
+                f"the firewall blocks {obstacle.what} (NTP)",
+                seen(obstacle, crossing.rules),
                 why=WHY,
-                about=concerned(one),
-                data=one,
+                about=concerned(obstacle),
+                data=obstacle,
             )
         return
     replies = [
@@ -109,13 +111,25 @@ def ntp_blocked(clock: Clock, crossing: Crossing, interfaces: Interfaces) -> Fin
         )
 
 
-def _requests(server: str, own_port: Ports, interfaces: Interfaces) -> list[Packet]:
-    """Behind a router, any address of this host may be the sender."""
+def _requests(server: str, source_port: Ports, interfaces: Interfaces) -> list[Packet]:
+    """Returns the packets with which this host may query the server. If the server is behind a router, any
+    address of this host may be the sender."""
     peer = parse(server)
     if not isinstance(peer, Literal) or peer.loopback:
         return []
     return [
-        Packet(Direction.OUT, "udp", own.literal, peer, own_port, NTP, own.interface, service="NTP")
-        for own in interfaces.near(peer)[:1] or interfaces.addresses
-        if own.literal.family == peer.family and not own.literal.loopback and not own.secondary
+        Packet(
+            Direction.OUT,
+            "udp",
+            local.literal,
+            peer,
+            source_port,
+            NTP,
+            local.interface,
+            service="NTP",
+        )
+        for local in interfaces.near(peer)[:1] or interfaces.addresses
+        if local.literal.family == peer.family
+        and not local.literal.loopback
+        and not local.secondary
     ]

@@ -1,4 +1,5 @@
-"""The routes on which corosync does not reach its peer: an unusual setting only counts there."""
+"""Finds the routes on which corosync does not reach its peer. Rules report an unusual network setting only
+on such a route."""
 
 from collections.abc import Iterator
 
@@ -11,7 +12,7 @@ from hadoctor.facts.node.running import RunningMap
 def dead_routes(
     routes: Routes, running: RunningMap | Unknown, knet: KnetLinks | Unknown, ring: Ring | Unknown
 ) -> Iterator[tuple[Route, str]]:
-    """Each with the name of its peer."""
+    """Yields each route that does not work, with the name of its peer."""
     if isinstance(running, Unknown):
         # Corosync hangs while its packets cannot leave. Then only the kernel can tell.
         if running.kind is Missing.NO_ANSWER:

@@ -61,15 +61,15 @@ def tcp_timestamps_on_azure(
 ) -> Findings:
     cloud = "" if isinstance(identity, Unknown) else identity.cloud
     services = () if isinstance(pacemaker, Unknown) else pacemaker.services
-    probe = next((service for service in services if _answers_probes(service, cloud)), None)
-    if probe is None:
+    responder = next((service for service in services if _answers_probes(service, cloud)), None)
+    if responder is None:
         return
     value = None if isinstance(sysctls, Unknown) else sysctls.get(NAME)
     if value is None:
-        yield Unchecked(f"the value of {NAME} is not known", probe.id_at)
+        yield Unchecked(f"the value of {NAME} is not known", responder.id_at)
     elif value != "0":
         yield Finding(
-            f"TCP timestamps are on, but '{probe.id}' answers the probes of an Azure load balancer",
+            f"TCP timestamps are on, but '{responder.id}' answers the probes of an Azure load balancer",
             at=evidence(sh("sysctl {}", NAME), f"{NAME} = {value}"),
             why="according to Microsoft the probes can then fail, and clients no longer reach the address",
             fix=guided(
@@ -84,7 +84,10 @@ def tcp_timestamps_on_azure(
 
 
 def _answers_probes(resource: Resource, cloud: str) -> bool:
-    """Older guides run socat or nc instead of azure-lb, as do those of other clouds."""
+    """Returns whether the resource answers the health probes of an Azure load balancer.
+
+    Older guides run socat or nc instead of azure-lb. So do the guides of other clouds, so those count only
+    on Azure."""
     agent = resource.agent.type if resource.agent else ""
     listens = agent == "anything" and plain(resource.param("binfile")).endswith(("/socat", "/nc"))
     return (agent == "azure-lb" and cloud in ("azure", "")) or (listens and cloud == "azure")

@@ -57,11 +57,11 @@ def ungraceful_power_key(key: PowerKey, identity: Identity, pacemaker: Pacemaker
     harmless = key.action == IGNORE and not stale
     if not key.active or harmless or identity.virtualization not in ("", "none"):
         return
-    own = identity.hostname.lower()
+    hostname = identity.hostname.lower()
     for device in fence_devices(pacemaker):
         if device.disabled or not device.is_board:
             continue
-        if device.targets is not None and own not in device.targets:
+        if device.targets is not None and hostname not in device.targets:
             continue
         action = key.running if stale else key.action
         yield Finding(

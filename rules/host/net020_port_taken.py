@@ -54,17 +54,17 @@ ALL = ("0.0.0.0", "::", "*")
     causes=Condition.CUT_OFF | Condition.COROSYNC_DOWN,
 )
 def port_taken(corosync: Corosync, sockets: Sockets) -> Findings:
-    addresses = {e.text for node in corosync.nodes for e in node.addresses.values()}
+    addresses = {entry.text for node in corosync.nodes for entry in node.addresses.values()}
     for port in dict.fromkeys(link.port for link in corosync.links if link.port):
-        hit = links(*(link.number for link in corosync.links if link.port == port))
+        affected = links(*(link.number for link in corosync.links if link.port == port))
         for socket in sockets.on(port):
-            mine = socket.address in ALL or socket.address in addresses
-            if mine and socket.process not in ("corosync", ""):
+            overlaps = socket.address in ALL or socket.address in addresses
+            if overlaps and socket.process not in ("corosync", ""):
                 yield Finding(
                     f"'{socket.process}' (pid {socket.pid}) uses corosync's UDP port {port}",
                     at=evidence("ss -a -u -n -p", f"{socket.address}:{port} {socket.process}"),
                     why="corosync cannot open the port for its link",
                     fix=guided("configure another port for the other program"),
-                    about=hit,
+                    about=affected,
                     data=socket,
                 )

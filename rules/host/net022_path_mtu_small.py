@@ -81,9 +81,9 @@ def path_mtu_small(
     carriers: Carriers | Unknown,
 ) -> Findings:
     if not isinstance(knet, Unknown):
-        known = None if isinstance(routes, Unknown) else routes
-        written = None if isinstance(log, Unknown) else log
-        for link in narrow(running, interfaces, knet, known, written):
+        known_routes = None if isinstance(routes, Unknown) else routes
+        known_log = None if isinstance(log, Unknown) else log
+        for link in narrow(running, interfaces, knet, known_routes, known_log):
             yield _finding(link, running.name(link.nodeid))
     elif not isinstance(carriers, Unknown):
         for interface, longest, count in dropped(running, interfaces, carriers):
@@ -98,8 +98,11 @@ def path_mtu_small(
 
 
 def _finding(link: Narrow, name: str) -> Finding:
-    interface, size = link.interface, f"more than {link.passes}" if link.passes else str(link.lost)
-    key = f"stats.knet.node{link.nodeid}.link{link.link}.mtu = {link.data}"
+    interface, size = (
+        link.interface,
+        f"more than {link.max_size}" if link.max_size else str(link.lost_size),
+    )
+    key = f"stats.knet.node{link.nodeid}.link{link.link}.mtu = {link.data_mtu}"
     return Finding(
         f"packets of {size} bytes to {name} are lost on link {link.link}, but {interface.name} sends up"
         f" to {interface.mtu}",

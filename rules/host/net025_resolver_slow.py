@@ -38,7 +38,8 @@ from hadoctor.phrase import listed
 from hadoctor.rule import Findings, When, rule
 
 SLOW = 2.0
-"""Seconds. A name server normally answers within a few hundredths; the C library waits 5 s for an answer."""
+"""A name server normally answers within a few hundredths of a second; the C library waits 5 s for an
+answer."""
 
 
 @rule("NET025", severity=Severity.WARNING, when=When.STATE, layer="names")
@@ -46,11 +47,11 @@ def resolver_slow(names: Names) -> Findings:
     slow = [answer for answer in names.answers if answer.timeout or answer.seconds > SLOW]
     if slow:
         worst = max(slow, key=lambda answer: answer.seconds)
-        which = listed(f"'{answer.name}'" for answer in slow)
+        slow_names = listed(f"'{answer.name}'" for answer in slow)
         yield Finding(
-            f"no answer from the name server for {which} within {worst.seconds:.0f} s"
+            f"no answer from the name server for {slow_names} within {worst.seconds:.0f} s"
             if worst.timeout
-            else f"the name server takes {worst.seconds:.1f} s to resolve {which}",
+            else f"the name server takes {worst.seconds:.1f} s to resolve {slow_names}",
             at=evidence(
                 sh("getent ahosts -- {}", worst.name), f"{worst.seconds:.1f} s {worst.why}".strip()
             ),

@@ -82,45 +82,46 @@ def arp_broken(
         # An address on a dummy interface is reached through another one.
         if local is None or route.interface not in ("", local.interface):
             continue
-        own = by_name[local.interface]
-        if found := _defect(route, own, by_name.get(own.master), settings) or _filtered(
-            route, firewall
-        ):
+        interface = by_name[local.interface]
+        if defect := _defect(
+            route, interface, by_name.get(interface.master), settings
+        ) or _filtered(route, firewall):
             yield Finding(
-                found[0],
-                at=evidence(sh("ip address show {}", own.name)),
+                defect[0],
+                at=evidence(sh("ip address show {}", interface.name)),
                 why=f"this node and {route.peer} do not find each other on link {link}",
-                fix=guided(found[1]),
+                fix=guided(defect[1]),
                 about=links(link),
-                data=own,
+                data=interface,
             )
 
 
 def _defect(
-    route: Route, own: Interface, master: Interface | None, sysctls: Sysctls
+    route: Route, interface: Interface, master: Interface | None, sysctls: Sysctls
 ) -> tuple[str, str] | None:
-    """What is wrong, and what to do."""
-    name = own.name
-    if "BROADCAST" not in own.flags:
+    """Returns the message and the advice if a setting of the interface breaks ARP."""
+    name = interface.name
+    if "BROADCAST" not in interface.flags:
         return None  # Tunnels need no ARP.
-    if "NOARP" in own.flags:
+    if "NOARP" in interface.flags:
         return f"ARP is switched off on {name}", sh("switch it on: ip link set {} arp on", name)
     if ":" not in route.own and sysctls.effective(name, "arp_ignore") == "8":
-        settings = [f"net/ipv4/conf/{one}/arp_ignore=0" for one in ("all", name)]
+        settings = [f"net/ipv4/conf/{scope}/arp_ignore=0" for scope in ("all", name)]
         return f"{name} answers no ARP request: arp_ignore is 8", sh(
             "reset it: sysctl -- {}", settings
         )
     vrf = master is not None and "NOARP" in master.flags
-    if own.master and not vrf and route.neighbour != "REACHABLE":
+    if interface.master and not vrf and route.neighbour != "REACHABLE":
         return (
-            f"{name} has the address {route.own}, but is a port of {own.master}",
-            f"move the address from {name} to {own.master}",
+            f"{name} has the address {route.own}, but is a port of {interface.master}",
+            f"move the address from {name} to {interface.master}",
         )
     return None
 
 
 def _filtered(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | None:
-    """The same for nft's family arp, which arptables uses too."""
+    """Returns the message and the advice if a table of nft's family arp drops the packets. arptables uses
+    that family too."""
     if isinstance(firewall, Unknown) or ":" in route.own or route.neighbour == "PERMANENT":
         return None
     tables = (
@@ -138,14 +139,16 @@ def _filtered(route: Route, firewall: Firewall | Unknown) -> tuple[str, str] | N
 
 
 def _dropping(chain: Chain, route: Route) -> str:
-    """The rule or policy that drops all ARP packets, or those that name one of the two hosts. Empty
-    if an earlier rule may accept them."""
-    for one in chain.rules:
-        verb = one.action.verb if isinstance(one.action, Action) else Verb.UNKNOWN
-        words = one.text.split()
-        named = "!=" not in words and not {route.own, route.gateway or route.peer}.isdisjoint(words)
-        if verb is Verb.DROP and (named or not one.tests):
-            return one.text
+    """Returns the rule or policy that drops all ARP packets, or those of one of the two hosts. The result
+    is empty if an earlier rule may accept them."""
+    for chain_rule in chain.rules:
+        verb = chain_rule.action.verb if isinstance(chain_rule.action, Action) else Verb.UNKNOWN
+        words = chain_rule.text.split()
+        names_host = "!=" not in words and not {route.own, route.gateway or route.peer}.isdisjoint(
+            words
+        )
+        if verb is Verb.DROP and (names_host or not chain_rule.tests):
+            return chain_rule.text
         if verb not in (Verb.DROP, Verb.NEXT):
             return ""
     return "policy drop" if chain.policy is Verb.DROP else ""

@@ -67,16 +67,20 @@ def traffic_disturbed(
     if not isinstance(measured, Unknown):
         broken = {ping.peer for ping in measured.pings.pings if measured.broken(ping)}
         dead |= {route.interface for route in routes.routes if route.peer in broken}
-    for one in qdiscs.disturbing:
-        if used := sorted({way.link for way in routes.routes if way.interface == one.interface}):
-            place = sh("dev {} {}", one.interface, one.parent.split())
-            # A class needs another queue in its place.
-            change = sh("del {}", place) if one.parent == "root" else sh("replace {} pfifo", place)
+    for qdisc in qdiscs.disturbing:
+        if link_numbers := sorted(
+            {route.link for route in routes.routes if route.interface == qdisc.interface}
+        ):
+            place = sh("dev {} {}", qdisc.interface, qdisc.parent.split())
+            # Below a class, the qdisc has to be replaced instead of deleted.
+            change = (
+                sh("del {}", place) if qdisc.parent == "root" else sh("replace {} pfifo", place)
+            )
             yield Finding(
-                f"traffic control disturbs link {used[0]} on {one.interface}: {one.effect}",
-                at=evidence("tc qdisc show", f"dev {one.interface} {one.parent}"),
+                f"traffic control disturbs link {link_numbers[0]} on {qdisc.interface}: {qdisc.effect}",
+                at=evidence("tc qdisc show", f"dev {qdisc.interface} {qdisc.parent}"),
                 why="packets to the other nodes arrive late or not at all",
-                severity=Severity.ERROR if one.interface in dead else None,
+                severity=Severity.ERROR if qdisc.interface in dead else None,
                 fix=guided(sh("remove it: tc qdisc {}", change)),
-                about=links(*used),
+                about=links(*link_numbers),
             )

@@ -55,23 +55,26 @@ def ipsec_drops_packets(
     ring: Ring | Unknown,
 ) -> Findings:
     for route, _ in dead_routes(routes, running, knet, ring):
-        # A tunnel to a host that is off is down as a consequence.
-        those = [
-            p for p in ipsec.dropping if _applies(p, route) and (p.blocks or not route.unanswered)
+        # If the peer is off, the missing tunnel is only a consequence.
+        policies = [
+            policy
+            for policy in ipsec.dropping
+            if _applies(policy, route) and (policy.blocks or not route.unanswered)
         ]
-        for one in those[:1]:
-            packets = f"packets {'to' if one.direction == 'out' else 'from'} {route.peer}"
+        for policy in policies[:1]:
+            packets = f"packets {'to' if policy.direction == 'out' else 'from'} {route.peer}"
             yield Finding(
                 f"an IPsec policy blocks {packets}"
-                if one.blocks
+                if policy.blocks
                 else f"a policy requires IPsec for {packets}, but there is no tunnel",
                 at=evidence(
-                    "ip xfrm policy", f"src {one.source} dst {one.destination} dir {one.direction}"
+                    "ip xfrm policy",
+                    f"src {policy.source} dst {policy.destination} dir {policy.direction}",
                 ),
                 why=f"the kernel drops them, so link {route.link} does not work",
                 fix=guided(
                     "remove the policy, in the service that has added it: see 'ip xfrm policy'"
-                    if one.blocks
+                    if policy.blocks
                     else "start the tunnel on both nodes; 'ip xfrm state count' must be above 0"
                 ),
                 about=links(route.link),

@@ -53,7 +53,7 @@ from ._measured import BREAKS, between, ends, suspects
 @rule("NET340", severity=Severity.WARNING, when=When.NOW, may_cause=BREAKS)
 def path_slow(measured: Measured) -> Findings:
     for bad, good in measured.by_link(measured.slow):
-        worst = max(bad, key=lambda one: one.round_trip)
+        worst = max(bad, key=lambda ping: ping.round_trip)
         limit, why = _limit(measured, worst)
         fatal = measured.too_slow(worst)
         yield Finding(
@@ -72,7 +72,7 @@ def path_slow(measured: Measured) -> Findings:
 
 
 def _limit(measured: Measured, ping: Ping) -> tuple[str, str]:
-    """The timeout that it breaks, and the consequence."""
+    """Returns a phrase that compares the round trip with the relevant timeout, and the consequence."""
     token, timeout = f"the token timeout of {measured.token} ms", measured.ping_timeout(ping.link)
     if ping.round_trip > measured.token:
         return (

@@ -55,17 +55,17 @@ from ._measured import BREAKS, between, ends, suspects
     severity=Severity.WARNING,
     when=When.NOW,
     may_cause=BREAKS,
-    # knet takes a lost packet for one that was too large.
+    # knet mistakes a lost packet for one that was too large.
     explains=("NET022",),
 )
 def path_loses_packets(measured: Measured) -> Findings:
     for ping in measured.pings.pings:
         if ping.limited or not ping.answered:
-            what = "may be rate-limited" if ping.answered else "get no answer"
-            yield Unchecked(f"pings to {ping.name} on link {ping.link} {what}", evidence("ping"))
-    for bad, good in measured.by_link(lambda one: one.lossy):
-        sent, received = sum(one.sent for one in bad), sum(one.received for one in bad)
-        fatal = [one for one in bad if measured.too_lossy(one)]
+            reason = "may be rate-limited" if ping.answered else "get no answer"
+            yield Unchecked(f"pings to {ping.name} on link {ping.link} {reason}", evidence("ping"))
+    for bad, good in measured.by_link(lambda ping: ping.lossy):
+        sent, received = sum(ping.sent for ping in bad), sum(ping.received for ping in bad)
+        fatal = [ping for ping in bad if measured.too_lossy(ping)]
         yield Finding(
             f"packets are lost {between(measured, bad)}:"
             f" {sent - received} of {sent} pings ({percent(sent - received, sent)}) got no answer",

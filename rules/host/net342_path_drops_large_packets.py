@@ -51,8 +51,8 @@ from ._measured import between, ends, suspects
 
 @rule("NET342", severity=Severity.WARNING, when=When.NOW, causes=Condition.LARGE_PACKETS_LOST)
 def path_drops_large_packets(measured: Measured) -> Findings:
-    for bad, good in measured.by_link(lambda one: one.large_lost):
-        worst = min(bad, key=lambda one: one.largest)
+    for bad, good in measured.by_link(lambda ping: ping.large_lost):
+        worst = min(bad, key=lambda ping: ping.largest)
         yield Finding(
             f"packets of {worst.size} bytes are lost {between(measured, bad)}{worst.what_passes}",
             evidence(sh("ping -M do -s {} -- {}", worst.payload, worst.peer), "100% packet loss"),

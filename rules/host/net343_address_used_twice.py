@@ -83,8 +83,8 @@ def address_used_twice(
     identity: Identity | Unknown,
 ) -> Findings:
     if isinstance(identity, Unknown) or not identity.cloud:
-        known = Routes(()) if isinstance(routes, Unknown) else routes
-        failing = {route.peer for route, _ in dead_routes(known, running, knet, ring)}
+        known_routes = Routes(()) if isinstance(routes, Unknown) else routes
+        failing = {route.peer for route, _ in dead_routes(known_routes, running, knet, ring)}
         failing |= {ping.peer for ping in measured.pings.pings if ping.lossy}
         yield from _own(measured.pings, failing)
         yield from _others(measured.pings, failing)
@@ -110,8 +110,10 @@ def _others(pings: Pings, failing: Collection[str]) -> Iterator[Finding]:
     routers = {rival.mac for rival in pings.rivals}
     for ping in (ping for ping in pings.pings if ping.contested):
         # If two links share a switch, both interfaces of a node answer for both of its addresses.
-        links_too = (one for one in pings.pings if one.node == ping.node and one is not ping)
-        harmless = routers.union(*(one.macs or () for one in links_too))
+        other_links = (
+            other for other in pings.pings if other.node == ping.node and other is not ping
+        )
+        harmless = routers.union(*(other.macs or () for other in other_links))
         macs = [mac for mac in ping.macs or () if mac not in harmless]
         if macs[1:]:
             yield Finding(

@@ -47,10 +47,10 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
     state = key.file
     at = evidence(sh("ls -l -- {}", state.path), state.listed)
     fix = guided(sh("chown root:root -- {0}; chmod 0400 -- {0}", state.path))
-    who = _who(state)
-    if who:
+    access = _who(state)
+    if access:
         yield Finding(
-            f"{who} {state.path} ({state.permissions} {state.owner}:{state.group})",
+            f"{access} {state.path} ({state.permissions} {state.owner}:{state.group})",
             at=at,
             why="anyone with the key can impersonate a node, and run programs on all nodes",
             fix=fix,
@@ -76,7 +76,7 @@ def authkey_permissions(key: Authkey, files: ClusterFiles | Unknown) -> Findings
 
 
 def _who(state: FileState) -> str:
-    """Which users or groups, other than root, have which access to the file."""
+    """Returns a phrase that says who other than root can read or change the file, or an empty string."""
     if state.mode & 0o002:
         return "every user can change"
     if state.mode & 0o004:

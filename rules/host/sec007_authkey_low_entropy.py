@@ -41,9 +41,9 @@ from hadoctor.rule import Findings, rule
 
 LEAST = 128
 BINARY = 64
-"""The least number of different bytes among 128 random ones; fewer occur once in 10^20 keys."""
+"""128 random bytes have at least this many different values; fewer occur once in 10^20 keys."""
 TEXT = 40
-"""The same for 128 characters of base64. Text has fewer."""
+"""128 random characters of base64 have at least this many different values; ordinary text has fewer."""
 
 
 @rule("SEC007", severity=Severity.WARNING)
@@ -51,7 +51,7 @@ def authkey_low_entropy(key: Authkey) -> Findings:
     if key.file.size < LEAST or key.distinct >= (TEXT if key.text else BINARY):
         return
     if key.text and key.distinct >= 14 and key.file.size >= 512:
-        return  # Enough hexadecimal digits are random enough.
+        return  # A long key of hexadecimal digits is random enough.
     yield Finding(
         f"{key.file.path} is not random: it has only {key.distinct} different"
         f" {'characters' if key.text else 'bytes'}",

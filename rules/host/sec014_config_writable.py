@@ -40,18 +40,18 @@ from hadoctor.rule import Findings, rule
 
 CLUSTER = ("root", "hacluster", "haclient")
 OF_ROOT = "/etc/corosync/"
-"""Pacemaker's user must not change these either: corosync runs as root."""
+"""Not even Pacemaker's user may change the files here, because corosync runs as root."""
 OF_CLUSTER = ("/var/lib/pacemaker", "/var/log/")
-"""Pacemaker's own user writes to the first, groups of the system may write to the folders of logs."""
+"""Pacemaker's own user writes to /var/lib/pacemaker, and system groups may write to the log folders."""
 
 
 @rule("SEC014", severity=Severity.ERROR)
 def config_writable(files: ClusterFiles) -> Findings:
     for state in files.files:
-        who = _who(state)
-        if who and state.kind in ("file", "folder"):
+        writer = _who(state)
+        if writer and state.kind in ("file", "folder"):
             yield Finding(
-                f"{who} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
+                f"{writer} can change {state.path} ({state.permissions} {state.owner}:{state.group})",
                 at=evidence(sh("ls -ld -- {}", state.path), state.listed),
                 why="the daemons that read it run as root",
                 fix=guided(sh("chown root:root -- {0}; chmod go-w -- {0}", state.path))
@@ -61,12 +61,13 @@ def config_writable(files: ClusterFiles) -> Findings:
 
 
 def _who(state: FileState) -> str:
+    """Returns who can change the file but should not, or an empty string."""
     if state.mode & 0o002 and not state.mode & 0o1000:
         return "every user"
     if state.path.startswith(OF_CLUSTER):
         return ""
-    own = ("root",) if f"{state.path}/".startswith(OF_ROOT) else CLUSTER
-    if state.owner not in own and not state.owner.isdecimal():
+    trusted = ("root",) if f"{state.path}/".startswith(OF_ROOT) else CLUSTER
+    if state.owner not in trusted and not state.owner.isdecimal():
         return f"user {state.owner}"
     if state.mode & 0o020 and state.group not in CLUSTER:
         return f"group {state.group}"

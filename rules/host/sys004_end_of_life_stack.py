@@ -47,7 +47,8 @@ ENDS = {
     ("centos", "7"): "2024-06-30",
     ("centos", "8"): "2021-12-31",
 }
-"""Only systems without paid support after that date."""
+"""The last day of support, by distribution and release. Systems with paid support after that day are not
+listed."""
 
 
 @rule("SYS004", severity=Severity.WARNING, advice="plan an upgrade to a maintained release")
@@ -58,8 +59,8 @@ def end_of_life_stack(identity: Identity) -> Findings:
         if (version, program) in maintained:
             continue
         release = getattr(identity, program)
-        first = (release or "").partition(".")[0]
-        if first.isdecimal() and int(first) < int(series):
+        major = (release or "").partition(".")[0]
+        if major.isdecimal() and int(major) < int(series):
             yield Finding(
                 f"{program} {release} is no longer maintained",
                 at=evidence(sh("{} --version", program), release),
@@ -74,11 +75,11 @@ def end_of_life_stack(identity: Identity) -> Findings:
         )
 
 
-def _over(end: str, now: float) -> bool:
-    """Returns whether the day has passed."""
+def _over(end: str, timestamp: float) -> bool:
+    """Returns whether the day `end` was over at the time `timestamp`."""
     from datetime import date, datetime
 
     try:
-        return datetime.fromtimestamp(now, timezone.utc).date() > date.fromisoformat(end)
+        return datetime.fromtimestamp(timestamp, timezone.utc).date() > date.fromisoformat(end)
     except (ValueError, OverflowError, OSError):
         return False

@@ -47,12 +47,12 @@ from hadoctor.rule import Findings, rule
 
 @rule("SYS005", severity=Severity.WARNING)
 def automatic_upgrades(upgrades: Upgrades) -> Findings:
-    open_ = [package for package in upgrades.packages if package not in upgrades.excluded]
-    if not upgrades.program or not open_:
+    upgraded = [package for package in upgrades.packages if package not in upgrades.excluded]
+    if not upgrades.program or not upgraded:
         return
     yield Finding(
-        f"{upgrades.program} automatically upgrades {listed(open_)}",
+        f"{upgrades.program} automatically upgrades {listed(upgraded)}",
         at=evidence(upgrades.origin, upgrades.line),
         why="this restarts the cluster's daemons, on all nodes at about the same time",
-        fix=guided(f"exclude {listed(open_)} from {upgrades.program}, and upgrade node by node"),
+        fix=guided(f"exclude {listed(upgraded)} from {upgrades.program}, and upgrade node by node"),
     )

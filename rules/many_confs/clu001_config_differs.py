@@ -80,19 +80,19 @@ FIX = guided("copy the correct file to all nodes")
 SECRET = "totem.key"
 NAME = "totem.cluster_name"
 MOST = 1000
-"""So many differences of one cluster are looked at."""
+"""The maximum number of differences that are examined in one cluster."""
 FRAMED = 4
-"""Of one key that differs for many nodes, so many are shown."""
+"""The maximum number of nodes, and of options, that one finding points to."""
 SPLITTING = (
     "transport cluster_name ip_version mcastaddr secauth crypto_cipher crypto_hash key _addr nodeid"
     " nodelist"
 ).split()
-"""Endings of the options that nodes must agree on to hear each other, the most basic first."""
+"""Suffixes of the options that nodes must agree on to communicate, the most basic first."""
 WEIGHTY = (*SPLITTING, "mcastport", "broadcast", "provider", "votes", "two_node", "token")
 SPLIT = Condition.PACKETS_REJECTED | Condition.NO_RING | Condition.NODE_ABSENT
 
 Alike = list[Difference]
-"""Of one option, for one or several nodes."""
+"""The differences in one option, for one or several nodes."""
 
 
 @rule(
@@ -104,62 +104,67 @@ Alike = list[Difference]
 def config_differs(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
         by_files: dict[object, list[Alike]] = {}
-        for found in _by_key(cluster):
-            if isinstance(found, Unchecked):
-                yield found
+        for item in _by_key(cluster):
+            if isinstance(item, Unchecked):
+                yield item
             else:
-                by_files.setdefault((found[0].mine.file, found[0].other.file), []).append(found)
-        for every in by_files.values():
-            decisive, *rest = sorted(every, key=_weight)
-            # People see only the first. The others stay findings, to be suppressed one by one.
-            for found, others in ((decisive, rest), *((one, []) for one in rest)):
-                mirror = _finding(_turned(found), [_turned(one) for one in others])
-                causes = _causes(found) if found is decisive else Condition.NONE
-                yield _finding(found, others)._replace(
+                by_files.setdefault((item[0].mine.file, item[0].other.file), []).append(item)
+        for file_groups in by_files.values():
+            decisive, *minor = sorted(file_groups, key=_weight)
+            # The text report shows only the first difference. The others remain findings so that each
+            # can be suppressed separately.
+            for group, others in ((decisive, minor), *((other, []) for other in minor)):
+                mirror = _finding(_turned(group), [_turned(other) for other in others])
+                causes = _causes(group) if group is decisive else Condition.NONE
+                yield _finding(group, others)._replace(
                     causes=causes, mirror=mirror._replace(causes=causes)
                 )
 
 
-def _turned(found: Alike) -> Alike:
+def _turned(group: Alike) -> Alike:
+    """Returns the differences as seen from the other file."""
     return [
-        one._replace(mine=one.other, other=one.mine, at=one.other_at, other_at=one.at)
-        for one in found
+        diff._replace(mine=diff.other, other=diff.mine, at=diff.other_at, other_at=diff.at)
+        for diff in group
     ]
 
 
-def _name(found: Alike) -> str:
-    return found[0].option or "nodelist"
+def _name(group: Alike) -> str:
+    return group[0].option or "nodelist"
 
 
-def _causes(found: Alike) -> Condition:
-    if _groups(found[0]) or _name(found).endswith("mcastaddr"):
+def _causes(group: Alike) -> Condition:
+    if _groups(group[0]) or _name(group).endswith("mcastaddr"):
         return SPLIT | Condition.CUT_OFF
-    if _name(found).endswith("_addr"):
+    if _name(group).endswith("_addr"):
         return SPLIT | Condition.LINK_DOWN
-    return SPLIT if _weight(found) < len(SPLITTING) else Condition.NONE
+    return SPLIT if _weight(group) < len(SPLITTING) else Condition.NONE
 
 
-def _weight(found: Alike) -> int:
-    """The decisive difference first. A name only matters to corosync as a multicast address."""
-    if _name(found) == NAME and not _groups(found[0]):
+def _weight(group: Alike) -> int:
+    """Returns a sort key that puts the decisive difference first. The cluster name matters to corosync only
+    if the multicast address is derived from it."""
+    if _name(group) == NAME and not _groups(group[0]):
         return len(WEIGHTY)
-    return next((n for n, end in enumerate(WEIGHTY) if _name(found).endswith(end)), len(WEIGHTY))
+    return next(
+        (rank for rank, suffix in enumerate(WEIGHTY) if _name(group).endswith(suffix)), len(WEIGHTY)
+    )
 
 
-def _groups(found: Difference) -> list[str]:
-    """The multicast addresses of both files, if they differ because of their names."""
-    firsts = (next(groups(one.file), None) for one in (found.mine, found.other))
+def _groups(diff: Difference) -> list[str]:
+    """Returns the multicast addresses of both files if they differ because the cluster names do."""
+    firsts = (next(groups(side.file), None) for side in (diff.mine, diff.other))
     derived = [str(first.what) for first in firsts if first and first.derived]
-    return derived if found.option == NAME and len(set(derived)) == 2 else []
+    return derived if diff.option == NAME and len(set(derived)) == 2 else []
 
 
-def _finding(found: Alike, others: list[Alike]) -> Finding:
-    first, *more = found
+def _finding(group: Alike, others: list[Alike]) -> Finding:
+    first, *more = group
     notes = [Note(first.other_at, "the other file")]
-    for one in more[: FRAMED - 1]:
-        notes += [Note(one.at, "this differs too"), Note(one.other_at, "the other file")]
-    for one, *_ in others[: FRAMED - 1]:
-        notes.append(Note(one.at, _in_short(one)))
+    for diff in more[: FRAMED - 1]:
+        notes += [Note(diff.at, "this differs too"), Note(diff.other_at, "the other file")]
+    for diff, *_ in others[: FRAMED - 1]:
+        notes.append(Note(diff.at, _in_short(diff)))
     message = _message(first, len(more))
     if addresses := _groups(first):
         message += f", so the multicast addresses differ too: {listed(addresses)}"
@@ -169,48 +174,49 @@ def _finding(found: Alike, others: list[Alike]) -> Finding:
         notes=tuple(dict.fromkeys(notes)),
         why=f"all nodes of a cluster need the same configuration{_also(others)}",
         fix=FIX,
-        about=tuple(dict.fromkeys(option(_name(one)) for one in (found, *others))),
+        about=tuple(dict.fromkeys(option(_name(related)) for related in (group, *others))),
     )
 
 
-def _in_short(found: Difference) -> str:
-    if not found.option or found.option == SECRET:
+def _in_short(diff: Difference) -> str:
+    if not diff.option or diff.option == SECRET:
         return "this differs too"
-    return f"{found.option.rpartition('.')[2]} {_is(found, found.other)} in the other file"
+    return f"{diff.option.rpartition('.')[2]} {_is(diff, diff.other)} in the other file"
 
 
 def _also(others: list[Alike]) -> str:
-    names = dict.fromkeys(_name(one).rpartition(".")[2] for one in others)
+    names = dict.fromkeys(_name(group).rpartition(".")[2] for group in others)
     return f"; the files also differ in {listed(names)}" if names else ""
 
 
 def _by_key(cluster: Cluster) -> Iterator[list[Difference] | Unchecked]:
-    """What differs for several nodes in the same way is one defect."""
-    found: dict[tuple[object, ...], list[Difference]] = {}
-    for number, one in enumerate(islice(differences(cluster), MOST + 1)):
+    """Yields the differences in groups: an option that differs in the same way for several nodes is one
+    defect."""
+    grouped: dict[tuple[object, ...], list[Difference]] = {}
+    for number, diff in enumerate(islice(differences(cluster), MOST + 1)):
         if number == MOST:
-            yield Unchecked(f"more than {MOST} differences; the others are not listed", one.at)
+            yield Unchecked(f"more than {MOST} differences; the others are not listed", diff.at)
             break
-        side = one.option or bool(one.mine.value)
-        found.setdefault((side, one.mine.file, one.other.file), []).append(one)
-    yield from found.values()
+        kind = diff.option or bool(diff.mine.value)
+        grouped.setdefault((kind, diff.mine.file, diff.other.file), []).append(diff)
+    yield from grouped.values()
 
 
-def _message(found: Difference, more: int) -> str:
-    other = found.other.file.source.name
-    if found.option == SECRET and found.mine.entry and found.other.entry:
+def _message(diff: Difference, more: int) -> str:
+    other = diff.other.file.source.name
+    if diff.option == SECRET and diff.mine.entry and diff.other.entry:
         return f"{SECRET} differs from '{other}' of the same cluster"
-    node = f"node '{found.node}'" + (f" (and {more} more)" if more else "")
-    if not found.option:
-        here = "is in the nodelist" if found.mine.value else "is missing in the nodelist"
-        there = "not in" if found.mine.value else "is in"
-        return f"{node} {here}, but {there} '{other}' of the same cluster"
-    what = f"{found.option} of {node}" if found.node else found.option
-    here, there = _is(found, found.mine), _is(found, found.other)
-    return f"{what} {here}, but {there} in '{other}' of the same cluster"
+    node = f"node '{diff.node}'" + (f" (and {more} more)" if more else "")
+    if not diff.option:
+        in_this = "is in the nodelist" if diff.mine.value else "is missing in the nodelist"
+        in_other = "not in" if diff.mine.value else "is in"
+        return f"{node} {in_this}, but {in_other} '{other}' of the same cluster"
+    subject = f"{diff.option} of {node}" if diff.node else diff.option
+    in_this, in_other = _is(diff, diff.mine), _is(diff, diff.other)
+    return f"{subject} {in_this}, but {in_other} in '{other}' of the same cluster"
 
 
-def _is(found: Difference, answer: Answer) -> str:
+def _is(diff: Difference, answer: Answer) -> str:
     if answer.entry is None:
         return "is not set"
-    return "is set" if found.option == SECRET else f"is '{answer.entry.span.text}'"
+    return "is set" if diff.option == SECRET else f"is '{answer.entry.span.text}'"

@@ -82,7 +82,7 @@ from hadoctor.model.clusters import Clash, Cluster, clashes, node_addresses, uni
 from hadoctor.rule import Findings, rule
 
 MOST = 8
-"""So many addresses of two clusters are framed."""
+"""The maximum number of shared addresses that one finding points to."""
 
 
 @rule(
@@ -101,10 +101,14 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
     pairs: dict[tuple[Cluster, Cluster], dict[object, Clash]] = {}
     for clash in clashes(claims, by_port=False):
         pairs.setdefault((clash.cluster, clash.owner), {}).setdefault(clash.mine.what, clash)
-    for (cluster, owner), found in pairs.items():
-        first, *more = found.values()
-        same = [c for c in found.values() if set(c.mine.ports) & set(c.other.ports)]
-        sure = cluster.hosts == owner.hosts or any(unique(c.mine.what) for c in same)
+    for (cluster, owner), by_address in pairs.items():
+        first, *more = by_address.values()
+        same_port = [
+            clash for clash in by_address.values() if set(clash.mine.ports) & set(clash.other.ports)
+        ]
+        certain = cluster.hosts == owner.hosts or any(
+            unique(clash.mine.what) for clash in same_port
+        )
         others = f" and {len(more)} more" if more else ""
         yield Finding(
             f"'{first.mine.what}'{others} of {cluster.label} is also a node of {owner.label}",
@@ -118,5 +122,5 @@ def address_in_two_clusters(fleet: Fleet) -> Findings:
                 )
             ),
             why="a host belongs to only one cluster",
-            severity=Severity.ERROR if same and sure else Severity.WARNING,
+            severity=Severity.ERROR if same_port and certain else Severity.WARNING,
         )

@@ -67,16 +67,16 @@ FIX = guided("set the same config_version on all nodes, and increase it with eac
 def no_config_version(fleet: Fleet) -> Findings:
     for cluster in fleet.clusters:
         entries = [file.entry(PATH) for file in cluster.files]
-        without = [
+        unversioned = [
             file
             for file, entry in zip(cluster.files, entries, strict=True)
             if (entry.number == 0 if entry else file.absent(PATH))
         ]
-        if not without or len(cluster.files) < 2:
+        if not unversioned or len(cluster.files) < 2:
             continue
         newest = max(
             (entry for entry in entries if entry and entry.number),
-            key=lambda e: e.number or 0,
+            key=lambda entry: entry.number or 0,
             default=None,
         )
         if newest is None and next(differences(cluster), None) is None:
@@ -85,7 +85,7 @@ def no_config_version(fleet: Fleet) -> Findings:
             f"no config_version, but {newest.number} in '{newest.span.source.name}' of the same cluster"
             if newest
             else "the files of this cluster differ, but have no config_version",
-            at=without[0].place("totem"),
+            at=unversioned[0].place("totem"),
             notes=(Note(newest.span, "the other file"),) if newest else (),
             why="corosync does not notice an outdated file when a node joins",
             fix=FIX,

@@ -1,1 +1,3 @@
+"""Rules that check the nodes of one cluster against each other."""
+
 SCOPE = "peers"

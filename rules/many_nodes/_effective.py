@@ -16,13 +16,13 @@ WRITTEN = {
 
 
 def written(peer: Peer, keys: tuple[str, ...]) -> tuple[str | None, ...]:
-    """The values of the keys in the node's file."""
+    """Returns the values of the keys in the node's file."""
     entries = map(peer.corosync.entry, keys)
     return tuple(None if entry is None else entry.text for entry in entries)
 
 
 def by_file(peer: Peer) -> dict[str, str]:
-    """The settings that the node's release derives from its file. Times are in milliseconds."""
+    """Returns the settings that the node's release derives from its file. Times are in milliseconds."""
     corosync = peer.corosync
     return {
         "transport": corosync.transport,
@@ -34,16 +34,16 @@ def by_file(peer: Peer) -> dict[str, str]:
 
 
 def running(peer: Peer) -> dict[str, str] | None:
-    """The settings of the running daemon; None if it does not run."""
-    running = peer.get(RunningMap)
-    if isinstance(running, Unknown):
+    """Returns the settings of the running daemon, or None if it does not run."""
+    cmap = peer.get(RunningMap)
+    if isinstance(cmap, Unknown):
         return None
-    keys, target = running.keys, peer.corosync.target
+    keys, target = cmap.keys, peer.corosync.target
     secauth, cipher, hash_ = (
-        keys.get(f"totem.{k}") for k in ("secauth", "crypto_cipher", "crypto_hash")
+        keys.get(f"totem.{key}") for key in ("secauth", "crypto_cipher", "crypto_hash")
     )
     crypto = effective(secauth, cipher, hash_, target)
-    found = {
+    settings = {
         "transport": keys.get("totem.transport") or ("knet" if target.since("3.0") else "udp"),
         "crypto_cipher": crypto.cipher,
         "crypto_hash": crypto.hash,
@@ -51,5 +51,5 @@ def running(peer: Peer) -> dict[str, str] | None:
     for name in ("token", "consensus"):
         value = keys.get(f"runtime.config.totem.{name}")
         if value is not None:
-            found[name] = value
-    return found
+            settings[name] = value
+    return settings

@@ -1,4 +1,4 @@
-"""The paths between the nodes, seen from both ends."""
+"""Examines the network paths between the nodes, with the facts from both ends."""
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
@@ -15,7 +15,8 @@ from hadoctor.phrase import listed
 
 Pair = tuple[Peer, Peer]
 RECENT = 10.0
-"""Seconds. A node with another key sends several packets a second."""
+"""The age in seconds up to which a logged rejection counts. A node with another key sends several packets a
+second."""
 
 
 class Break(NamedTuple):
@@ -27,42 +28,51 @@ class Break(NamedTuple):
 
     @property
     def ends(self) -> tuple[Peer, ...]:
+        """Returns all nodes of the pairs, the center first."""
         return tuple(dict.fromkeys(peer for pair in self.pairs for peer in pair))
 
     @property
     def blamed(self) -> tuple[Peer, ...]:
+        """Returns the nodes whose connection is probably at fault."""
         return (self.center,) if self.center else self.ends
 
     @property
     def between(self) -> str:
-        """`between n1 and n2`, `between n3 and 2 nodes (n1 and n2)`"""
+        """Returns a phrase such as `between n1 and n2` or `between n3 and 2 nodes (n1 and n2)`."""
         if self.center is None:
             return f"between {names(self.ends)}"
         return f"between {self.center.name} and {len(self.pairs)} nodes ({names(self.ends[1:])})"
 
     def paths(self, apart: Iterable[Pair] = (), *, exact: bool = True) -> Paths:
-        """`apart`: all pairs that are in different rings."""
+        """Returns the failing paths as data for a finding. `apart` lists all pairs that are in different
+        rings."""
         ends = set(self.ends)
-        return Paths(_files(self.pairs), exact, _files(p for p in apart if ends.intersection(p)))
+        return Paths(
+            _files(self.pairs), exact, _files(pair for pair in apart if ends.intersection(pair))
+        )
 
 
 def _files(pairs: Iterable[Pair]) -> frozenset[frozenset[str]]:
-    return frozenset(frozenset((a.file, b.file)) for a, b in pairs)
+    return frozenset(frozenset((first.file, second.file)) for first, second in pairs)
 
 
 def breaks(pairs: Collection[Pair]) -> Iterator[Break]:
-    """Groups failing pairs around as few nodes as possible."""
-    left = list(pairs)
-    while left:
-        counts = Counter(peer for pair in left for peer in pair)
-        center, most = counts.most_common(1)[0]
-        if most > 1 and set(counts.values()) == {most}:
+    """Yields the failing pairs, grouped around as few nodes as possible."""
+    remaining = list(pairs)
+    while remaining:
+        counts = Counter(peer for pair in remaining for peer in pair)
+        center, highest = counts.most_common(1)[0]
+        if highest > 1 and set(counts.values()) == {highest}:
             # No node is worse off than another, so it is the network as a whole.
-            yield Break(tuple(left))
+            yield Break(tuple(remaining))
             return
-        own = tuple((center, b if a is center else a) for a, b in left if center in (a, b))
-        yield Break(own, center if most > 1 else None)
-        left = [pair for pair in left if center not in pair]
+        centered = tuple(
+            (center, second if first is center else first)
+            for first, second in remaining
+            if center in (first, second)
+        )
+        yield Break(centered, center if highest > 1 else None)
+        remaining = [pair for pair in remaining if center not in pair]
 
 
 def names(peers: Iterable[Peer]) -> str:
@@ -77,7 +87,7 @@ def not_simultaneous(peers: Peers) -> Unchecked:
 
 
 def pings(peers: Peers, link: int) -> dict[Pair, Ping]:
-    """By sender and receiver."""
+    """Returns the pings on a link, by sender and receiver."""
     owners = peers.owners(link)
     return {
         (peer, owners[ping.peer]): ping
@@ -88,34 +98,40 @@ def pings(peers: Peers, link: int) -> dict[Pair, Ping]:
 
 
 def knet_states(peers: Peers, link: int) -> dict[Pair, LinkState]:
-    """What the first node of each pair says about its link to the second, if both run corosync."""
+    """Returns what the first node of each pair reports about its link to the second, if both run
+    corosync."""
     by_id = {running.own_id: peer for peer, running in peers.each(RunningMap)}
     return {
-        (peer, by_id[one.nodeid]): one
+        (peer, by_id[state.nodeid]): state
         for peer, knet in peers.each(KnetLinks)
-        for one in knet.links
-        if one.link == link and one.nodeid in by_id
+        for state in knet.links
+        if state.link == link and state.nodeid in by_id
     }
 
 
 def separated(peers: Peers) -> list[Pair]:
-    """The pairs that both run corosync, but not in the same ring."""
-    known = [(peer, one.own_id, one.joined) for peer, one in peers.each(RunningMap) if one.own_id]
+    """Returns the pairs of nodes that both run corosync, but not in the same ring."""
+    views = [
+        (peer, cmap.own_id, cmap.joined) for peer, cmap in peers.each(RunningMap) if cmap.own_id
+    ]
     return [
-        (a, b)
-        for (a, a_id, a_sees), (b, b_id, b_sees) in combinations(known, 2)
-        if b_id not in a_sees or a_id not in b_sees
+        (first, second)
+        for (first, first_id, first_sees), (second, second_id, second_sees) in combinations(
+            views, 2
+        )
+        if second_id not in first_sees or first_id not in second_sees
     ]
 
 
 def connected(peers: Peers) -> set[Pair]:
-    """The pairs with at least one knet link that works."""
+    """Returns the pairs with at least one knet link that works."""
     states = (item for link in peers.links for item in knet_states(peers, link).items())
     return {pair for pair, state in states if state.connected}
 
 
 def rejections(peers: Peers) -> dict[Peer, Symptom]:
-    """The nodes that currently log packets that they cannot authenticate."""
+    """Returns the nodes that currently log packets that they cannot authenticate, each with its log
+    message."""
     return {
         peer: symptom
         for peer, log in peers.each(Log)
@@ -127,13 +143,13 @@ def rejections(peers: Peers) -> dict[Peer, Symptom]:
 
 
 def rejecting(peers: Peers) -> list[Pair]:
-    """The separated pairs whose packets arrive, but are rejected on both ends."""
+    """Returns the separated pairs whose packets arrive, but are rejected at both ends."""
     logged, working = set(rejections(peers)), connected(peers)
     return [pair for pair in separated(peers) if logged.issuperset(pair) and pair not in working]
 
 
 def without_ring(peers: Peers) -> list[Peer]:
-    """The nodes whose corosync keeps trying to form a ring."""
+    """Returns the nodes whose corosync keeps trying to form a ring."""
     return [
         peer
         for peer, running in peers.each(RunningMap)

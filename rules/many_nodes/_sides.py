@@ -23,36 +23,42 @@ class Side(NamedTuple):
 
 
 def sides(answers: Iterable[tuple[Peer, V]]) -> tuple[Side, ...]:
-    """Groups nodes by value, the largest group first. Empty if all have the same value."""
-    groups: dict[V, list[Peer]] = {}
+    """Returns the nodes grouped by value, the largest group first, or nothing if all values are equal."""
+    by_value: dict[V, list[Peer]] = {}
     for peer, value in answers:
-        groups.setdefault(value, []).append(peer)
-    if len(groups) < 2:
+        by_value.setdefault(value, []).append(peer)
+    if len(by_value) < 2:
         return ()
-    found = [Side(value, tuple(peers)) for value, peers in groups.items()]
-    return tuple(sorted(found, key=lambda side: -len(side.peers)))
+    groups = [Side(value, tuple(peers)) for value, peers in by_value.items()]
+    return tuple(sorted(groups, key=lambda group: -len(group.peers)))
 
 
 def nodes(peers: Iterable[Peer]) -> tuple[Thing, ...]:
-    """For `about`. A comparison names the nodes where the defect is."""
+    """Returns the nodes in the form that a finding's `about` takes. A finding that compares nodes lists
+    those that have the defect."""
     return tuple(node(peer.name) for peer in peers)
 
 
-def odd(found: tuple[Side, ...]) -> tuple[Thing, ...]:
-    """The nodes outside the largest group; all nodes if no group is the largest."""
-    return nodes(peer for side in (found if tied(found) else found[1:]) for peer in side.peers)
+def odd(groups: tuple[Side, ...]) -> tuple[Thing, ...]:
+    """Returns the nodes outside the largest group, or all nodes if no group is the largest."""
+    return nodes(peer for group in (groups if tied(groups) else groups[1:]) for peer in group.peers)
 
 
-def tied(found: tuple[Side, ...]) -> bool:
-    return len(found[0].peers) == len(found[1].peers)
+def tied(groups: tuple[Side, ...]) -> bool:
+    return len(groups[0].peers) == len(groups[1].peers)
 
 
-def places(found: tuple[Side, ...], place: Callable[[Peer], Span]) -> tuple[Span, tuple[Note, ...]]:
-    """A place in the smallest group, and a note with a place in each other group."""
-    *most, last = found
-    return place(last.peers[0]), tuple(Note(place(s.peers[0]), s.names) for s in most)
+def places(
+    groups: tuple[Side, ...], locate: Callable[[Peer], Span]
+) -> tuple[Span, tuple[Note, ...]]:
+    """Returns the location and the notes of a finding: a span in the smallest group, and a note with a span
+    in each other group."""
+    *larger, smallest = groups
+    return locate(smallest.peers[0]), tuple(
+        Note(locate(group.peers[0]), group.names) for group in larger
+    )
 
 
-def table(found: Iterable[Side]) -> str:
-    """`n1, n2: 3.1.7; n3: 3.0.1`"""
-    return "; ".join(f"{side.names}: {side.value}" for side in found)
+def table(groups: Iterable[Side]) -> str:
+    """Returns a text such as `n1, n2: 3.1.7; n3: 3.0.1`."""
+    return "; ".join(f"{group.names}: {group.value}" for group in groups)

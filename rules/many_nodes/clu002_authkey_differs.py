@@ -89,22 +89,22 @@ def authkey_differs(peers: Peers) -> Findings:
                 "the key is in corosync.conf, and saved facts do not contain it", inline.span
             )
             return
-    used = any(peer.corosync.crypto.on for peer in peers.members)
+    encrypted = any(peer.corosync.crypto.on for peer in peers.members)
     keys = [(peer, key.file) for peer, key in peers.each(Authkey)]
     comparable = all(file.digest for _, file in keys)
-    found = sides((peer, (file.size, file.digest if comparable else "")) for peer, file in keys)
-    if found:
-        at, notes = places(found, _place)
+    groups = sides((peer, (file.size, file.digest if comparable else "")) for peer, file in keys)
+    if groups:
+        at, notes = places(groups, _place)
         yield Finding(
-            _message(found),
+            _message(groups),
             at,
             notes,
             why="each side forms its own ring"
-            if used
+            if encrypted
             else "turning encryption on would split the cluster",
-            severity=None if used else Severity.WARNING,
+            severity=None if encrypted else Severity.WARNING,
             fix=FIX,
-            about=odd(found),
+            about=odd(groups),
         )
     elif not comparable and len(keys) > 1:
         yield Unchecked(
@@ -115,12 +115,12 @@ def authkey_differs(peers: Peers) -> Findings:
         fact = peer.get(Authkey)
         if isinstance(fact, Unknown) and keys and fact.kind is Missing.NO_FILE:
             yield Finding(
-                f"{peer.name} has no corosync key, unlike {', '.join(p.name for p, _ in keys)}",
+                f"{peer.name} has no corosync key, unlike {', '.join(holder.name for holder, _ in keys)}",
                 peer.evidence(peer.corosync.text("totem.keyfile") or AUTHKEY, "does not exist"),
                 why="corosync does not start there"
-                if used
+                if encrypted
                 else "turning encryption on would cut that node off",
-                severity=None if used else Severity.WARNING,
+                severity=None if encrypted else Severity.WARNING,
                 fix=FIX,
                 about=nodes((peer,)),
             )
@@ -128,13 +128,13 @@ def authkey_differs(peers: Peers) -> Findings:
             yield Unchecked(f"{peer.name}: {fact.why}", peer.evidence("authkey", fact.why))
 
 
-def _message(found: tuple[Side, ...]) -> str:
-    if tied(found):
-        others = "".join(f", {side.names} another" for side in found[1:])
-        has = "have" if len(found[0].peers) > 1 else "has"
-        return f"the nodes have different corosync keys: {found[0].names} {has} one{others}"
-    few = names(peer for side in found[1:] for peer in side.peers)
-    return f"the authkey on {few} differs from the one on {names(found[0].peers)}"
+def _message(groups: tuple[Side, ...]) -> str:
+    if tied(groups):
+        others = "".join(f", {group.names} another" for group in groups[1:])
+        verb = "have" if len(groups[0].peers) > 1 else "has"
+        return f"the nodes have different corosync keys: {groups[0].names} {verb} one{others}"
+    minority = names(peer for group in groups[1:] for peer in group.peers)
+    return f"the authkey on {minority} differs from the one on {names(groups[0].peers)}"
 
 
 def _place(peer: Peer) -> Span:

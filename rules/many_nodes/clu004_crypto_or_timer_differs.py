@@ -48,7 +48,7 @@ from ._effective import WRITTEN, by_file, running, written
 from ._sides import odd, places, sides, table
 
 APART = ("transport", "crypto_cipher", "crypto_hash")
-"""With another one of these the nodes do not hear each other."""
+"""Nodes that differ in one of these settings cannot communicate."""
 DEAF = "the nodes do not hear each other"
 
 
@@ -59,22 +59,34 @@ DEAF = "the nodes do not hear each other"
     clues=("RUN003",),
 )
 def crypto_or_timer_differs(peers: Peers) -> Findings:
-    told: set[str] = set()
-    for where, of in (("corosync-cmapctl", running), ("corosync.conf", by_file)):
-        known = {peer: one for peer in peers.members if (one := of(peer)) is not None}
+    reported: set[str] = set()
+    for origin, read_settings in (("corosync-cmapctl", running), ("corosync.conf", by_file)):
+        by_peer = {
+            peer: settings
+            for peer in peers.members
+            if (settings := read_settings(peer)) is not None
+        }
         for name, keys in WRITTEN.items():
-            # What the files themselves say differently is CLU001's.
-            same = len({written(peer, keys) for peer in known}) < 2
-            found = sides((peer, one[name]) for peer, one in known.items() if name in one)
-            if not found or not same or name in told or (name == "consensus" and "token" in told):
+            # CLU001 reports differences between the files themselves.
+            files_agree = len({written(peer, keys) for peer in by_peer}) < 2
+            groups = sides(
+                (peer, settings[name]) for peer, settings in by_peer.items() if name in settings
+            )
+            if (
+                not groups
+                or not files_agree
+                or name in reported
+                or (name == "consensus" and "token" in reported)
+            ):
                 continue
-            told.add(name)
-            said = {
-                p: p.evidence(where, f"{name}: {one.get(name, '')}") for p, one in known.items()
+            reported.add(name)
+            spans = {
+                peer: peer.evidence(origin, f"{name}: {settings.get(name, '')}")
+                for peer, settings in by_peer.items()
             }
-            at, notes = places(found, said.__getitem__)
+            at, notes = places(groups, spans.__getitem__)
             yield Finding(
-                f"{name} differs between nodes with the same corosync.conf: {table(found)}",
+                f"{name} differs between nodes with the same corosync.conf: {table(groups)}",
                 at,
                 notes,
                 why=DEAF
@@ -82,5 +94,5 @@ def crypto_or_timer_differs(peers: Peers) -> Findings:
                 else "one node declares others lost while the rest still waits for them",
                 severity=None if name in APART else Severity.WARNING,
                 fix=guided(f"set {name} in all files and reload them"),
-                about=odd(found),
+                about=odd(groups),
             )

@@ -67,7 +67,7 @@ def nodeid_conflict(peers: Peers) -> Findings:
                 f"{len(hosts)} hosts use node ID {nodeid}: "
                 + ", ".join(peer.name for peer, _ in hosts),
                 others[-1][1],
-                (Note(first, hosts[0][0].name), *(Note(at, p.name) for p, at in others[:-1])),
+                (Note(first, hosts[0][0].name), *(Note(at, peer.name) for peer, at in others[:-1])),
                 why="both send with this ID, and the ring breaks again and again",
                 fix=FIX,
                 about=nodes(peer for peer, _ in hosts),
@@ -75,7 +75,7 @@ def nodeid_conflict(peers: Peers) -> Findings:
 
 
 def _nodeid(peer: Peer) -> tuple[int, Span]:
-    """The id that the daemon has, else the one that it would find."""
+    """Returns the id that the daemon has, or else the id that it would find, with the evidence for it."""
     running = peer.get(RunningMap)
     if not isinstance(running, Unknown) and running.own_id:
         text = f"runtime.votequorum.this_node_id = {running.own_id}"

@@ -62,28 +62,33 @@ def versions_differ(peers: Peers) -> Findings:
     yield from peers.silent(Identity)
     hosts = peers.each(Identity)
     releases = {peer: _releases(host) for peer, host in hosts}
-    for name in dict.fromkeys(name for one in releases.values() for name in one):
-        # What a node does not have at all is not said here: it may have it under another name.
-        found = sides((peer, one[name]) for peer, one in releases.items() if name in one)
-        if not found:
+    for name in dict.fromkeys(name for installed in releases.values() for name in installed):
+        # A package that a node lacks is not reported: the node may have it under another name.
+        groups = sides(
+            (peer, installed[name]) for peer, installed in releases.items() if name in installed
+        )
+        if not groups:
             continue
-        series = {str(side.value).partition(".")[0] for side in found}
-        apart = name == "corosync" and len(series) > 1
-        asked = sh("{} --version", name) if name in DAEMONS else f"package {name}"
-        said = {peer: peer.evidence(asked, one.get(name, "")) for peer, one in releases.items()}
-        at, notes = places(found, said.__getitem__)
+        series = {str(group.value).partition(".")[0] for group in groups}
+        incompatible = name == "corosync" and len(series) > 1
+        origin = sh("{} --version", name) if name in DAEMONS else f"package {name}"
+        spans = {
+            peer: peer.evidence(origin, installed.get(name, ""))
+            for peer, installed in releases.items()
+        }
+        at, notes = places(groups, spans.__getitem__)
         yield Finding(
-            f"the nodes have different releases of {name}: {table(found)}",
+            f"the nodes have different releases of {name}: {table(groups)}",
             at,
             notes,
             why="they cannot communicate, and form separate clusters"
-            if apart
+            if incompatible
             else "this is supported only during an upgrade",
-            severity=Severity.ERROR if apart else None if name in DAEMONS else Severity.INFO,
-            about=odd(found),
+            severity=Severity.ERROR if incompatible else None if name in DAEMONS else Severity.INFO,
+            about=odd(groups),
         )
 
 
 def _releases(host: Identity) -> dict[str, str]:
-    own = {"corosync": host.corosync, "pacemaker": host.pacemaker, **host.packages}
-    return {name: release for name, release in own.items() if release}
+    releases = {"corosync": host.corosync, "pacemaker": host.pacemaker, **host.packages}
+    return {name: release for name, release in releases.items() if release}

@@ -63,22 +63,24 @@ def agent_missing_on_node(peers: Peers) -> Findings:
     if services:
         yield from peers.silent(UnitFiles)
     known = [(peer, files.states) for peer, files in peers.each(UnitFiles) if files.states]
-    kept = {peer: kept_from(configuration, peer.names) for peer, _ in known}
+    is_banned = {peer: kept_from(configuration, peer.names) for peer, _ in known}
     for resource in services:
         (unit,) = units(resource)
         if "@" in unit:
             continue
-        wanted = [(peer, states) for peer, states in known if not kept[peer](resource)]
-        have = [peer for peer, states in wanted if unit in states]
-        lack = [peer for peer, states in wanted if unit not in states]
-        if have and lack:
-            listed = [peer.evidence("systemctl list-unit-files", f"no {unit}") for peer in lack]
+        candidates = [(peer, states) for peer, states in known if not is_banned[peer](resource)]
+        installed_on = [peer for peer, states in candidates if unit in states]
+        missing_on = [peer for peer, states in candidates if unit not in states]
+        if installed_on and missing_on:
+            spans = [
+                peer.evidence("systemctl list-unit-files", f"no {unit}") for peer in missing_on
+            ]
             yield Finding(
-                f"'{resource.id}': {unit} is missing on {', '.join(p.name for p in lack)},"
-                f" but installed on {', '.join(p.name for p in have)}",
+                f"'{resource.id}': {unit} is missing on {', '.join(peer.name for peer in missing_on)},"
+                f" but installed on {', '.join(peer.name for peer in installed_on)}",
                 owner.place(resource.id_at),
-                tuple(Note(at, "not installed") for at in listed),
+                tuple(Note(at, "not installed") for at in spans),
                 why="the resource cannot run there if the other nodes fail",
                 fix=guided("install it on all nodes, or ban the resource from the others"),
-                about=(*nodes(lack), *resources(resource.id)),
+                about=(*nodes(missing_on), *resources(resource.id)),
             )

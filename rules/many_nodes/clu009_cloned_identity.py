@@ -67,30 +67,32 @@ def cloned_identity(peers: Peers) -> Findings:
     for peer in peers.members:
         for kind, value, at in _own(peer):
             owners.setdefault((kind, value), {})[peer] = at
-    # Of a copy many things are the same: one defect.
+    # A copied host shares many identifiers, which is one defect.
     copies: dict[tuple[Peer, ...], list[tuple[str, str]]] = {}
-    for what, hosts in owners.items():
+    for identifier, hosts in owners.items():
         if len(hosts) > 1:
-            copies.setdefault(tuple(hosts), []).append(what)
-    for copied, things in copies.items():
-        shown = [kind if kind == MACHINE else f"{kind} '{value}'" for kind, value in things]
+            copies.setdefault(tuple(hosts), []).append(identifier)
+    for copied, shared in copies.items():
+        shown = [kind if kind == MACHINE else f"{kind} '{value}'" for kind, value in shared]
         *others, last = copied
-        notes = tuple(Note(owners[things[0]][peer], peer.name) for peer in others)
-        notes += tuple(Note(owners[what][last], "this, too") for what in things[1:])
+        notes = tuple(Note(owners[shared[0]][peer], peer.name) for peer in others)
+        notes += tuple(Note(owners[identifier][last], "this, too") for identifier in shared[1:])
         yield Finding(
             f"{', '.join(peer.name for peer in copied)} have the same {', '.join(shown)}",
-            owners[things[0]][last],
+            owners[shared[0]][last],
             notes,
             why="one host is probably a copy of the other",
-            severity=Severity.WARNING if {kind for kind, _ in things} == {MACHINE} else None,
+            severity=Severity.WARNING if {kind for kind, _ in shared} == {MACHINE} else None,
             fix=FIX,
             about=nodes(copied),
         )
 
 
 def _own(peer: Peer) -> Iterator[tuple[str, str, Span]]:
-    """What no other host may have. Each once: an interface can carry several links."""
-    identity, known = peer.get(Identity), peer.get(Interfaces)
+    """Yields the kind, value and evidence of everything that must be unique to this host.
+
+    Each is yielded once, although an interface can carry several links."""
+    identity, interfaces = peer.get(Identity), peer.get(Interfaces)
     if isinstance(identity, Identity):
         yield "host name", identity.hostname, peer.evidence("hostname", identity.hostname)
         if identity.machine and not identity.container:
@@ -101,11 +103,13 @@ def _own(peer: Peer) -> Iterator[tuple[str, str, Span]]:
         ):
             if name:
                 yield kind, name, peer.evidence(path, name)
-    for mac, name in {one.mac: one.name for _, one in peer.interfaces() if one.mac}.items():
+    for mac, name in {
+        interface.mac: interface.name for _, interface in peer.interfaces() if interface.mac
+    }.items():
         yield "hardware address", mac, peer.evidence("ip addr", f"{name}: {mac}")
-    if isinstance(known, Interfaces):
-        entries = (e.text for node in peer.corosync.nodes for e in node.addresses.values())
+    if isinstance(interfaces, Interfaces):
+        entries = (entry.text for node in peer.corosync.nodes for entry in node.addresses.values())
         for text in dict.fromkeys(entries):
             literal = parse(text)
-            if isinstance(literal, Literal) and known.own(literal) is not None:
-                yield "address", text, peer.evidence("ip addr", str(known.own(literal)))
+            if isinstance(literal, Literal) and interfaces.own(literal) is not None:
+                yield "address", text, peer.evidence("ip addr", str(interfaces.own(literal)))

@@ -90,26 +90,30 @@ def hosts_differ(peers: Peers) -> Findings:
     yield from peers.silent(Names)
     members = [member for peer in peers.members for member in peer.corosync.members]
     used = {member.address.text: member for member in members if isinstance(member.address, Name)}
-    named = [node.name.text for peer in peers.members for node in peer.corosync.nodes if node.name]
-    asked = [
-        (p, {answer.name.lower(): answer for answer in names.answers})
-        for p, names in peers.each(Names)
+    node_names = [
+        node.name.text for peer in peers.members for node in peer.corosync.nodes if node.name
     ]
-    for name in dict.fromkeys((*used, *named)):
-        all_ = [(p, tuple(_addresses(known.get(name.lower())))) for p, known in asked]
-        answers = [(peer, literals) for peer, literals in all_ if literals]
-        # Of a name that corosync does not use any common address will do.
+    lookups = [
+        (peer, {answer.name.lower(): answer for answer in names.answers})
+        for peer, names in peers.each(Names)
+    ]
+    for name in dict.fromkeys((*used, *node_names)):
+        resolved = [
+            (peer, tuple(_addresses(by_name.get(name.lower())))) for peer, by_name in lookups
+        ]
+        answers = [(peer, literals) for peer, literals in resolved if literals]
+        # For a name that corosync does not use, one address in common is enough.
         shared = set.intersection(*(set(literals) for _, literals in answers)) if answers else None
-        found = sides((p, _taken(p, literals)) for p, literals in answers)
-        if not found or (shared and name not in used):
+        groups = sides((peer, _taken(peer, literals)) for peer, literals in answers)
+        if not groups or (shared and name not in used):
             continue
-        said = {
-            p: p.evidence(sh("getent ahosts -- {}", name), str(literals[0]))
-            for p, literals in answers
+        spans = {
+            peer: peer.evidence(sh("getent ahosts -- {}", name), str(literals[0]))
+            for peer, literals in answers
         }
-        at, notes = places(found, said.__getitem__)
+        at, notes = places(groups, spans.__getitem__)
         yield Finding(
-            f"'{name}' resolves to different addresses: {table(found)}",
+            f"'{name}' resolves to different addresses: {table(groups)}",
             at,
             notes,
             why="a node sends to an address that its peer does not listen on"
@@ -117,12 +121,13 @@ def hosts_differ(peers: Peers) -> Findings:
             else "ssh, pcs and crmsh connect to the wrong host",
             severity=None if name in used else Severity.WARNING,
             fix=FIX,
-            about=odd(found),
+            about=odd(groups),
         )
 
 
 def _addresses(answer: Answer | None) -> Iterator[Literal]:
-    """What a node's resolver says, without what means only that the host is the node itself."""
+    """Yields the addresses that a node's resolver returns, except loopback addresses, which only mean that
+    the name is the node's own."""
     for text in answer.addresses if answer is not None and not answer.timeout else ():
         literal = parse(text)
         if isinstance(literal, Literal) and not literal.loopback:
@@ -130,7 +135,7 @@ def _addresses(answer: Answer | None) -> Iterator[Literal]:
 
 
 def _taken(peer: Peer, literals: tuple[Literal, ...]) -> str:
-    """The one that corosync takes."""
+    """Returns the address that corosync on this node chooses."""
     for family in peer.corosync.families:
         for literal in literals:
             if literal.family == family:

@@ -56,41 +56,44 @@ def service_config_differs(peers: Peers) -> Findings:
     if peers.configuration is None:
         return
     owner, configuration = peers.configuration
-    known = {
-        p: {file.path: file.digest for file in fs.files} for p, fs in peers.each(ServiceConfigs)
+    digests = {
+        peer: {file.path: file.digest for file in configs.files}
+        for peer, configs in peers.each(ServiceConfigs)
     }
-    kept = {peer: kept_from(configuration, peer.names) for peer in known}
-    told: set[str] = set()
-    asked: set[tuple[frozenset[str], frozenset[Peer]]] = set()
+    is_banned = {peer: kept_from(configuration, peer.names) for peer in digests}
+    reported: set[str] = set()
+    compared: set[tuple[frozenset[str], frozenset[Peer]]] = set()
     for resource in configuration.services:
-        here = {peer: files for peer, files in known.items() if not kept[peer](resource)}
+        candidates = {
+            peer: files for peer, files in digests.items() if not is_banned[peer](resource)
+        }
         wanted = frozenset(service_files(resource))
-        question = (wanted, frozenset(here))
-        if not wanted or question in asked:
+        comparison = (wanted, frozenset(candidates))
+        if not wanted or comparison in compared:
             continue
-        asked.add(question)
-        paths = sorted({path for files in here.values() for path in files})
+        compared.add(comparison)
+        paths = sorted({path for files in candidates.values() for path in files})
         for path in paths:
             folder = path.rpartition("/")[0] + "/"
-            found = sides((peer, files.get(path, "")) for peer, files in here.items())
-            if path in told or not found or not {path, folder} & wanted:
+            groups = sides((peer, files.get(path, "")) for peer, files in candidates.items())
+            if path in reported or not groups or not {path, folder} & wanted:
                 continue
-            told.add(path)
-            missing = [side.names for side in found if not side.value]
-            others = [side.names for side in found if side.value]
-            words = [f"is missing on {names}" for names in missing]
+            reported.add(path)
+            missing = [group.names for group in groups if not group.value]
+            others = [group.names for group in groups if group.value]
+            phrases = [f"is missing on {names}" for names in missing]
             if len(others) > 1:
-                words.append("differs between " + " and ".join(others))
-            said = {
+                phrases.append("differs between " + " and ".join(others))
+            spans = {
                 peer: peer.evidence(path, files.get(path, "missing"))
-                for peer, files in here.items()
+                for peer, files in candidates.items()
             }
-            at, notes = places(found, said.__getitem__)
+            at, notes = places(groups, spans.__getitem__)
             yield Finding(
-                f"'{path}' {' and '.join(words)}",
+                f"'{path}' {' and '.join(phrases)}",
                 at,
                 (*notes, Note(owner.place(resource.id_at), "the resource that reads it")),
                 why="after a failover the service runs with other settings, or not at all",
                 fix=FIX,
-                about=odd(found),
+                about=odd(groups),
             )

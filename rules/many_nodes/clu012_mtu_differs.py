@@ -57,20 +57,23 @@ def mtu_differs(peers: Peers) -> Findings:
         for link, interface in peer.interfaces():
             if interface.mtu:
                 by_link.setdefault(link, {})[peer] = interface
-    for link, known in sorted(by_link.items()):
-        found = sides((peer, one.mtu) for peer, one in known.items())
-        if not found:
+    for link, by_peer in sorted(by_link.items()):
+        groups = sides((peer, interface.mtu) for peer, interface in by_peer.items())
+        if not groups:
             continue
-        said = {p: p.evidence("ip addr", f"{one.name}: mtu {one.mtu}") for p, one in known.items()}
-        at, notes = places(found, said.__getitem__)
+        spans = {
+            peer: peer.evidence("ip addr", f"{interface.name}: mtu {interface.mtu}")
+            for peer, interface in by_peer.items()
+        }
+        at, notes = places(groups, spans.__getitem__)
         # Without a majority, blame the nodes that drop the packets.
-        least = min(one.mtu for one in known.values())
-        smallest = nodes(peer for peer, one in known.items() if one.mtu == least)
+        min_mtu = min(interface.mtu for interface in by_peer.values())
+        smallest = nodes(peer for peer, interface in by_peer.items() if interface.mtu == min_mtu)
         yield Finding(
-            f"link {link} has different MTUs: {table(found)}",
+            f"link {link} has different MTUs: {table(groups)}",
             at,
             notes,
             why="larger packets are silently dropped",
             fix=FIX,
-            about=(*(smallest if tied(found) else odd(found)), *links(link)),
+            about=(*(smallest if tied(groups) else odd(groups)), *links(link)),
         )

@@ -54,23 +54,23 @@ def cib_diverged(peers: Peers) -> Findings:
     versions: dict[tuple[str, ...], dict[str, tuple[Peer, Element]]] = {}
     files: dict[int, tuple[Peer, PacemakerFile]] = {}
     for peer, file in peers.each(PacemakerFile):
-        files.setdefault(id(file), (peer, file))  # nodes with the same text share the fact
+        files.setdefault(id(file), (peer, file))  # Nodes with the same text share one fact.
     for peer, file in files.values():
         cib = file.cib
         configuration = cib.first("configuration") if cib is not None else None
         if cib is None or configuration is None:
             continue
-        # The daemon writes a configuration for a newer schema without counting up.
+        # Pacemaker rewrites a configuration for a newer schema without raising the epoch.
         numbers = tuple(cib.get(name) or "" for name in (*NUMBERS, "validate-with"))
         if all(numbers[:2]):
-            found = versions.setdefault(numbers, {})
-            found.setdefault(canonical(configuration), (peer, cib))
-    for numbers, found in versions.items():
-        if len(found) > 1:
-            (first, cib), *others = found.values()
+            by_content = versions.setdefault(numbers, {})
+            by_content.setdefault(canonical(configuration), (peer, cib))
+    for numbers, by_content in versions.items():
+        if len(by_content) > 1:
+            (first, cib), *others = by_content.values()
             last, other = others[-1]
             yield Finding(
-                f"the CIBs of {first.name} and {', '.join(p.name for p, _ in others)} differ"
+                f"the CIBs of {first.name} and {', '.join(peer.name for peer, _ in others)} differ"
                 f" but have the same version {'.'.join(numbers[:2])}",
                 last.place(other.place("epoch")),
                 (Note(first.place(cib.place("epoch")), first.name),),

@@ -53,7 +53,7 @@ WITHOUT = {
     "corosync-qdevice": "gets no vote from the quorum device",
 }
 OPTIONAL = ("sbd", "corosync-qdevice")
-"""Often installed but not used."""
+"""Services that are often installed but not used."""
 
 
 @rule("CLU020", severity=Severity.WARNING, layer="host", clues=("SYS023", "SYS024"))
@@ -65,29 +65,33 @@ def boot_differs(peers: Peers) -> Findings:
         if name in OPTIONAL and not any(unit and unit.active == "active" for unit in units):
             continue
         answers = ((peer, _starts(services, name)) for peer, services in known)
-        if found := sides((peer, starts) for peer, starts in answers if starts is not None):
-            differing.setdefault(found, []).append(name)
-    for found, names in differing.items():
-        yield _finding(found, names)
+        if groups := sides((peer, starts) for peer, starts in answers if starts is not None):
+            differing.setdefault(groups, []).append(name)
+    for groups, names in differing.items():
+        yield _finding(groups, names)
 
 
-def _finding(found: tuple[Side, ...], names: list[str]) -> Finding:
-    off, on = sorted(found, key=lambda side: bool(side.value))
+def _finding(groups: tuple[Side, ...], names: list[str]) -> Finding:
+    disabled, enabled = sorted(groups, key=lambda group: bool(group.value))
     command = sh("systemctl is-enabled -- {}", names[0])
     return Finding(
-        f"{listed(names)} start{'s' if len(names) == 1 else ''} at boot on {on.names},"
-        f" but not on {off.names}",
-        *places(found, lambda p: p.evidence(command, "enabled" if p in on.peers else "disabled")),
+        f"{listed(names)} start{'s' if len(names) == 1 else ''} at boot on {enabled.names},"
+        f" but not on {disabled.names}",
+        *places(
+            groups,
+            lambda peer: peer.evidence(command, "enabled" if peer in enabled.peers else "disabled"),
+        ),
         why=f"after a reboot the node {WITHOUT[names[0]]} until somebody starts {listed(names)}",
-        fix=guided(f"on {off.names}: " + sh("systemctl enable -- {}", names)),
-        about=(*nodes(off.peers), *map(daemon, names)),
+        fix=guided(f"on {disabled.names}: " + sh("systemctl enable -- {}", names)),
+        about=(*nodes(disabled.peers), *map(daemon, names)),
     )
 
 
 def _starts(services: Services, name: str) -> bool | None:
-    """Returns whether it starts at boot; Pacemaker's unit also starts corosync."""
+    """Returns whether the service starts at boot, or None if that is unknown. Pacemaker's unit also starts
+    corosync."""
     service = services.get(name)
     if service is None or service.enabled is None:
         return None
-    pulled = name == "corosync" and services.systemd and _starts(services, "pacemaker")
-    return service.enabled or bool(pulled)
+    pulled_in = name == "corosync" and services.systemd and _starts(services, "pacemaker")
+    return service.enabled or bool(pulled_in)

@@ -58,22 +58,22 @@ def clocks_differ(peers: Peers) -> Findings:
     clocks = dict(peers.each(ClockOffset))
     if len(clocks) < 2:
         return
-    agree = {
-        clock: [b for b in clocks if _gap(clocks[clock], clocks[b]) <= TOLERATED]
-        for clock in clocks
+    agreeing = {
+        peer: [other for other in clocks if _gap(clocks[peer], clocks[other]) <= TOLERATED]
+        for peer in clocks
     }
-    # A vague reading agrees with everything, so it makes a poor base.
-    base = max(clocks, key=lambda peer: (clocks[peer].error <= TOLERATED, len(agree[peer])))
-    majority = 2 * len(agree[base]) > len(clocks)
+    # An imprecise reading agrees with every other, so it is a poor reference.
+    base = max(clocks, key=lambda peer: (clocks[peer].error <= TOLERATED, len(agreeing[peer])))
+    majority = 2 * len(agreeing[base]) > len(clocks)
     for peer, clock in clocks.items():
         ahead, error = clock.seconds - clocks[base].seconds, clock.error + clocks[base].error
         at = _place(peer, clock)
         if clock.reference != clocks[base].reference:
             yield Unchecked(f"the clocks of {names((base, peer))} were not read together", at)
-        elif peer not in agree[base]:
+        elif peer not in agreeing[base]:
             yield Finding(
                 f"the clock of {peer.name} is {abs(ahead):.1f} s (±{max(error, 0.001):.3f} s)"
-                f" {'ahead of' if ahead > 0 else 'behind'} {names(agree[base])}",
+                f" {'ahead of' if ahead > 0 else 'behind'} {names(agreeing[base])}",
                 at,
                 (Note(_place(base, clocks[base]), ""),),
                 why="logs, failure timeouts and time-based rules disagree between the nodes",
@@ -85,9 +85,9 @@ def clocks_differ(peers: Peers) -> Findings:
             yield Unchecked(f"the clock of {peer.name} is only known to ±{clock.error:.1f} s", at)
 
 
-def _gap(one: ClockOffset, other: ClockOffset) -> float:
-    """The part of the difference that the measurement cannot have caused."""
-    return abs(one.seconds - other.seconds) - one.error - other.error
+def _gap(clock: ClockOffset, other: ClockOffset) -> float:
+    """Returns the part of the difference that measurement errors cannot explain."""
+    return abs(clock.seconds - other.seconds) - clock.error - other.error
 
 
 def _place(peer: Peer, clock: ClockOffset) -> Span:

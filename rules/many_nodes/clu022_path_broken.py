@@ -72,7 +72,7 @@ from ._sides import nodes
 
 
 class Clue(NamedTuple):
-    """What shows that a path is broken."""
+    """A command, and the line of its output that shows that a path is broken."""
 
     command: str
     line: str
@@ -97,73 +97,86 @@ def path_broken(peers: Peers) -> Findings:
         yield not_simultaneous(peers)
         return
     apart, rejected = separated(peers), set(rejecting(peers))
-    found: dict[tuple[Break, Clue, tuple[Pair, ...]], list[int]] = {}
+    links_by_failure: dict[tuple[Break, Clue, tuple[Pair, ...]], list[int]] = {}
     for link in peers.links:
         pairs, clue = _broken(peers, link, apart)
-        for one in breaks([pair for pair in pairs if pair not in rejected]):
-            found.setdefault((one, clue, _one_way(peers, link, one)), []).append(link)
+        for failure in breaks([pair for pair in pairs if pair not in rejected]):
+            links_by_failure.setdefault((failure, clue, _one_way(peers, link, failure)), []).append(
+                link
+            )
     split = {peer for pair in apart for peer in pair} | set(without_ring(peers))
-    for (one, clue, lost), numbers in found.items():
-        serious = not split.isdisjoint(one.ends) and not connected(peers).issuperset(one.pairs)
-        why, fix = _advice(peers, one, numbers[0])
+    for (failure, clue, lost), link_numbers in links_by_failure.items():
+        serious = not split.isdisjoint(failure.ends) and not connected(peers).issuperset(
+            failure.pairs
+        )
+        why, fix = _advice(peers, failure, link_numbers[0])
         yield Finding(
-            _message(one, lost, numbers),
-            one.ends[0].evidence(*clue),
+            _message(failure, lost, link_numbers),
+            failure.ends[0].evidence(*clue),
             why=why,
             severity=None if serious else Severity.WARNING,
             fix=guided(fix),
-            about=(*nodes(one.blamed), *links(*numbers)),
-            data=one.paths(apart, exact=clue is not MEMBERS),
+            about=(*nodes(failure.blamed), *links(*link_numbers)),
+            data=failure.paths(apart, exact=clue is not MEMBERS),
         )
 
 
 def _broken(peers: Peers, link: int, apart: list[Pair]) -> tuple[list[Pair], Clue]:
+    """Returns the pairs of nodes that cannot reach each other on a link, and the clue that shows it."""
     pairs = list(combinations((peer for peer, _ in peers.each(RunningMap)), 2))
     states = knet_states(peers, link)
     if states:
         down = {pair for pair, state in states.items() if not state.connected}
-        return [(a, b) for a, b in pairs if {(a, b), (b, a)} <= down], KNET
+        return [
+            (first, second) for first, second in pairs if {(first, second), (second, first)} <= down
+        ], KNET
     silent = list(_silent(peers, link, pairs)) if apart or without_ring(peers) else []
     return (silent, PING) if silent else (apart, MEMBERS)
 
 
 def _silent(peers: Peers, link: int, pairs: list[Pair]) -> Iterator[Pair]:
-    """A lost ping only counts if its receiver does not filter all of them."""
+    """Returns the pairs whose pings are lost in both directions. A lost ping counts only if its receiver
+    answers other pings."""
     sent = pings(peers, link)
     answering = {receiver for (_, receiver), ping in sent.items() if ping.answered}
     lost = {pair for pair, ping in sent.items() if not ping.answered and pair[1] in answering}
-    return ((a, b) for a, b in pairs if {(a, b), (b, a)} <= lost)
+    return (
+        (first, second) for first, second in pairs if {(first, second), (second, first)} <= lost
+    )
 
 
-def _one_way(peers: Peers, link: int, one: Break) -> tuple[Pair, ...]:
-    """Senders and receivers of the lost packets, if the opposite direction works."""
-    hears = {pair for pair, state in knet_states(peers, link).items() if state.one_way}
-    back = tuple((b, a) for a, b in one.pairs)
-    for lost, opposite in ((one.pairs, back), (back, one.pairs)):
-        if hears.issuperset(lost) and hears.isdisjoint(opposite):
+def _one_way(peers: Peers, link: int, failure: Break) -> tuple[Pair, ...]:
+    """Returns the senders and receivers of the lost packets, if the opposite direction works."""
+    one_way = {pair for pair, state in knet_states(peers, link).items() if state.one_way}
+    reverse = tuple((second, first) for first, second in failure.pairs)
+    for lost, opposite in ((failure.pairs, reverse), (reverse, failure.pairs)):
+        if one_way.issuperset(lost) and one_way.isdisjoint(opposite):
             return lost
     return ()
 
 
-def _message(one: Break, lost: tuple[Pair, ...], numbers: list[int]) -> str:
-    where = f"on link{'s' if len(numbers) > 1 else ''} {listed(map(str, numbers))}"
+def _message(failure: Break, lost: tuple[Pair, ...], link_numbers: list[int]) -> str:
+    where = f"on link{'s' if len(link_numbers) > 1 else ''} {listed(map(str, link_numbers))}"
     if lost:
-        senders, receivers = names(a for a, _ in lost), names(b for _, b in lost)
+        senders, receivers = (
+            names(sender for sender, _ in lost),
+            names(receiver for _, receiver in lost),
+        )
         return f"packets from {senders} do not reach {receivers} {where}; the other direction works"
-    if one.center:
-        return f"{one.center.name} is cut off from {names(one.ends[1:])} {where}"
-    return f"corosync's packets are lost {one.between} {where}"
+    if failure.center:
+        return f"{failure.center.name} is cut off from {names(failure.ends[1:])} {where}"
+    return f"corosync's packets are lost {failure.between} {where}"
 
 
-def _advice(peers: Peers, one: Break, link: int) -> tuple[str, str]:
-    """The likely reason, and what to do."""
+def _advice(peers: Peers, failure: Break, link: int) -> tuple[str, str]:
+    """Returns the likely reason for the failure, and what to do."""
     sent = pings(peers, link)
-    if all(pair in sent and sent[pair].answered for pair in one.pairs):
+    if all(pair in sent and sent[pair].answered for pair in failure.pairs):
         return (
             "ping gets through, so something probably filters corosync's port",
-            f"check the firewalls and security groups {one.between}",
+            f"check the firewalls and security groups {failure.between}",
         )
     return (
         "corosync runs on both ends, so the packets are lost on the way",
-        f"check the cable, switch port and VLAN of {names(one.blamed)}, and any firewall in between",
+        f"check the cable, switch port and VLAN of {names(failure.blamed)}, and any firewall in between",
     )

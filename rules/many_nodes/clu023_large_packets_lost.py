@@ -72,18 +72,20 @@ def large_packets_lost(peers: Peers) -> Findings:
             why = f"pings to {names(silent)} get no answer on link {link}"
             yield Unchecked(why, silent[0].evidence("ping"))
         lost = {frozenset(pair): (pair[0], ping) for pair, ping in sent.items() if ping.large_lost}
-        for one in breaks([p for p in combinations(peers.members, 2) if frozenset(p) in lost]):
-            sender, ping = lost[frozenset(one.pairs[0])]
-            fix = f"raise the MTU of the switch ports of {names(one.blamed)}, or lower it on all nodes"
+        for failure in breaks(
+            [pair for pair in combinations(peers.members, 2) if frozenset(pair) in lost]
+        ):
+            sender, ping = lost[frozenset(failure.pairs[0])]
+            fix = f"raise the MTU of the switch ports of {names(failure.blamed)}, or lower it on all nodes"
             yield Finding(
-                f"packets of {ping.size} bytes are lost {one.between} on link {link}{ping.what_passes}",
+                f"packets of {ping.size} bytes are lost {failure.between} on link {link}{ping.what_passes}",
                 sender.evidence(
                     sh("ping -M do -s {} -- {}", ping.payload, ping.peer), "100% packet loss"
                 ),
                 why="the cluster can stall when it sends a large message, such as the CIB",
                 fix=guided(fix),
-                about=(*nodes(one.blamed), *links(link)),
-                data=one.paths(),
+                about=(*nodes(failure.blamed), *links(link)),
+                data=failure.paths(),
                 causes=Condition.CUT_OFF
                 if ping.stalls(sender.corosync.transport)
                 else Condition.NONE,

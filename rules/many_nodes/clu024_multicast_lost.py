@@ -85,11 +85,12 @@ def multicast_lost(peers: Peers) -> Findings:
     files = [peer.corosync for peer in running]
     if any(file.transport != "udp" or any(link.broadcast for link in file.links) for file in files):
         return
-    # Nodes that use different addresses, or share one with strangers, have another problem.
-    if len({(one.group, one.port(0)) for one in running.values()}) > 1:
+    # Nodes that use different addresses, or share one with hosts outside the nodelist, have another
+    # problem.
+    if len({(cmap.group, cmap.port(0)) for cmap in running.values()}) > 1:
         return
-    trails = dict(peers.each(Trails))
-    if any(one.strangers for one in trails.values()):
+    packet_paths = dict(peers.each(Trails))
+    if any(paths.strangers for paths in packet_paths.values()):
         return
     if not peers.simultaneous:
         yield not_simultaneous(peers)
@@ -97,20 +98,22 @@ def multicast_lost(peers: Peers) -> Findings:
     answered = {pair for pair, ping in pings(peers, 0).items() if ping.answered}
     if not answered.issuperset(combinations(running, 2)):
         return
-    hearing = {peer for peer, seen in trails.items() if any(_heard(trail) for trail in seen.trails)}
+    hearing = {
+        peer for peer, paths in packet_paths.items() if any(_heard(path) for path in paths.trails)
+    }
     apart = separated(peers) or list(combinations(without_ring(peers), 2))
-    for one in breaks([pair for pair in apart if not hearing.issuperset(pair)]):
-        group = running[one.ends[0]].keys.get("totem.interface.0.mcastaddr")
+    for failure in breaks([pair for pair in apart if not hearing.issuperset(pair)]):
+        group = running[failure.ends[0]].keys.get("totem.interface.0.mcastaddr")
         yield Finding(
-            f"multicast{f' to {group}' if group else ''} is probably filtered {one.between}",
-            one.ends[0].evidence("ping", "the other nodes answer"),
+            f"multicast{f' to {group}' if group else ''} is probably filtered {failure.between}",
+            failure.ends[0].evidence("ping", "the other nodes answer"),
             why="corosync runs on these nodes and unicast gets through, but they do not form one ring",
             fix=FIX,
-            about=(*nodes(one.blamed), *links(*peers.links)),
-            data=one.paths(exact=False),
+            about=(*nodes(failure.blamed), *links(*peers.links)),
+            data=failure.paths(exact=False),
         )
 
 
-def _heard(one: Trail) -> bool:
+def _heard(path: Trail) -> bool:
     """Returns whether multicast crosses the switch from a node outside the ring."""
-    return one.multicast and not one.member
+    return path.multicast and not path.member

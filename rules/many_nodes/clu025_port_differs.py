@@ -65,28 +65,31 @@ def port_differs(peers: Peers) -> Findings:
             for peer, running in peers.each(RunningMap)
             if key in running.keys or link in running.links
         }
-        found = sides(ports.items())
-        if found:
-            said = {
-                p: p.evidence("corosync-cmapctl", f"mcastport {port}") for p, port in ports.items()
+        groups = sides(ports.items())
+        if groups:
+            spans = {
+                peer: peer.evidence("corosync-cmapctl", f"mcastport {port}")
+                for peer, port in ports.items()
             }
-            wanted = {peer: _in_file(peer, link) for peer in ports}
-            stale = listed(peer.name for peer in ports if ports[peer] != wanted[peer])
-            agree = len(set(wanted.values())) == 1 and all(wanted.values())
+            configured = {peer: _in_file(peer, link) for peer in ports}
+            stale = listed(peer.name for peer in ports if ports[peer] != configured[peer])
+            files_agree = len(set(configured.values())) == 1 and all(configured.values())
             restart = (
                 f"the files have the same port already: restart the cluster services on {stale}"
             )
             yield Finding(
-                f"corosync uses different ports on link {link}: {table(found)}",
-                *places(found, said.__getitem__),
+                f"corosync uses different ports on link {link}: {table(groups)}",
+                *places(groups, spans.__getitem__),
                 why="each node sends to its own port number, where the other side does not listen",
-                fix=guided(restart) if agree else FIX,
-                about=(*odd(found), *links(link), option(key)),
+                fix=guided(restart) if files_agree else FIX,
+                about=(*odd(groups), *links(link), option(key)),
             )
 
 
 def _in_file(peer: Peer, link: int) -> int:
-    return next((one.port for one in peer.corosync.links if one.number == link), 0)
+    return next(
+        (candidate.port for candidate in peer.corosync.links if candidate.number == link), 0
+    )
 
 
 def _default(peer: Peer, link: int) -> int:

@@ -74,8 +74,8 @@ def address_taken(peers: Peers) -> Findings:
         return
     # Linux answers for its addresses on any of its interfaces.
     macs = {
-        peer: {interface.mac for interface in known.interfaces}
-        for peer, known in peers.each(Interfaces)
+        peer: {interface.mac for interface in interfaces.interfaces}
+        for peer, interfaces in peers.each(Interfaces)
     }
     for link in peers.links:
         entries = list(_neighbours(peers, link))
@@ -86,13 +86,13 @@ def address_taken(peers: Peers) -> Findings:
             if route.mac not in macs[owner] and _fails(peers, link, peer, owner):
                 misled.setdefault((owner, route.peer, route.mac), []).append(peer)
         for (owner, ip, mac), senders in misled.items():
-            own = dict(owner.interfaces())[link]
+            interface = dict(owner.interfaces())[link]
             other = next((peer for peer in macs if mac in macs[peer]), None)
             yield Finding(
                 f"{other.name if other else 'another host'} ({mac}) answers for {ip},"
                 f" the address of {owner.name}",
                 senders[0].evidence("ip neigh", f"{ip} lladdr {mac}"),
-                (Note(owner.evidence("ip addr", f"{own.name}: {own.mac}"), ""),),
+                (Note(owner.evidence("ip addr", f"{interface.name}: {interface.mac}"), ""),),
                 why=f"packets from {names(senders)} go there instead of to {owner.name}",
                 fix=guided(f"remove {ip} from the host with {mac}"),
                 about=(*nodes((other or owner,)), *links(link), address(ip)),
@@ -100,12 +100,13 @@ def address_taken(peers: Peers) -> Findings:
 
 
 def _neighbours(peers: Peers, link: int) -> Iterator[tuple[Peer, Peer, Route]]:
-    """What each node has learned about its peers on Ethernet. Fixed entries are NET024."""
+    """Yields each neighbour entry that a node has learned for a peer on Ethernet, as the node, the peer and
+    the route. NET024 checks the entries that were set by hand."""
     owners = peers.owners(link)
     wired = {
         member
         for member in peers.members
-        if any(n == link and one.mac for n, one in member.interfaces())
+        if any(number == link and interface.mac for number, interface in member.interfaces())
     }
     for peer, routes in peers.each(Routes):
         for route in routes.routes:

@@ -62,37 +62,41 @@ from ._sides import nodes
 )
 def path_unreliable(peers: Peers) -> Findings:
     running = dict(peers.each(RunningMap))
-    bad = {
-        "keeps going down": {peer: _flapping(peer, one) for peer, one in running.items()},
-        "is slow": {peer: _slow(peer, one) for peer, one in running.items()},
+    links_by_defect = {
+        "keeps going down": {peer: _flapping(peer, cmap) for peer, cmap in running.items()},
+        "is slow": {peer: _slow(peer, cmap) for peer, cmap in running.items()},
     }
     for link in peers.links:
         states = knet_states(peers, link)
-        hit = {
+        defect_by_pair = {
             frozenset(pair): defect
-            for defect, by_peer in bad.items()
+            for defect, by_peer in links_by_defect.items()
             for pair, state in states.items()
             if state in by_peer.get(pair[0], ())
         }
-        for one in breaks([pair for pair in combinations(running, 2) if frozenset(pair) in hit]):
-            if not any(states[pair].connected for pair in one.pairs if pair in states):
-                continue  # CLU022
-            defects = " or ".join(sorted({hit[frozenset(pair)] for pair in one.pairs}))
-            fix = f"check the load, cable and switch port of {names(one.blamed)}"
+        for failure in breaks(
+            [pair for pair in combinations(running, 2) if frozenset(pair) in defect_by_pair]
+        ):
+            if not any(states[pair].connected for pair in failure.pairs if pair in states):
+                continue  # CLU022 reports a link that is down.
+            defects = " or ".join(
+                sorted({defect_by_pair[frozenset(pair)] for pair in failure.pairs})
+            )
+            fix = f"check the load, cable and switch port of {names(failure.blamed)}"
             yield Finding(
-                f"link {link} {defects} {one.between}",
-                one.ends[0].evidence("corosync-cmapctl -m stats"),
+                f"link {link} {defects} {failure.between}",
+                failure.ends[0].evidence("corosync-cmapctl -m stats"),
                 why="if it gets worse while the cluster depends on this link, nodes drop out",
                 fix=guided(fix),
-                about=(*nodes(one.blamed), *links(link)),
-                data=one.paths(),
+                about=(*nodes(failure.blamed), *links(link)),
+                data=failure.paths(),
             )
 
 
 def _flapping(peer: Peer, running: RunningMap) -> list[LinkState]:
     knet, log = peer.get(KnetLinks), peer.get(Log)
     if isinstance(knet, KnetLinks) and isinstance(log, Log):
-        return [one.state for one in flapping(running, knet, log)]
+        return [flap.state for flap in flapping(running, knet, log)]
     return []
 
 

@@ -55,7 +55,7 @@ def node_not_configured(peers: Peers) -> Findings:
     for peer in peers.unconfigured:
         stack = peer.get(Stack)
         if isinstance(stack, Stack) and stack.corosync is not None:
-            continue  # RUN027
+            continue  # RUN027 reports this.
         fix = f"copy corosync.conf and the authkey to {peer.name}, or remove it from the nodelist"
         yield Finding(
             f"{peer.name} has no corosync.conf, but is in the nodelist of {names(peers.members)}",

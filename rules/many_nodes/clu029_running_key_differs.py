@@ -70,19 +70,17 @@ def running_key_differs(peers: Peers) -> Findings:
     if not peers.simultaneous:
         yield not_simultaneous(peers)
         return
-    for one in breaks(rejecting(peers)):
-        logged = rejections(peers)[one.ends[0]]
-        odd = one.center.name if one.center else "the node that runs with the old ones"
-        fix = (
-            f"give all nodes the same key and settings, then restart the cluster services on {odd}"
-        )
+    for failure in breaks(rejecting(peers)):
+        logged = rejections(peers)[failure.ends[0]]
+        culprit = failure.center.name if failure.center else "the node that runs with the old ones"
+        fix = f"give all nodes the same key and settings, then restart the cluster services on {culprit}"
         yield Finding(
-            f"corosync on {odd} runs with another key or cipher than on {names(one.ends[1:])}"
-            if one.center
-            else f"corosync runs with different keys or ciphers on {names(one.ends)}",
-            one.ends[0].evidence(logged.origin, logged.line),
+            f"corosync on {culprit} runs with another key or cipher than on {names(failure.ends[1:])}"
+            if failure.center
+            else f"corosync runs with different keys or ciphers on {names(failure.ends)}",
+            failure.ends[0].evidence(logged.origin, logged.line),
             why="the packets arrive but are rejected; copying a key does not change a running daemon",
             fix=guided(fix),
-            about=nodes(one.blamed),
-            data=one.paths(separated(peers)),
+            about=nodes(failure.blamed),
+            data=failure.paths(separated(peers)),
         )

@@ -55,24 +55,28 @@ from ._sides import nodes
 
 @rule("CLU030", severity=Severity.ERROR, layer="network", when=When.NOW)
 def floating_address_taken(peers: Peers) -> Findings:
-    if peers.configuration is None or any(one.cloud for _, one in peers.each(Identity)):
+    if peers.configuration is None or any(identity.cloud for _, identity in peers.each(Identity)):
         return
     floating = {
         str(vip.literal): vip.resource.id
         for vip in addresses(peers.configuration[1])
         if not (vip.lvs or vip.resource.clone)
     }
-    # An address on two nodes is RUN007.
-    ours = {interface.mac for _, known in peers.each(Interfaces) for interface in known.interfaces}
+    # RUN007 reports an address that is on two nodes.
+    cluster_macs = {
+        interface.mac
+        for _, interfaces in peers.each(Interfaces)
+        for interface in interfaces.interfaces
+    }
     for peer in peers.members if floating else ():
-        found = peer.get(ArpAnswers)
-        if isinstance(found, Unknown):
-            if found.kind is not Missing.NOT_GIVEN:
-                yield Unchecked(found.why, peer.evidence("arping"))
+        arp = peer.get(ArpAnswers)
+        if isinstance(arp, Unknown):
+            if arp.kind is not Missing.NOT_GIVEN:
+                yield Unchecked(arp.why, peer.evidence("arping"))
             continue
-        routers = {answer.mac for answer in found.answers if answer.address not in floating}
-        for ip, interface, mac in found.answers:
-            if mac not in ours | routers:
+        routers = {answer.mac for answer in arp.answers if answer.address not in floating}
+        for ip, interface, mac in arp.answers:
+            if mac not in cluster_macs | routers:
                 yield Finding(
                     f"another host ({mac}) answers for {ip}, the address of '{floating[ip]}'",
                     peer.evidence(sh("arping -D -I {} -- {}", interface, ip), mac),

@@ -70,31 +70,31 @@ from ._sides import odd, places, sides, table
 
 @rule("NET354", severity=Severity.WARNING, clues=("NET006",))
 def bindnetaddr_differs(peers: Peers) -> Findings:
-    known = dict(peers.each(Interfaces))
-    for link in sorted({number for peer in known for number in peer.corosync.interfaces}):
+    by_peer = dict(peers.each(Interfaces))
+    for link in sorted({number for peer in by_peer for number in peer.corosync.interfaces}):
         networks: dict[Peer, str] = {}
         spans: dict[Peer, Span] = {}
-        for peer, interfaces in known.items():
+        for peer, interfaces in by_peer.items():
             entry = peer.corosync.interfaces.get(link, {}).get("bindnetaddr")
             if entry and isinstance(bind := parse(entry.text), Literal):
                 networks[peer], spans[peer] = str(interfaces.connected(bind) or bind), entry.span
-        found = sides(networks.items())
-        shared = (
-            set(map(str, (address.network for address in known[network].addresses)))
-            for network in networks
+        groups = sides(networks.items())
+        local_networks = (
+            set(map(str, (address.network for address in by_peer[peer].addresses)))
+            for peer in networks
         )
         # Nodes on different sites have no network in common.
-        if not found or set.intersection(*shared).isdisjoint(networks.values()):
+        if not groups or set.intersection(*local_networks).isdisjoint(networks.values()):
             continue
         ignored = all(overridden(peer.corosync, link) for peer in networks)
         yield Finding(
-            f"bindnetaddr names different networks: {table(found)}",
-            *places(found, spans.__getitem__),
+            f"bindnetaddr names different networks: {table(groups)}",
+            *places(groups, spans.__getitem__),
             why="corosync uses the nodelist instead, so this has no effect"
             if ignored
             else "the nodes look for each other in different networks",
             severity=Severity.INFO if ignored else None,
             fix=guided("remove it" if ignored else "use the same network on all nodes"),
-            about=(*odd(found), *links(link)),
+            about=(*odd(groups), *links(link)),
             causes=Condition.NONE if ignored else Condition.CUT_OFF,
         )

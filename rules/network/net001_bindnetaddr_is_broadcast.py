@@ -62,24 +62,24 @@ from hadoctor.rule import Findings, rule
 
 @rule("NET001", severity=Severity.WARNING, noted=True)
 def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknown) -> Findings:
-    addresses = {parse(e.text) for node in corosync.nodes for e in node.addresses.values()}
+    addresses = {parse(entry.text) for node in corosync.nodes for entry in node.addresses.values()}
     for number, keys in sorted(corosync.interfaces.items()):
         entry = keys.get("bindnetaddr")
         bind = parse(entry.text) if entry else None
         if not entry or not isinstance(bind, Literal) or bind.family != 4 or bind in addresses:
             continue
         unused = corosync.target.since("3.0") and overridden(corosync, number)
-        # An interface list that knows no such network says nothing about its mask.
+        # If no interface is in that network, the interfaces say nothing about its mask.
         if isinstance(interfaces, Interfaces) and interfaces.near(bind):
             local = interfaces.broadcast_of(bind)
-            found, shown = (local.network, f" ({local.interface})") if local else (None, "")
-            fix = _fix(corosync, entry, found, interfaces, unused) if found else None
+            subnet, remark = (local.network, f" ({local.interface})") if local else (None, "")
+            fix = _fix(corosync, entry, subnet, interfaces, unused) if subnet else None
         else:
-            found, shown = _guess(bind, addresses), ""
+            subnet, remark = _guess(bind, addresses), ""
             fix = guided("use the network address, or a nodelist instead")
-        if found:
+        if subnet:
             yield Finding(
-                f"bindnetaddr '{bind}' is the broadcast address of {found}{shown}",
+                f"bindnetaddr '{bind}' is the broadcast address of {subnet}{remark}",
                 at=entry.span,
                 why="corosync uses the nodelist instead"
                 if unused
@@ -90,28 +90,30 @@ def bindnetaddr_is_broadcast(corosync: Corosync, interfaces: Interfaces | Unknow
 
 
 def _guess(bind: Literal, addresses: set[Literal | Name | None]) -> Network | None:
-    """The probable network: one that has a node, or a /24. With another last octet than 255 nothing is
-    certain without the mask."""
+    """Returns the network of which `bind` is probably the broadcast address: one that contains a node, or
+    else a /24.
+
+    Returns None if the last octet is not 255, because nothing is certain then without the mask."""
     if bind.value & 0xFF != 0xFF:
         return None
     for length in range(24, 15, -1):
-        found = network(bind, length)
-        if found.broadcast == bind and any(found.holds(address) for address in addresses):
-            return found
+        subnet = network(bind, length)
+        if subnet.broadcast == bind and any(subnet.holds(address) for address in addresses):
+            return subnet
     return network(bind, 24)
 
 
 def _fix(
-    corosync: Corosync, entry: Entry, found: Network, interfaces: Interfaces, unused: bool
+    corosync: Corosync, entry: Entry, subnet: Network, interfaces: Interfaces, unused: bool
 ) -> Fix:
     if unused:
         return Fix("remove bindnetaddr", without(corosync, entry.path))
-    # The same addresses fit, in the same order: then the daemon takes the same one.
-    last = found.broadcast
-    same = last is not None and interfaces.near(last) == interfaces.near(found.first)
-    same = same and interfaces.own(found.first) is None
+    # If the same addresses match in the same order, corosync chooses the same one after the change.
+    broadcast = subnet.broadcast
+    same = broadcast is not None and interfaces.near(broadcast) == interfaces.near(subnet.first)
+    same = same and interfaces.own(subnet.first) is None
     return Fix(
-        f"change to {found.first}, the network address",
-        (set_value(entry.pair, str(found.first)),),
+        f"change to {subnet.first}, the network address",
+        (set_value(entry.pair, str(subnet.first)),),
         Applicability.SAFE if same else Applicability.UNSAFE,
     )

@@ -51,7 +51,7 @@ from hadoctor.rule import Findings, rule
 
 @rule("NET002", severity=Severity.INFO, covers=("NET001",))
 def bindnetaddr_with_nodelist(corosync: Corosync) -> Findings:
-    old = corosync.target.before("3.0")
+    is_version_2 = corosync.target.before("3.0")
     first = next((node for node in corosync.nodes if node.position == 0), None)
     if first is None or "ring0_addr" not in first.keys or not corosync.candidates:
         return
@@ -65,10 +65,12 @@ def bindnetaddr_with_nodelist(corosync: Corosync) -> Findings:
             at=bind.span,
             notes=(Note(entry.span, "this address is used"),) if entry else (),
             why="corosync logs a warning at every start",
-            data=None if old else Obsolete("bindnetaddr", "3"),
+            data=None if is_version_2 else Obsolete("bindnetaddr", "3"),
             fix=Fix(
                 "remove bindnetaddr",
                 without(corosync, bind.path),
-                Applicability.UNSAFE if old and corosync.local is None else Applicability.SAFE,
+                Applicability.UNSAFE
+                if is_version_2 and corosync.local is None
+                else Applicability.SAFE,
             ),
         )

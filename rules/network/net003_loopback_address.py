@@ -63,28 +63,29 @@ from hadoctor.rule import Condition, Findings, rule
 def loopback_address(corosync: Corosync) -> Findings:
     if (len(corosync.nodes) or corosync.votes.expected_votes) == 1:
         return
-    found = [
+    unreachable = [
         (use.entry, kind)
         for use in uses(corosync)
         if use.key != "mcastaddr" and (kind := _kind(parse(use.entry.text)))
     ]
-    if found:
-        entry, kind = found[0]
+    if unreachable:
+        entry, kind = unreachable[0]
         yield Finding(
             f"{entry.pair.key} '{entry.text}' is {kind}",
             at=entry.span,
-            notes=also([other.span for other, _ in found], "here too"),
+            notes=also([other.span for other, _ in unreachable], "here too"),
             why="other nodes cannot reach it",
             fix=guided("use the address in the cluster network"),
         )
 
 
 def _kind(literal: object) -> str:
+    """Returns why other nodes cannot reach the address, as a phrase for the message, or an empty string."""
     if not isinstance(literal, Literal):
         return ""
     if literal.loopback:
         return "a loopback address"
     if literal.unspecified:
         return "not a host address"
-    local = literal.family == 6 and literal.value >> 118 == 0xFE80 >> 6
-    return "a link-local address" if local else ""
+    link_local = literal.family == 6 and literal.value >> 118 == 0xFE80 >> 6
+    return "a link-local address" if link_local else ""

@@ -89,36 +89,36 @@ def name_resolves_to_loopback(
 ) -> Findings:
     if len(corosync.nodes) == 1:
         return
-    entries = [u.entry for u in uses(corosync) if u.key != "mcastaddr"]
-    found = [
+    entries = [use.entry for use in uses(corosync) if use.key != "mcastaddr"]
+    looped = [
         (entry, line)
         for entry, line in _looped(entries, corosync, hosts)
         if _live(entry, corosync, resolver) is not False
     ]
-    if found:
-        entry, line = found[0]
+    if looped:
+        entry, line = looped[0]
         yield Finding(
             f"{entry.pair.key} '{entry.text}' resolves to the loopback address {line.literal} (hosts file)",
             at=entry.span,
-            notes=(_note(line), *also([e.span for e, _ in found], "here too")),
+            notes=(_note(line), *also([other.span for other, _ in looped], "here too")),
             why="other nodes cannot reach it"
             if corosync.target.since("3.0")
             else "corosync does not find itself, and other nodes cannot reach it",
-            fix=_fix([e for e, _ in found], corosync, hosts),
-            data=WrongHosts(tuple(e.text for e, _ in found)),
+            fix=_fix([other for other, _ in looped], corosync, hosts),
+            data=WrongHosts(tuple(other.text for other, _ in looped)),
         )
         return
-    else_ = next((entry for entry in entries if _live(entry, corosync, resolver)), None)
-    if else_ is not None:
+    resolved = next((entry for entry in entries if _live(entry, corosync, resolver)), None)
+    if resolved is not None:
         yield Finding(
-            f"{else_.pair.key} '{else_.text}' resolves to a loopback address on this host",
-            at=else_.span,
+            f"{resolved.pair.key} '{resolved.text}' resolves to a loopback address on this host",
+            at=resolved.span,
             notes=(
-                Note(evidence(sh("getent hosts -- {}", else_.text)), "not from the hosts file"),
+                Note(evidence(sh("getent hosts -- {}", resolved.text)), "not from the hosts file"),
             ),
             why="other nodes cannot reach it",
             fix=guided("use the IP address of the node"),
-            data=WrongHosts((else_.text,)),
+            data=WrongHosts((resolved.text,)),
         )
         return
     names = _looped([node.name for node in corosync.nodes if node.name], corosync, hosts)
@@ -127,31 +127,32 @@ def name_resolves_to_loopback(
         yield Finding(
             f"node name '{entry.text}' resolves to the loopback address {line.literal} (hosts file)",
             at=entry.span,
-            notes=(_note(line), *also([e.span for e, _ in names], "here too")),
+            notes=(_note(line), *also([other.span for other, _ in names], "here too")),
             why="corosync uses the addresses in the nodelist, but other programs use the name",
             severity=Severity.INFO,
-            data=WrongHosts(tuple(e.text for e, _ in names)),
+            data=WrongHosts(tuple(other.text for other, _ in names)),
         )
 
 
 def _looped(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> list[tuple[Entry, Mapping]]:
-    found = []
+    """Returns each name that the hosts file maps to a loopback address, with that line."""
+    looped = []
     for entry in entries:
         if isinstance(parse(entry.text), Name):
             line = hosts.resolve(entry.text, corosync.families)
             if line and line.literal.loopback:
-                found.append((entry, line))
-    return found
+                looped.append((entry, line))
+    return looped
 
 
 def _live(entry: Entry, corosync: Corosync, resolver: Names | Unknown) -> bool | None:
-    """Returns whether the host's resolver gives a loopback address; None where it was not asked."""
+    """Returns whether the host's resolver gives a loopback address, or None if it gave no usable answer."""
     answer = resolver.of(entry.text) if isinstance(resolver, Names) else None
     if answer is None or not answer.addresses:
         return None
-    found = [a for a in map(parse, answer.addresses) if isinstance(a, Literal)]
+    literals = [parsed for parsed in map(parse, answer.addresses) if isinstance(parsed, Literal)]
     for family in corosync.families:
-        first = next((a for a in found if a.family == family), None)
+        first = next((literal for literal in literals if literal.family == family), None)
         if first is not None:
             return first.loopback
     return None
@@ -162,7 +163,8 @@ def _note(line: Mapping) -> Note:
 
 
 def _fix(entries: list[Entry], corosync: Corosync, hosts: Hosts) -> Fix:
-    """The address of another line, where the hosts file has one for each name."""
+    """Returns a fix that uses the addresses from other lines of the hosts file, if it has one for each
+    name."""
     edits = []
     for entry in entries:
         for line in hosts.mappings(entry.text):

@@ -86,39 +86,43 @@ def local_node_not_in_nodelist(
         yield from _on_the_node(corosync, Here(interfaces, identity, names))
         return
     if isinstance(interfaces, Unknown):
-        if interfaces.kind is not Missing.NOT_GIVEN:  # there is such a file, and it says nothing
+        if interfaces.kind is not Missing.NOT_GIVEN:  # The input exists, but is of no use.
             yield Unchecked(interfaces.why, corosync.place("nodelist"))
     elif corosync.nodes:
         if _found(corosync, interfaces):
             return
-        stranger = _stranger(corosync, interfaces)
-        if stranger:
-            yield stranger
+        finding = _stranger(corosync, interfaces)
+        if finding:
+            yield finding
             return
     if corosync.local is not None:
         why = "needs the node: whether its addresses or its name are in the nodelist"
         yield Unchecked(why, corosync.local.span)
     elif corosync.nodes:
-        # Then the rest of the nodelist depends on it, too: an id for this node, an address.
+        # Other checks of the nodelist depend on it too, such as whether this node has an id and an address.
         why = "needs the node: which node of the nodelist it is"
         yield Unchecked(why, corosync.nodes[0].span)
 
 
-def _on_the_node(corosync: Corosync, here: Here) -> Findings:
-    """Where the host itself is asked: its search can be followed."""
-    node = here.node(corosync)
+def _on_the_node(corosync: Corosync, host: Here) -> Findings:
+    """Repeats corosync's search for its own node, with the facts of the host itself."""
+    node = host.node(corosync)
     place = corosync.nodes[0].span
     if isinstance(node, Unknown):
         yield Unchecked(f"whether this host is in the nodelist: {node.why}", place)
     elif node is None:
-        ours = [
+        local_addresses = [
             str(address)
-            for address in here.interfaces.addresses
-            if here.interfaces.own(address.literal)
+            for address in host.interfaces.addresses
+            if host.interfaces.own(address.literal)
         ]
-        addresses = f", or one of its addresses: {', '.join(ours[:3])}" if ours else ""
+        addresses = (
+            f", or one of its addresses: {', '.join(local_addresses[:3])}"
+            if local_addresses
+            else ""
+        )
         yield Finding(
-            f"no node has the name of this host, '{here.identity.hostname}'{addresses}",
+            f"no node has the name of this host, '{host.identity.hostname}'{addresses}",
             at=place,
             why="corosync does not find itself in the nodelist and does not start",
             blocks=Blocks.LOAD,
@@ -130,28 +134,31 @@ def _on_the_node(corosync: Corosync, here: Here) -> Findings:
 def _found(corosync: Corosync, interfaces: Interfaces) -> bool:
     keys = ("ring0_addr",) if corosync.target.before("3.0") else ("name", "ring0_addr")
     entries = [node.keys[key] for node in corosync.nodes for key in keys if key in node.keys]
-    old = corosync.target.before("3.0")
+    is_version_2 = corosync.target.before("3.0")
     return any(
-        interfaces.own(parse(entry.text)) and (not old or corosync.usable(entry.text))
+        interfaces.own(parse(entry.text)) and (not is_version_2 or corosync.usable(entry.text))
         for entry in entries
     )
 
 
 def _stranger(corosync: Corosync, interfaces: Interfaces) -> Finding | None:
-    """Where every address is written out, and none is one of the host."""
-    entries = [e for node in corosync.nodes for e in node.addresses.values()]
-    found = [parse(entry.text) for entry in entries]
-    ours = [
+    """Returns a finding if the nodelist has only IP addresses, and none of them belongs to this host."""
+    entries = [entry for node in corosync.nodes for entry in node.addresses.values()]
+    parsed = [parse(entry.text) for entry in entries]
+    local_addresses = [
         str(address)
         for address in interfaces.addresses
         if interfaces.own(address.literal) and address.literal.value >> 118 != 0xFE80 >> 6
     ]
-    if not ours or not found or interfaces.bound(corosync) != {}:
-        return None  # 2.x may still have a bindnetaddr to go by
-    if any(not isinstance(a, Literal) or a.loopback or interfaces.own(a) for a in found):
-        return None  # names may be those of the host; loopback is NET003's
+    if not local_addresses or not parsed or interfaces.bound(corosync) != {}:
+        return None  # corosync 2 may still find itself by a bindnetaddr.
+    if any(
+        not isinstance(address, Literal) or address.loopback or interfaces.own(address)
+        for address in parsed
+    ):
+        return None  # A name may be this host's; NET003 reports loopback addresses.
     return Finding(
-        f"no node has an address of this host: {', '.join(ours[:3])}",
+        f"no node has an address of this host: {', '.join(local_addresses[:3])}",
         at=entries[0].span,
         notes=also([entry.span for entry in entries], "not an address of this host either"),
         why="corosync does not start here, or finds itself by its host name but gets no link"

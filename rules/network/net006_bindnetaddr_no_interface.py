@@ -83,10 +83,14 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
                 fix=guided("use a network of this host"),
             )
         elif isinstance(interfaces, Interfaces) and not near and overridden(corosync, number):
-            own = (
+            same_family = (
                 address for address in interfaces.addresses if address.literal.family == bind.family
             )
-            networks = listed(dict.fromkeys(str(a.network) for a in own if not a.literal.loopback))
+            networks = listed(
+                dict.fromkeys(
+                    str(local.network) for local in same_family if not local.literal.loopback
+                )
+            )
             yield _ignored(
                 corosync,
                 Finding(
@@ -97,12 +101,17 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
             )
         elif overridden(corosync, number):
             nodes = [node.addresses[number] for node in corosync.nodes if number in node.addresses]
-            found = [parse(node.text) for node in nodes]
-            # A mask that nobody knows leaves the first octet of IPv4 at least.
-            masks = {a.length for a in near} or ({8} if bind.family == 4 else set())
-            if any(not isinstance(a, Literal) or a.family != bind.family for a in found):
+            parsed = [parse(node.text) for node in nodes]
+            # If the mask is unknown, at least the first octet of an IPv4 address must match.
+            masks = {local.length for local in near} or ({8} if bind.family == 4 else set())
+            if any(
+                not isinstance(address, Literal) or address.family != bind.family
+                for address in parsed
+            ):
                 continue
-            if not masks or any(network(bind, mask).holds(a) for a in found for mask in masks):
+            if not masks or any(
+                network(bind, mask).holds(address) for address in parsed for mask in masks
+            ):
                 continue
             yield _ignored(
                 corosync,
@@ -116,10 +125,14 @@ def bindnetaddr_no_interface(corosync: Corosync, interfaces: Interfaces | Unknow
             yield Unchecked(f"needs the node: whether {bind} is in one of its networks", entry.span)
 
 
-def _ignored(corosync: Corosync, found: Finding) -> Finding:
-    old = corosync.target.before("3.0")
-    fallback = ", but falls back to this network if it does not find itself there" if old else ""
-    return found._replace(
+def _ignored(corosync: Corosync, finding: Finding) -> Finding:
+    """Returns the finding with the reason and the severity for a bindnetaddr that the nodelist
+    overrides."""
+    is_version_2 = corosync.target.before("3.0")
+    fallback = (
+        ", but falls back to this network if it does not find itself there" if is_version_2 else ""
+    )
+    return finding._replace(
         why=f"corosync uses the nodelist instead{fallback}",
-        severity=Severity.WARNING if old else Severity.INFO,
+        severity=Severity.WARNING if is_version_2 else Severity.INFO,
     )

@@ -69,7 +69,7 @@ def bindnetaddr_ambiguous(corosync: Corosync, interfaces: Interfaces) -> Finding
         if not isinstance(bind, Literal) or bind.family not in corosync.families:
             continue
         near = interfaces.near(bind)
-        if len(near) > 1 and all(a.literal != bind for a in near):
+        if len(near) > 1 and all(local.literal != bind for local in near):
             shown = ", ".join(map(str, near[:3])) + (", …" if len(near) > 3 else "")
             yield Finding(
                 f"bindnetaddr '{bind}' matches {len(near)} addresses of this host: {shown}",

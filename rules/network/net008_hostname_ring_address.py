@@ -50,14 +50,13 @@ from hadoctor.model.outline import also
 from hadoctor.rule import Findings, rule
 
 SLOW = 1.0
-"""Seconds."""
 
 
 @rule("NET008", severity=Severity.INFO, layer="names")
 def hostname_ring_address(corosync: Corosync, resolver: Names | Unknown) -> Findings:
     names = [
         entry
-        for node in sorted(corosync.nodes, key=lambda n: n.position)
+        for node in sorted(corosync.nodes, key=lambda node: node.position)
         for entry in node.addresses.values()
         if isinstance(parse(entry.text), Name) and "%" not in entry.text
     ]
@@ -81,6 +80,6 @@ def hostname_ring_address(corosync: Corosync, resolver: Names | Unknown) -> Find
 
 
 def _seconds(name: str, resolver: Names | Unknown) -> float:
-    """How long the host's resolver took, where it was asked."""
+    """Returns how long the host's resolver took for the name, or 0 if it was not asked."""
     answer = resolver.of(name) if isinstance(resolver, Names) else None
     return answer.seconds if answer is not None else 0.0

@@ -74,24 +74,24 @@ def unresolvable_address(
             continue
         seen.add(text.lower())
         answer = resolver.of(text) if isinstance(resolver, Names) else None
-        listed = isinstance(hosts, Hosts) and hosts.resolve(text, corosync.families) is not None
+        in_hosts = isinstance(hosts, Hosts) and hosts.resolve(text, corosync.families) is not None
         if answer is not None and not answer.timeout:
             if not _fits(answer, corosync.families):
                 yield Finding(
                     f"{use.key} '{text}' does not resolve on this host"
                     + (
                         ", although the hosts file has it"
-                        if listed
+                        if in_hosts
                         else _other_family(answer, corosync.families)
                     ),
                     at=use.entry.span,
                     why="corosync does not start, or has no such link",
                     blocks=use.blocks,
-                    fix=USE_FILES if listed else _fix(text),
-                    data=None if listed else WrongHosts((text,)),
+                    fix=USE_FILES if in_hosts else _fix(text),
+                    data=None if in_hosts else WrongHosts((text,)),
                 )
             continue
-        if listed:
+        if in_hosts:
             continue
         if text.lower().rstrip(".").rpartition(".")[2] in RESERVED:
             yield Finding(
@@ -112,12 +112,12 @@ def _fix(name: str) -> Fix:
 
 
 def _fits(answer: Answer, families: tuple[int, ...]) -> bool:
-    found = [parse(text.partition("%")[0]) for text in answer.addresses]
-    return any(isinstance(a, Literal) and a.family in families for a in found)
+    parsed = [parse(text.partition("%")[0]) for text in answer.addresses]
+    return any(isinstance(address, Literal) and address.family in families for address in parsed)
 
 
 def _other_family(answer: Answer, families: tuple[int, ...]) -> str:
-    """Said where it has an address that ip_version excludes."""
+    """Returns the end of the message for a name that only has an address that ip_version excludes."""
     return (
         f" to an IPv{families[0]} address, only to {answer.addresses[0]}"
         if answer.addresses

@@ -83,7 +83,7 @@ def hosts_conflict(
     for node in corosync.nodes:
         for literal, entry in _listed(node, interfaces, local).items():
             owners.setdefault(literal, (node, entry))
-    in_hosts = guided("correct the hosts file on every node")
+    advice = guided("correct the hosts file on every node")
     seen: set[str] = set()
     for node in corosync.nodes:
         for entry in (*node.addresses.values(), *((node.name,) if node.name else ())):
@@ -93,11 +93,11 @@ def hosts_conflict(
                 continue
             seen.add(text)
             if first.literal.loopback:
-                continue  # NET004's
+                continue  # NET004 reports this.
             family = first.literal.family
-            lines = [m for m in hosts.mappings(text) if m.literal.family == family]
+            lines = [line for line in hosts.mappings(text) if line.literal.family == family]
             other = next((line for line in lines if line.literal != first.literal), None)
-            mine = _listed(node, interfaces, local)
+            addresses = _listed(node, interfaces, local)
             owner, place = owners.setdefault(first.literal, (node, entry))
             if other and entry is not node.name:
                 yield Finding(
@@ -106,20 +106,20 @@ def hosts_conflict(
                     at=entry.span,
                     notes=(Note(first.address, "the first"), Note(other.address, "the second")),
                     why="corosync may use a different one on each host",
-                    fix=in_hosts,
+                    fix=advice,
                     data=WrongHosts((text,), twice=True),
                 )
-            elif owner is not node and first.literal not in mine:
+            elif owner is not node and first.literal not in addresses:
                 yield Finding(
                     f"'{text}' is {first.literal} in the hosts file, which is an address of node '{owner.label}'",
                     at=entry.span,
                     notes=(Note(first.address, "this line"), Note(place.span, "the other node")),
                     why="the name points to the wrong node",
-                    fix=in_hosts,
+                    fix=advice,
                     data=WrongHosts((text,)),
                 )
             elif isinstance(interfaces, Interfaces) and entry is node.name:
-                near = _beside(first.literal, mine, interfaces)
+                near = _beside(first.literal, addresses, interfaces)
                 if near is not None:
                     yield Finding(
                         f"'{text}' is {first.literal} in the hosts file, but {near} in corosync.conf",
@@ -141,20 +141,30 @@ def hosts_conflict(
 def _listed(
     node: Node, interfaces: Interfaces | Unknown, local: Node | Unknown | None
 ) -> dict[Literal, Entry]:
-    """The addresses of a node by the nodelist; without those that are its mistake, which is not the hosts
-    file's."""
-    found = {parse(entry.text): entry for entry in node.addresses.values()}
+    """Returns the addresses that the nodelist gives a node.
+
+    Addresses that are known to be wrong are left out: they are mistakes of the nodelist, not of the hosts
+    file."""
+    parsed = {parse(entry.text): entry for entry in node.addresses.values()}
     return {
         literal: entry
-        for literal, entry in found.items()
+        for literal, entry in parsed.items()
         if isinstance(literal, Literal)
         and not (isinstance(interfaces, Interfaces) and interfaces.denies(node, literal, local))
     }
 
 
-def _beside(found: Literal, mine: Iterable[Literal], here: Interfaces) -> Literal | None:
-    """An address of the node in a network that this host is in, and the hosts file's is, too."""
-    if found in mine:
+def _beside(
+    resolved: Literal, addresses: Iterable[Literal], interfaces: Interfaces
+) -> Literal | None:
+    """Returns another address of the node that is in the same network of this host as `resolved`, the
+    address from the hosts file."""
+    if resolved in addresses:
         return None
-    networks = [local.network for local in here.near(found) if local.length < BITS[found.family]]
-    return next((one for one in mine if any(network.holds(one) for network in networks)), None)
+    networks = [
+        local.network for local in interfaces.near(resolved) if local.length < BITS[resolved.family]
+    ]
+    return next(
+        (address for address in addresses if any(network.holds(address) for network in networks)),
+        None,
+    )

@@ -81,12 +81,12 @@ def hosts_missing_nodes(
     # Proxmox VE learns the addresses of its other nodes from pmxcfs.
     if isinstance(resolver, Names) and not proxmox.present:
         names = [node.name for node in corosync.nodes if node.name is not None]
-        lost = [entry for entry in names if _unknown(entry.text, corosync, resolver)]
-        if lost:
+        unresolved = [entry for entry in names if _unknown(entry.text, corosync, resolver)]
+        if unresolved:
             yield Finding(
-                f"node name '{lost[0].text}' does not resolve on this host",
-                at=lost[0].span,
-                notes=also([entry.span for entry in lost], "here too"),
+                f"node name '{unresolved[0].text}' does not resolve on this host",
+                at=unresolved[0].span,
+                notes=also([entry.span for entry in unresolved], "here too"),
                 why="corosync uses the addresses, but crm, pcs and ssh use the names",
                 severity=Severity.INFO,
                 fix=guided("add the names to the hosts file"),
@@ -94,9 +94,9 @@ def hosts_missing_nodes(
 
 
 def _unknown(name: str, corosync: Corosync, resolver: Names) -> bool:
-    """Returns whether nothing here knows it. Names that are addresses of the nodelist, too, are
-    NET009's."""
-    used = {e.text.lower() for node in corosync.nodes for e in node.addresses.values()}
+    """Returns whether the resolver does not know the node name. NET009 checks the names that are also used
+    as addresses."""
+    used = {entry.text.lower() for node in corosync.nodes for entry in node.addresses.values()}
     answer = resolver.of(name)
     known = answer is None or answer.timeout or bool(answer.addresses)
     return not known and name.lower() not in used
@@ -111,7 +111,7 @@ def _of_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
                 if line is None:
                     missing.append(entry)
                 elif not line.literal.loopback:
-                    # The line with 127.0.1.1 is the installer's; the others somebody meant.
+                    # The installer writes the line with 127.0.1.1; somebody added the others on purpose.
                     present.append((entry, line))
     if present and missing:
         entry, line = present[0]
@@ -120,7 +120,7 @@ def _of_addresses(corosync: Corosync, hosts: Hosts) -> Findings:
             at=missing[0].span,
             notes=(
                 Note(line.name, "another node"),
-                *also([e.span for e in missing], "here too"),
+                *also([other.span for other in missing], "here too"),
             ),
             why="corosync can start only if a name server answers",
             fix=guided("add the names to the hosts file"),

@@ -66,7 +66,7 @@ def test_a_path_that_takes_what_the_interface_takes(
     running = RunningMap(MEMBERS | keys)
     assert not list(narrow(running, interfaces(mtu), links(data), None, None))
     (found,) = narrow(running, interfaces(mtu + 40), links(data), None, None)
-    assert mtu <= found.passes < mtu + 40
+    assert mtu <= found.max_size < mtu + 40
 
 
 def test_what_knet_has_not_found_out_yet_tells_nothing() -> None:
@@ -95,7 +95,7 @@ def test_what_knet_writes_of_is_known_before_its_number() -> None:
     log = Log((Symptom("mtu", 1, line, "log", 900.0, 900.0),), now=1000.0)
     running = RunningMap(MEMBERS | crypto("aes256", "sha256"))
     (found,) = narrow(running, interfaces(1500), links(1397), None, log)
-    assert (found.lost, found.passes) == (1116, 0)
+    assert (found.lost_size, found.max_size) == (1116, 0)
     lossy = KnetLinks((LinkState(2, 0, True, mtu=885, downs=9),))
     downs = (LinkDowns(2, 0, 8, "link: host: 2 link: 0 is down", "log", 990.0),)
     assert not list(narrow(running, interfaces(1500), lossy, None, log._replace(downs=downs)))

@@ -12,6 +12,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 
 def comparable(corosync: Corosync, pacemaker: Pacemaker) -> Lists | None:
-    """None also if the names of some nodes are not known; PCM032 reports that."""
-    found = lists(corosync, pacemaker)
-    return None if found is None or found.nameless else found
+    """Returns the nodes of both files, or None if they cannot be compared. That includes the case that the
+    names of some nodes are unknown, which PCM032 reports."""
+    node_lists = lists(corosync, pacemaker)
+    return None if node_lists is None or node_lists.nameless else node_lists

@@ -77,9 +77,9 @@ WHY = "for Pacemaker these are two nodes, and one of them is lost forever"
     explains=("FEN009",),
 )
 def node_id_changed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
-    once: dict[str, Node] = {}
+    by_name: dict[str, Node] = {}
     for node in pacemaker.members:
-        first = once.setdefault(node.name.lower(), node)
+        first = by_name.setdefault(node.name.lower(), node)
         if first is not node and node.name:
             yield Finding(
                 f"two nodes have the name '{node.name}'",
@@ -88,17 +88,21 @@ def node_id_changed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
                 why=WHY,
                 about=(thing.node(node.name),),
             )
-    found = comparable(corosync, pacemaker)
-    if found is None:
+    node_lists = comparable(corosync, pacemaker)
+    if node_lists is None:
         return
-    for name, node in found.cib.items():
-        other = found.corosync.get(name)
-        if other is None or other.nodeid is None or nodeid(node) in (None, other.nodeid):
+    for name, node in node_lists.cib.items():
+        corosync_node = node_lists.corosync.get(name)
+        if (
+            corosync_node is None
+            or corosync_node.nodeid is None
+            or nodeid(node) in (None, corosync_node.nodeid)
+        ):
             continue
         yield Finding(
-            f"node '{node.name}' has ID {nodeid(node)} in the CIB, but {other.nodeid} in corosync.conf",
+            f"node '{node.name}' has ID {nodeid(node)} in the CIB, but {corosync_node.nodeid} in corosync.conf",
             node.element.place("id"),
-            notes=(Note(other.span, f"ID {other.nodeid}"),),
+            notes=(Note(corosync_node.span, f"ID {corosync_node.nodeid}"),),
             why=WHY,
             about=(thing.node(node.name),),
         )

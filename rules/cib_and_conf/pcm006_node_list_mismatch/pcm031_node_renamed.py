@@ -74,17 +74,17 @@ from . import comparable
     explains=("FEN009",),
 )
 def node_renamed(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
-    found = comparable(corosync, pacemaker)
-    if found is None:
+    node_lists = comparable(corosync, pacemaker)
+    if node_lists is None:
         return
-    for name, node in found.cib.items():
-        same = found.renamed(name)
-        if same is not None:
+    for name, node in node_lists.cib.items():
+        corosync_node = node_lists.renamed(name)
+        if corosync_node is not None:
             yield Finding(
-                f"node {same.nodeid} is '{node.name}' in the CIB, but '{same.label}' in corosync.conf",
+                f"node {corosync_node.nodeid} is '{node.name}' in the CIB, but '{corosync_node.label}' in corosync.conf",
                 node.name_at,
-                notes=(Note(same.span, f"'{same.label}'"),),
+                notes=(Note(corosync_node.span, f"'{corosync_node.label}'"),),
                 why="the node has another corosync.conf, or it was renamed",
                 fix=guided("use the same name in corosync.conf on all nodes"),
-                about=(thing.node(node.name), thing.node(same.label)),
+                about=(thing.node(node.name), thing.node(corosync_node.label)),
             )

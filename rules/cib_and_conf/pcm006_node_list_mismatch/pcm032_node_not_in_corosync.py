@@ -82,15 +82,15 @@ from hadoctor.rule import Condition, Findings, rule
 def node_not_in_corosync(
     corosync: Corosync, pacemaker: Pacemaker, identity: Identity | Unknown
 ) -> Findings:
-    found = lists(corosync, pacemaker)
-    if found is None:
+    node_lists = lists(corosync, pacemaker)
+    if node_lists is None:
         return
-    if found.nameless:
+    if node_lists.nameless:
         why = "a node in corosync.conf has no name: Pacemaker uses its host name"
-        yield Unchecked(why, found.nameless[0].span)
+        yield Unchecked(why, node_lists.nameless[0].span)
         return
-    for node in found.forgotten:
-        from hadoctor.facts.node.shell import shell_of  # most checks never need it
+    for node in node_lists.forgotten:
+        from hadoctor.facts.node.shell import shell_of  # imported late: rarely needed
 
         yield Finding(
             f"node '{node.name}' is missing in corosync.conf",

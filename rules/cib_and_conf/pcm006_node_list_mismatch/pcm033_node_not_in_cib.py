@@ -73,18 +73,20 @@ from . import comparable
     explains=("FEN009",),
 )
 def node_not_in_cib(corosync: Corosync, pacemaker: Pacemaker) -> Findings:
-    found = comparable(corosync, pacemaker)
-    if found is None or not pacemaker.whole:
+    node_lists = comparable(corosync, pacemaker)
+    if node_lists is None or not pacemaker.whole:
         return
-    renamed = [found.renamed(name) for name in found.cib]
+    renamed = [node_lists.renamed(name) for name in node_lists.cib]
     missing = [
-        n for name, n in found.corosync.items() if name not in found.cib and n not in renamed
+        node
+        for name, node in node_lists.corosync.items()
+        if name not in node_lists.cib and node not in renamed
     ]
     if missing:
         names = ", ".join(f"'{node.label}'" for node in missing[:8])
         yield Finding(
             f"the CIB lacks {names} from corosync.conf",
-            next(iter(found.cib.values())).span,
+            next(iter(node_lists.cib.values())).span,
             notes=tuple(Note(node.span, f"'{node.label}'") for node in missing[:8]),
             why="it has not joined yet, or has another name in the CIB",
         )

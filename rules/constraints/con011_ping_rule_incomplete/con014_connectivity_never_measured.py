@@ -51,24 +51,33 @@ from hadoctor.thing import resources
 def connectivity_never_measured(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
-    written = writers(pacemaker)
+    ping_resources = writers(pacemaker)
     for name, places in readers(pacemaker).items():
-        if name in written or not (name == "pingd" or (name.startswith("ping") and not written)):
+        if name in ping_resources or not (
+            name == "pingd" or (name.startswith("ping") and not ping_resources)
+        ):
             continue
-        other = next(iter(written), None)
-        moved = placed_by(pacemaker, places)
+        other_name = next(iter(ping_resources), None)
+        members = placed_by(pacemaker, places)
         stops = any((place.get("operation") or "") == "not_defined" for place in places)
         yield Finding(
             f"a rule uses the node attribute '{name}', but "
-            + (f"the ping resource sets '{other}'" if other else "no resource sets it"),
+            + (f"the ping resource sets '{other_name}'" if other_name else "no resource sets it"),
             places[0].place("attribute"),
             (
-                *(Note(r.id_at, "the ping resource") for r in list(written.values())[:1]),
-                *(Note(m.at, f"the rule applies to '{m.name}'") for m in moved if stops),
+                *(
+                    Note(ping.id_at, "the ping resource")
+                    for ping in list(ping_resources.values())[:1]
+                ),
+                *(
+                    Note(member.at, f"the rule applies to '{member.name}'")
+                    for member in members
+                    if stops
+                ),
             ),
             why="the attribute is never defined, so the rule is true on every node"
             if stops
             else "the attribute is never defined, so the rule is never true",
-            about=resources(*(one.name for one in moved)),
+            about=resources(*(member.name for member in members)),
             causes=Condition.RESOURCE_STOPPED if stops else Condition.NONE,
         )

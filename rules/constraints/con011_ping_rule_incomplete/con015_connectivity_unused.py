@@ -46,9 +46,9 @@ from hadoctor.rule import Findings, rule
 
 @rule("CON015", severity=Severity.INFO)
 def connectivity_unused(pacemaker: Pacemaker) -> Findings:
-    read = readers(pacemaker) if pacemaker.whole else {}
+    uses = readers(pacemaker) if pacemaker.whole else {}
     for name, resource in writers(pacemaker).items() if pacemaker.whole else ():
-        if not read.get(name):
+        if not uses.get(name):
             yield Finding(
                 f"'{resource.id}' sets the node attribute '{name}', but no rule uses it",
                 resource.id_at,

@@ -49,14 +49,14 @@ from hadoctor.thing import resources
 def ping_not_cloned(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
-    read = readers(pacemaker)
+    uses = readers(pacemaker)
     for name, resource in writers(pacemaker).items():
-        places = read.get(name)
+        places = uses.get(name)
         if places and resource.clone is None:
             yield Finding(
                 f"'{resource.id}' is not cloned, so it sets '{name}' on one node only",
                 resource.id_at,
                 (Note(places[0].place("attribute"), "the rule"),),
                 why="the attribute is not defined on the other nodes",
-                about=resources(*(one.name for one in placed_by(pacemaker, places))),
+                about=resources(*(member.name for member in placed_by(pacemaker, places))),
             )

@@ -49,9 +49,9 @@ from hadoctor.rule import Findings, rule
 def single_ping_host(pacemaker: Pacemaker) -> Findings:
     if not pacemaker.whole:
         return
-    read = readers(pacemaker)
+    uses = readers(pacemaker)
     for name, resource in writers(pacemaker).items():
-        places, hosts = read.get(name), resource.param("host_list")
+        places, hosts = uses.get(name), resource.param("host_list")
         if places and resource.clone and hosts and len((hosts.value or "").split()) == 1:
             yield Finding(
                 f"'{resource.id}' pings only one host",

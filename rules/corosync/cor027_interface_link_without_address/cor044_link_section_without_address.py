@@ -59,15 +59,20 @@ from hadoctor.rule import Findings, rule
 def link_section_without_address(corosync: Corosync) -> Findings:
     addressed = {number for node in corosync.nodes for number in node.addresses}
     configured = {link.number for link in corosync.links}
-    what = "ring" if corosync.target.before("3.0") else "link"
+    term = "ring" if corosync.target.before("3.0") else "link"
     for number, keys in sorted(corosync.interfaces.items()):
-        own = "bindnetaddr" in keys and corosync.target.before("3.0")
-        if number in addressed or own or not corosync.candidates or number not in range(8):
+        has_bindnetaddr = "bindnetaddr" in keys and corosync.target.before("3.0")
+        if (
+            number in addressed
+            or has_bindnetaddr
+            or not corosync.candidates
+            or number not in range(8)
+        ):
             continue
         entry = next(iter(keys.values()))
         refused = number in configured and len(configured) > 1
         yield Finding(
-            f"section for {what} {number}, but no node has a ring{number}_addr",
+            f"section for {term} {number}, but no node has a ring{number}_addr",
             at=entry.section.head_span,
             why="corosync rejects a link without nodes" if refused else "the section has no effect",
             blocks=Blocks.LOAD if refused else None,

@@ -57,18 +57,18 @@ from hadoctor.syntax.tree import Section
 @rule("COR045", severity=Severity.ERROR)
 def link_set_twice(corosync: Corosync) -> Findings:
     key = "ringnumber" if corosync.target.before("3.0") else "linknumber"
-    first: dict[str, Entry] = {}
-    told: set[Section] = set()
+    first_entries: dict[str, Entry] = {}
+    reported: set[Section] = set()
     for entry in corosync.cmap.stored:
         parts = entry.path.split(".")
         if entry.path[:16] != "totem.interface." or len(parts) != 4 or not parts[2].isdigit():
             continue
-        earlier = first.setdefault(entry.path, entry)
+        earlier = first_entries.setdefault(entry.path, entry)
         if entry.section is earlier.section or entry.value == earlier.value:
             continue
-        if entry.section in told or (key == "linknumber" and _has(entry.section, "ringnumber")):
-            continue  # COR012
-        told.add(entry.section)
+        if entry.section in reported or (key == "linknumber" and _has(entry.section, "ringnumber")):
+            continue  # Already reported, or COR012 reports the ringnumber.
+        reported.add(entry.section)
         yield Finding(
             f"two sections set {entry.pair.key} of link {parts[2]}: '{earlier.text}' and '{entry.text}'",
             at=entry.span,

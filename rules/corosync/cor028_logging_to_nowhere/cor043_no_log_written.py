@@ -46,25 +46,27 @@ _TO = ("to_syslog", "to_stderr", "to_logfile")
 
 @rule("COR043", severity=Severity.WARNING)
 def no_log_written(corosync: Corosync) -> Findings:
-    keys = [e for key in _TO if (e := corosync.entry(f"logging.{key}"))]
+    entries = [entry for key in _TO if (entry := corosync.entry(f"logging.{key}"))]
     switches = [
-        f"{e.path.removesuffix('.subsys')}.{key}" for e in subsystems(corosync) for key in _TO
+        f"{subsys.path.removesuffix('.subsys')}.{key}"
+        for subsys in subsystems(corosync)
+        for key in _TO
     ]
     if any(corosync.text(path) in ("yes", "on") for path in switches):
-        return  # a subsystem has a destination of its own
-    old = corosync.entry("logging.to_file")
+        return  # A subsystem has a destination of its own.
+    obsolete = corosync.entry("logging.to_file")
     to_file = corosync.text("logging.to_logfile") in ("yes", "on")
     if to_file and corosync.absent("logging.logfile"):
         yield Finding(
             "to_logfile is on, but no logfile is set",
-            at=keys[-1].span,
+            at=entries[-1].span,
             why="no log file is written",
             fix=guided("set a logfile, or turn to_logfile off"),
         )
-    elif old and old.text in ("yes", "on") and not to_file:
+    elif obsolete and obsolete.text in ("yes", "on") and not to_file:
         yield Finding(
             "to_file is ignored; corosync uses to_logfile, which is off",
-            at=old.span,
+            at=obsolete.span,
             why="no log file is written",
             fix=Fix(
                 "set to_logfile: yes",
@@ -72,11 +74,11 @@ def no_log_written(corosync: Corosync) -> Findings:
                 Applicability.UNSAFE,
             ),
         )
-    elif keys and not any(on(corosync, key) for key in _TO):
+    elif entries and not any(on(corosync, key) for key in _TO):
         yield Finding(
             "logging is off: no syslog, standard error or log file",
-            at=keys[0].span,
-            notes=tuple(Note(e.span, "off too") for e in keys[1:]),
+            at=entries[0].span,
+            notes=tuple(Note(other.span, "off too") for other in entries[1:]),
             why="after a failure there are no logs to find the cause",
             fix=Fix(
                 "set to_syslog: yes",

@@ -8,5 +8,5 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 
 def sbd_devices(pacemaker: Pacemaker) -> list[FenceDevice]:
-    """The fence devices that write messages for SBD."""
+    """Returns the enabled fence devices that write messages for SBD."""
     return [device for device in fence_devices(pacemaker) if device.is_sbd and not device.disabled]

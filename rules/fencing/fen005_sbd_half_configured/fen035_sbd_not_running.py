@@ -58,29 +58,31 @@ def sbd_not_running(pacemaker: Pacemaker, services: Services | Unknown) -> Findi
     if isinstance(services, Services):
         yield from _not_enabled(services, pacemaker)
         return
-    # It comes from the node that leads the cluster: on a node, its services tell more.
-    have = pacemaker.property("have-watchdog")
-    if devices and have and fencing.runs(pacemaker) is False:
+    # have-watchdog describes only the DC. On a node, the state of its services says more.
+    have_watchdog = pacemaker.property("have-watchdog")
+    if devices and have_watchdog and fencing.runs(pacemaker) is False:
         yield Finding(
-            f"'{devices[0].id}' is an SBD device, but have-watchdog is '{have.value}'",
+            f"'{devices[0].id}' is an SBD device, but have-watchdog is '{have_watchdog.value}'",
             devices[0].resource.id_at,
-            (Note(have.at, "Pacemaker found no SBD running when it started"),),
+            (Note(have_watchdog.at, "Pacemaker found no SBD running when it started"),),
             why="a node without SBD does not read the message that fences it",
             severity=Severity.WARNING,
         )
 
 
 def _not_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
-    """A node of Pacemaker Remote has a service of its own for SBD."""
+    """Reports that sbd is needed but not enabled on this node.
+
+    A node without corosync is skipped: Pacemaker Remote has its own service for SBD."""
     devices = sbd_devices(pacemaker)
     unit, timeout = services.get("sbd"), fencing.watchdog_timeout(pacemaker)
     if services.get("corosync") is None or (unit is not None and unit.enabled is not False):
         return
-    lacks = "installed" if unit is None else "enabled at boot"
+    missing_state = "installed" if unit is None else "enabled at boot"
     state = evidence("systemctl is-enabled sbd", unit.state if unit is not None else "")
     if devices:
         yield Finding(
-            f"'{devices[0].id}' is an SBD device, but sbd is not {lacks} on this node",
+            f"'{devices[0].id}' is an SBD device, but sbd is not {missing_state} on this node",
             devices[0].resource.id_at,
             (Note(state, "this node"),),
             why="this node does not read the message that fences it",
@@ -88,7 +90,7 @@ def _not_enabled(services: Services, pacemaker: Pacemaker) -> Findings:
         )
     elif timeout is not None:
         yield Finding(
-            f"{timeout.name} is '{timeout.value}', but sbd is not {lacks} on this node",
+            f"{timeout.name} is '{timeout.value}', but sbd is not {missing_state} on this node",
             timeout.at,
             (Note(state, "this node"),),
             why="Pacemaker exits on this node, and the others assume that its watchdog has reset it",

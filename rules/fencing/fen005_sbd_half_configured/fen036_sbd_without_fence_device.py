@@ -48,7 +48,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 
-# corosync.conf is asked for because the file of SBD often lies beside that.
+# The rule requests corosync.conf only because the SBD file is often next to it.
 @rule("FEN036", severity=Severity.ERROR, advice="create a fence device with the agent fence_sbd")
 def sbd_without_fence_device(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, settings: SbdFile
@@ -57,9 +57,9 @@ def sbd_without_fence_device(
     if disks is None or not pacemaker.whole or pacemaker.fencing is None:
         return
     if not any(device.is_sbd for device in fence_devices(pacemaker)):
-        off = " and fencing is off" if pacemaker.fencing is False else ""
+        remark = " and fencing is off" if pacemaker.fencing is False else ""
         yield Finding(
-            f"SBD_DEVICE is set, but the cluster has no SBD fence device{off}",
+            f"SBD_DEVICE is set, but the cluster has no SBD fence device{remark}",
             disks.at,
             why="nothing writes the message that fences a node: add a device with external/sbd or fence_sbd",
         )

@@ -52,21 +52,30 @@ DISKS = ("devices", "sbd_device", "sbd_devices")
 """The parameters of SBD fence devices that name disks."""
 
 
-# corosync.conf is asked for because the file of SBD often lies beside that.
+# The rule requests corosync.conf only because the SBD file is often next to it.
 @rule("FEN037", severity=Severity.ERROR, advice="set SBD_DEVICE to the shared disks on all nodes")
 def sbd_without_disk(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, settings: SbdFile
 ) -> Findings:
     devices = sbd_devices(pacemaker)
     if devices and not settings.sbd.devices:
-        own = next(
-            (p for device in devices for disk in DISKS if (p := device.param(disk)) is not None),
+        disk_setting = next(
+            (
+                param
+                for device in devices
+                for name in DISKS
+                if (param := device.param(name)) is not None
+            ),
             None,
         )
         yield Finding(
             f"'{devices[0].id}' is an SBD device, but SBD_DEVICE is not set"
-            + (f" (the fence device uses '{own.value}')" if own is not None else ""),
+            + (
+                f" (the fence device uses '{disk_setting.value}')"
+                if disk_setting is not None
+                else ""
+            ),
             devices[0].resource.id_at,
-            () if own is None else (Note(own.at, "here"),),
+            () if disk_setting is None else (Note(disk_setting.at, "here"),),
             why="the sbd service watches no disk and reads no messages",
         )

@@ -52,17 +52,17 @@ from hadoctor.rule import Findings, rule
 from . import sbd_devices
 
 
-# corosync.conf is asked for because the file of SBD often lies beside that.
+# The rule requests corosync.conf only because the SBD file is often next to it.
 @rule("FEN038", severity=Severity.ERROR, advice="set SBD_PACEMAKER=yes on all nodes")
 def sbd_ignores_pacemaker(
     pacemaker: Pacemaker, corosync: Corosync | Unknown, settings: SbdFile
 ) -> Findings:
-    watches = settings.sbd.get("SBD_PACEMAKER")
-    if watches is None or values.boolean(watches.value) is not False:
+    variable = settings.sbd.get("SBD_PACEMAKER")
+    if variable is None or values.boolean(variable.value) is not False:
         return
     if settings.sbd.get("SBD_DEVICE") is not None or sbd_devices(pacemaker):
         yield Finding(
-            f"SBD_PACEMAKER is '{watches.value}'",
-            watches.at,
+            f"SBD_PACEMAKER is '{variable.value}'",
+            variable.at,
             why="SBD does not watch Pacemaker: a node that has lost the cluster is not reset",
         )

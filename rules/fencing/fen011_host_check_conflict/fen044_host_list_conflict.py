@@ -45,21 +45,21 @@ def host_list_conflict(pacemaker: Pacemaker) -> Findings:
 def _check(device: FenceDevice) -> Findings:
     check = device.param("pcmk_host_check")
     listed = device.param("pcmk_host_list") or device.param("pcmk_host_map")
-    word = device.check
-    if word == "static-list" and check is not None and listed is None:
+    mode = device.check
+    if mode == "static-list" and check is not None and listed is None:
         yield Finding(
             f"'{device.id}': pcmk_host_check={check.value} requires pcmk_host_list or pcmk_host_map",
             check.at,
             why="without a list the device fences no node",
             severity=Severity.ERROR,
         )
-    elif word == "dynamic-list" and check is not None and device.param("pcmk_host_list"):
+    elif mode == "dynamic-list" and check is not None and device.param("pcmk_host_list"):
         yield Finding(
             f"'{device.id}': pcmk_host_list has no effect with pcmk_host_check={check.value}",
             check.at,
             why="the fencer asks the agent for the list instead",
         )
-    elif word == "dynamic-list" and check is not None:
+    elif mode == "dynamic-list" and check is not None:
         agent = known(device.resource)
         if agent is not None and all(action.name != "list" for action in agent.actions):
             yield Finding(

@@ -39,8 +39,8 @@ def host_map_incomplete(pacemaker: Pacemaker) -> Findings:
     for device in fence_devices(pacemaker):
         ports, setting = device.map.ports, device.param("pcmk_host_map")
         lacking = [name for name in device.list if name.lower() not in ports]
-        numbers = all(port.replace(",", "").isdigit() for port in ports.values())
-        if device.check == "static-list" and ports and numbers and lacking and setting is not None:
+        numeric = all(port.replace(",", "").isdigit() for port in ports.values())
+        if device.check == "static-list" and ports and numeric and lacking and setting is not None:
             yield Finding(
                 f"'{device.id}': pcmk_host_map has no port for '{lacking[0]}'",
                 setting.at,

@@ -45,32 +45,32 @@ def fence_action_fixed(pacemaker: Pacemaker) -> Findings:
         action = device.param("action")
         if action is not None and not device.type.startswith("external/"):
             actions.setdefault(action.value or "", []).append((device, action))
-    for word, found in actions.items():
-        yield _finding(word, found)
+    for value, uses in actions.items():
+        yield _finding(value, uses)
 
 
-def _finding(word: str, found: list[tuple[FenceDevice, Setting]]) -> Finding:
-    """The parameter `action` with the same value in all these devices."""
-    places = [action.at for _, action in found]
-    ignored = word in ("", "reboot")
+def _finding(value: str, uses: list[tuple[FenceDevice, Setting]]) -> Finding:
+    """Returns one finding for all devices whose parameter `action` has this value."""
+    places = [action.at for _, action in uses]
+    ignored = value in ("", "reboot")
     if ignored:
         why, severity = "the fencer ignores it and chooses the action itself", Severity.INFO
-    elif word == "off":
+    elif value == "off":
         why, severity = (
             "nodes are also switched off where the cluster wants a reboot",
             Severity.WARNING,
         )
     else:
-        why, severity = f"a node that must be fenced gets '{word}' instead", Severity.ERROR
+        why, severity = f"a node that must be fenced gets '{value}' instead", Severity.ERROR
     return Finding(
-        f"{quoted([device.id for device, _ in found])}: {'needless' if ignored else 'fixed'} action '{word}'",
+        f"{quoted([device.id for device, _ in uses])}: {'needless' if ignored else 'fixed'} action '{value}'",
         places[0],
         also(places, "this one, too"),
         why=why,
         severity=severity,
         fix=fix(
             "remove action",
-            *(remove_pair(action) for _, action in found),
+            *(remove_pair(action) for _, action in uses),
             applicability=Applicability.SAFE if ignored else Applicability.UNSAFE,
         ),
     )

@@ -35,7 +35,7 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 from hadoctor.rule import Findings, rule
 
 WITHOUT_POWER = ("fence_sbd", "fence_heuristics_ping")
-"""They switch no power, so `onoff` would verify nothing either."""
+"""These agents do not switch power, so `onoff` would verify nothing either."""
 
 
 @rule("FEN041", severity=Severity.WARNING)

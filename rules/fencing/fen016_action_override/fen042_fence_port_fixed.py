@@ -42,8 +42,8 @@ def fence_port_fixed(pacemaker: Pacemaker) -> Findings:
         if agent is None or device.param("pcmk_host_argument") is not None:
             continue
         name = "port" if "port" in agent.parameters else "plug"
-        port, ports = device.param(name), device.param("pcmk_host_map")
-        if port is None or ports is None or (port.value or "").lower() == "dynamic":
+        port, host_map = device.param(name), device.param("pcmk_host_map")
+        if port is None or host_map is None or (port.value or "").lower() == "dynamic":
             continue
         if any(entry.port != port.value for entry in device.map.entries):
             yield Finding(

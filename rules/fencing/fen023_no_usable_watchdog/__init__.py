@@ -18,7 +18,7 @@ def starts(services: Services) -> bool:
 
 
 def disabled(settings: SbdFile | Unknown) -> Variable | None:
-    """The setting that tells sbd to do without a watchdog."""
+    """Returns the setting that tells sbd to run without a watchdog, if there is one."""
     if isinstance(settings, Unknown):
         return None
     device = settings.sbd.get("SBD_WATCHDOG_DEV")

@@ -58,12 +58,12 @@ from . import FOLDER, disabled, starts
     advice="load the driver of a hardware watchdog, or add a watchdog to the virtual machine",
 )
 def only_softdog(watchdogs: Watchdogs, services: Services, settings: SbdFile | Unknown) -> Findings:
-    found = watchdogs.found
-    if not starts(services) or disabled(settings) is not None or not found:
+    devices = watchdogs.found
+    if not starts(services) or disabled(settings) is not None or not devices:
         return
-    if all(one.soft for one in found):
+    if all(device.soft for device in devices):
         yield Finding(
             "the only watchdog is softdog, part of the kernel",
-            at=evidence(f"{FOLDER}/{found[0].name}/identity", found[0].identity),
+            at=evidence(f"{FOLDER}/{devices[0].name}/identity", devices[0].identity),
             why="it cannot reset a node whose kernel hangs",
         )

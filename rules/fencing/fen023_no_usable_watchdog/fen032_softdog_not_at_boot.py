@@ -61,7 +61,7 @@ def softdog_not_at_boot(
 ) -> Findings:
     if not starts(services) or disabled(settings) is not None or not softdog.loaded:
         return
-    if not watchdogs.found or not all(one.soft for one in watchdogs.found):
+    if not watchdogs.found or not all(device.soft for device in watchdogs.found):
         return
     if not softdog.at_boot:
         message = "softdog is loaded now, but no file in modules-load.d loads it at boot"

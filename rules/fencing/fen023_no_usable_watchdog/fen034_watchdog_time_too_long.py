@@ -73,16 +73,16 @@ def watchdog_time_too_long(
 ) -> Findings:
     if not starts(services) or disabled(settings) is not None or len(watchdogs.found) != 1:
         return
-    one, first = watchdogs.found[0], disks.first if isinstance(disks, SbdDisks) else None
-    if first is not None:
-        name, wanted = f"the watchdog time of '{first.path}'", first.watchdog
+    watchdog, disk = watchdogs.found[0], disks.first if isinstance(disks, SbdDisks) else None
+    if disk is not None:
+        name, wanted = f"the watchdog time of '{disk.path}'", disk.watchdog
     elif isinstance(settings, SbdFile) and not settings.sbd.devices:
         name, wanted = "SBD_WATCHDOG_TIMEOUT", settings.sbd.watchdog_timeout // 1000
     else:
         return
-    if one.longest and wanted > one.longest:
+    if watchdog.longest and wanted > watchdog.longest:
         yield Finding(
-            f"{name} is {wanted} s, but {one.name} ({one.identity}) supports {one.longest} s at most",
-            at=evidence(f"{FOLDER}/{one.name}/max_timeout", str(one.longest)),
+            f"{name} is {wanted} s, but {watchdog.name} ({watchdog.identity}) supports {watchdog.longest} s at most",
+            at=evidence(f"{FOLDER}/{watchdog.name}/max_timeout", str(watchdog.longest)),
             why="sbd cannot set this time",
         )

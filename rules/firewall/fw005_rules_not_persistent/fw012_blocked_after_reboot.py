@@ -74,11 +74,11 @@ def blocked_after_reboot(
 ) -> Findings:
     if isinstance(boot, Unknown) or isinstance(crossing.host, Unknown):
         return  # Some tools have no such file. FW001 reports an unknown host.
-    for one in worse(crossing.rules, boot.firewall.rules(), corosync, crossing.host):
+    for obstacle in worse(crossing.rules, boot.firewall.rules(), corosync, crossing.host):
         yield Finding(
-            f"after a reboot {message(one)}",
-            evidence(" and ".join(boot.files), one.text),
+            f"after a reboot {message(obstacle)}",
+            evidence(" and ".join(boot.files), obstacle.text),
             why=f"at boot {boot.unit} loads other rules than the active ones",
             fix=guided("add the missing rule to that file"),
-            data=one,
+            data=obstacle,
         )

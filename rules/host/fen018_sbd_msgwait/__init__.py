@@ -15,7 +15,7 @@ RUNS_TWICE = "a node may be considered off while it is still running: its servic
 
 
 def differing(disk: SbdDisk, first: SbdDisk) -> list[str]:
-    """The names of the timeouts that differ."""
+    """Returns the names of the timeouts that differ between the two disks."""
     return [name for name, time in disk.times.items() if time != first.times[name]]
 
 

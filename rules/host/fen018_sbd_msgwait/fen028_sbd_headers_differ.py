@@ -56,7 +56,7 @@ def sbd_headers_differ(disks: SbdDisks) -> Findings:
     waits = sorted(disk.msgwait for disk in disks.usable)
     # A message counts as delivered when more than half of the disks have waited.
     waited = waits[min(len(disks.disks) // 2, len(waits) - 1)]
-    twice = waited <= max(disk.watchdog for disk in disks.usable)
+    may_run_twice = waited <= max(disk.watchdog for disk in disks.usable)
     for disk in disks.usable:
         names = differing(disk, first)
         if names:
@@ -68,7 +68,7 @@ def sbd_headers_differ(disks: SbdDisks) -> Findings:
                 at=place(disk, names[0]),
                 notes=(Note(place(first, names[0]), "the first disk"),),
                 why=RUNS_TWICE
-                if twice
+                if may_run_twice
                 else "a node uses the timeouts of the first disk that it can read",
-                severity=None if twice else Severity.WARNING,
+                severity=None if may_run_twice else Severity.WARNING,
             )

@@ -46,14 +46,14 @@ def sbd_msgwait_short(disks: SbdDisks) -> Findings:
         if disks.first is None or differing(disk, disks.first) or not disk.watchdog:
             continue  # FEN028 reports different disks.
         if disk.msgwait < 2 * disk.watchdog:
-            short = disk.msgwait <= disk.watchdog
+            may_run_twice = disk.msgwait <= disk.watchdog
             yield Finding(
                 f"msgwait of SBD disk '{disk.path}' is {disk.msgwait} s, but the watchdog timeout is"
                 f" {disk.watchdog} s",
                 at=place(disk, "msgwait"),
                 notes=(Note(place(disk, "watchdog"), "the watchdog resets a node after this"),),
                 why=RUNS_TWICE
-                if short
+                if may_run_twice
                 else "too little margin: msgwait should be at least twice the watchdog timeout",
-                severity=None if short else Severity.WARNING,
+                severity=None if may_run_twice else Severity.WARNING,
             )

@@ -48,16 +48,16 @@ def peer_unreachable(routes: Routes, interfaces: Interfaces | Unknown) -> Findin
     for route in routes.routes:
         if route.why:
             local = None if isinstance(interfaces, Unknown) else interfaces.own(parse(route.own))
-            # An address without a network: the kernel adds no route with it.
-            alone = local is not None and local.length == BITS[local.literal.family]
-            mask = f" ({route.own} has the netmask /{local.length})" if local and alone else ""
+            # With a full-length netmask, the kernel adds no route for the address.
+            host_mask = local is not None and local.length == BITS[local.literal.family]
+            mask = f" ({route.own} has the netmask /{local.length})" if local and host_mask else ""
             yield Finding(
                 f"no route from {route.own} to {route.peer}: {route.why}{mask}",
                 at=evidence(sh("ip route get {} from {}", route.peer, route.own), route.why),
                 why=f"this node cannot send anything to that node on link {route.link}",
                 fix=guided(
                     f"give {route.own} the netmask of its network, or add the route"
-                    if alone
+                    if host_mask
                     else "remove what forbids it: see 'ip route' and 'ip rule'"
                     if route.forbidden
                     else "bring up the interface, or add the route"

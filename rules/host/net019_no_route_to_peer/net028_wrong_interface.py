@@ -47,13 +47,13 @@ from hadoctor.thing import links
 def wrong_interface(
     routes: Routes, sysctls: Sysctls | Unknown, running: RunningMap | Unknown
 ) -> Findings:
-    known = RunningMap({}) if isinstance(running, Unknown) else running
+    cmap = RunningMap({}) if isinstance(running, Unknown) else running
     for route in routes.routes:
         if route.why or not route.expected or route.interface == route.expected:
             continue
         strict = not isinstance(sysctls, Unknown) and sysctls.strict(route.expected)
-        peer = known.owner(route.listed)
-        lost = peer is not None and peer.nodeid not in known.joined
+        peer = cmap.owner(route.listed)
+        lost = peer is not None and peer.nodeid not in cmap.joined
         yield Finding(
             f"packets from {route.own} to {route.peer} leave through {route.interface} instead of"
             f" {route.expected}",

@@ -52,21 +52,21 @@ TOTALS = {"rx_errors": "received", "tx_errors": "sent"}
 )
 def broken_packets(carriers: Carriers) -> Findings:
     for carrier in carriers.carriers:
-        for total, verb in TOTALS.items():
-            if carrier.new.get(total):
-                path = f"/sys/class/net/{carrier.name}/statistics/{total}"
+        for counter, verb in TOTALS.items():
+            if carrier.new.get(counter):
+                path = f"/sys/class/net/{carrier.name}/statistics/{counter}"
                 yield Finding(
-                    f"{carrier.name} {verb} {carrier.new[total]} broken packets within"
-                    f" {carriers.seconds:.1f} s{_kinds(carrier, total)}",
-                    at=evidence(path, str(carrier.errors.get(total, 0))),
+                    f"{carrier.name} {verb} {carrier.new[counter]} broken packets within"
+                    f" {carriers.seconds:.1f} s{_kinds(carrier, counter)}",
+                    at=evidence(path, str(carrier.errors.get(counter, 0))),
                     why="check the cable, the speed and duplex mode of the port, and the driver",
                 )
 
 
-def _kinds(carrier: Carrier, total: str) -> str:
+def _kinds(carrier: Carrier, counter: str) -> str:
     kinds = [
         f"{name} {count}"
         for name, count in carrier.new.items()
-        if name.startswith(total[:3]) and name.endswith("_errors") and name != total
+        if name.startswith(counter[:3]) and name.endswith("_errors") and name != counter
     ]
     return f" ({', '.join(kinds)})" if kinds else ""

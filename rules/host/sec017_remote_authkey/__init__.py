@@ -10,5 +10,5 @@ from hadoctor.model.pacemaker.pacemaker import Pacemaker
 
 
 def remote_user(pacemaker: Pacemaker) -> str:
-    """A resource that needs the key; empty if there is none."""
+    """Returns the id of a resource that needs the key, or an empty string if there is none."""
     return next((primitive.id for primitive in pacemaker.primitives if remote_name(primitive)), "")

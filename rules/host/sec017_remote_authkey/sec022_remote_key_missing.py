@@ -48,10 +48,10 @@ from . import remote_user
 
 @rule("SEC022", severity=Severity.ERROR, advice="copy the key from a node that has it")
 def remote_key_missing(pacemaker: Pacemaker, files: ClusterFiles) -> Findings:
-    path, user = files.remote_key, remote_user(pacemaker)
-    if user and path in files.absent:
+    path, resource_id = files.remote_key, remote_user(pacemaker)
+    if resource_id and path in files.absent:
         yield Finding(
-            f"{path} is missing, but '{user}' needs it",
+            f"{path} is missing, but '{resource_id}' needs it",
             at=evidence(sh("ls -l -- {}", path)),
             why="Pacemaker cannot connect to the remote nodes from here",
         )

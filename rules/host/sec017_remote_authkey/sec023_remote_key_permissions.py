@@ -53,15 +53,15 @@ def remote_key_permissions(pacemaker: Pacemaker, files: ClusterFiles) -> Finding
     state = files.get(files.remote_key)
     if state is None or not remote_user(pacemaker):
         return
-    shared = state.mode & 0o006
-    if shared or not _readable(state):
-        who = "every user can" if shared else "user hacluster cannot"
+    public = state.mode & 0o006
+    if public or not _readable(state):
+        subject = "every user can" if public else "user hacluster cannot"
         yield Finding(
-            f"{who} {'change' if state.mode & 0o002 else 'read'} {state.path} ({state.permissions}"
+            f"{subject} {'change' if state.mode & 0o002 else 'read'} {state.path} ({state.permissions}"
             f" {state.owner}:{state.group})",
             at=evidence(sh("ls -l -- {}", state.path), state.listed),
             why="anyone with the key can run commands as root on the remote nodes"
-            if shared
+            if public
             else "Pacemaker connects to the remote nodes as hacluster",
             fix=guided(sh("chown root:haclient -- {0}; chmod 0640 -- {0}", state.path)),
         )

@@ -17,7 +17,8 @@ WHY = "after a reboot corosync may fail to start, or the node may stay alone"
 
 
 def at_boot(services: Services) -> Service | None:
-    """The service of corosync, if systemd starts it at boot. Pacemaker's unit requires it."""
+    """Returns the service of corosync if systemd starts it at boot, either directly or because Pacemaker's
+    unit requires it."""
     corosync, pacemaker = services.get("corosync"), services.get("pacemaker")
     if not services.systemd or corosync is None:
         return None
@@ -25,12 +26,12 @@ def at_boot(services: Services) -> Service | None:
 
 
 def waits(corosync: Service | None) -> bool:
-    """Returns whether it starts at boot, but not before the network is up."""
+    """Returns whether corosync starts at boot, but only after the network is up."""
     return corosync is not None and (not corosync.after or TARGET in corosync.after)
 
 
 def unawaited(network: NetworkSetup) -> list[LinkSetup]:
-    """The interfaces that the boot is told not to wait for."""
+    """Returns the interfaces that the boot is configured not to wait for."""
     return (
         [link for link in network.links if link.hotplug or link.optional] if network.known else []
     )

@@ -10,5 +10,5 @@ from hadoctor.facts.node.services import Services
 
 
 def command(services: Services) -> str:
-    """Shows which services start at boot."""
+    """Returns the command that shows which services start at boot."""
     return "systemctl is-enabled" if services.systemd else "ls /etc/rc?.d"

@@ -58,7 +58,7 @@ def half_enabled(services: Services, stack: Stack | Unknown) -> Findings:
             fix=guided("enable both or none of them: systemctl enable pacemaker"),
             about=(thing.unit("pacemaker"),),
         )
-    # A unit of Pacemaker starts corosync, an init script does not.
+    # Pacemaker's systemd unit starts corosync, but its init script does not.
     if not services.systemd and corosync.enabled is False and pacemaker.enabled:
         yield Finding(
             "pacemaker starts at boot, but corosync, which it needs, does not",

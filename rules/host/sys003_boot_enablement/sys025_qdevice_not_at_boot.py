@@ -66,10 +66,10 @@ from . import command
 @rule("SYS025", severity=Severity.WARNING)
 def qdevice_not_at_boot(services: Services, corosync: Corosync) -> Findings:
     device = services.get("corosync-qdevice")
-    cluster = (services.get("corosync"), services.get("pacemaker"))
+    daemons = (services.get("corosync"), services.get("pacemaker"))
     if not corosync.text("quorum.device.model") or device is None or device.enabled is not False:
         return
-    if cluster[0] is not None and any(one is not None and one.enabled for one in cluster):
+    if daemons[0] is not None and any(daemon is not None and daemon.enabled for daemon in daemons):
         yield Finding(
             "corosync.conf has a quorum device, but corosync-qdevice does not start at boot",
             at=evidence(f"{command(services)} corosync-qdevice", "disabled"),

@@ -13,7 +13,7 @@ from hadoctor.model.corosync import Corosync
 
 
 def effect(corosync: Corosync | Unknown) -> tuple[Severity, str]:
-    """How bad a wrong host name is, and why."""
+    """Returns the severity of a wrong host name, and the reason for it."""
     if isinstance(corosync, Corosync) and corosync and all(node.name for node in corosync.nodes):
         return Severity.WARNING, "agents and tools that ask for the host name get the wrong one"
     return Severity.ERROR, "Pacemaker considers this host as a different node"

@@ -42,22 +42,22 @@ from .sys026_hostname_not_unique import COMMON
 
 @rule("SYS027", severity=Severity.ERROR, layer="names")
 def hostname_changes_at_boot(identity: Identity, corosync: Corosync | Unknown) -> Findings:
-    own, stored = identity.hostname, identity.stored_hostname
-    lasting = identity.systemd or not identity.container
-    if stored and stored != own and lasting and own.lower() not in COMMON:
+    current, stored = identity.hostname, identity.stored_hostname
+    applied_at_boot = identity.systemd or not identity.container
+    if stored and stored != current and applied_at_boot and current.lower() not in COMMON:
         severity, why = effect(corosync)
         yield Finding(
-            f"the host name changes from '{own}' to '{stored}' at the next reboot",
+            f"the host name changes from '{current}' to '{stored}' at the next reboot",
             at=evidence("/etc/hostname", stored),
             why=why,
             severity=severity,
-            fix=guided(_step(own, stored, corosync)),
+            fix=guided(_step(current, stored, corosync)),
         )
 
 
-def _step(own: str, stored: str, corosync: Corosync | Unknown) -> str:
-    """The nodelist tells which name is right."""
+def _step(current: str, stored: str, corosync: Corosync | Unknown) -> str:
+    """Returns the advice to keep one of the two names. The nodelist shows which one is right."""
     names = {node.label for node in corosync.nodes} if isinstance(corosync, Corosync) else set()
-    if stored in names and own not in names:
+    if stored in names and current not in names:
         return f"with Pacemaker stopped on this node, set its host name back to {stored}"
-    return f"write {own} to /etc/hostname"
+    return f"write {current} to /etc/hostname"

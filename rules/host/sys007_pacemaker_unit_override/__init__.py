@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from hadoctor.facts.node.services import Service, Services
 
 OWN = "/etc/systemd/"
-"""Units of the administrator. They replace those of the packages."""
+"""The folder for the administrator's units, which replace those of the packages."""
 
 
 def cluster_units(services: Services) -> Iterator[Service]:
@@ -17,9 +17,9 @@ def cluster_units(services: Services) -> Iterator[Service]:
 
 
 def changed_units(services: Services) -> Iterator[tuple[Service, tuple[str, ...]]]:
-    """The units with settings of an administrator, and the files with those settings."""
+    """Yields each unit that has settings of an administrator, with the files that hold those settings."""
     for unit in cluster_units(services):
         files = (*unit.drop_ins, *([unit.path] if unit.path.startswith(OWN) else ()))
-        # systemd knows no settings of a masked or rejected unit.
+        # systemd shows no settings for a masked or rejected unit.
         if files and not unit.masked and not unit.refused:
             yield unit, files

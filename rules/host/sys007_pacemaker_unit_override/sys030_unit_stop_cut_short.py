@@ -47,7 +47,7 @@ from hadoctor.rule import Findings, rule
 from . import changed_units
 
 STOP_SECONDS = 600.0
-"""The packages allow half an hour; less than this is reported."""
+"""A shorter TimeoutStopSec is reported. The packages allow half an hour."""
 
 
 @rule("SYS030", severity=Severity.ERROR)
@@ -67,6 +67,7 @@ def unit_stop_cut_short(services: Services) -> Findings:
 
 
 def _settings(unit: Service) -> Iterator[tuple[str, str, str, Severity]]:
+    """Yields the name, value, consequence and severity of each setting that cuts the stop short."""
     if unit.kill_mode not in ("process", "none", ""):
         why = "if the service is stopped, systemd also kills the processes of resources"
         yield "KillMode", unit.kill_mode, why, Severity.ERROR

@@ -16,11 +16,13 @@ NEEDED = ("/var/lib/", "/var/log", "/dev/shm", "/run")
 
 
 def refuses(
-    state: FileState, what: str, why: str, mode: str, owner: str, severity: Severity
+    state: FileState, action: str, why: str, mode: str, owner: str, severity: Severity
 ) -> Finding:
-    """`what`: what the user hacluster cannot do with it. `mode` and `owner` are those of the package."""
+    """Returns the finding that the user hacluster cannot do `action` with a file or folder.
+
+    `mode` and `owner` are the values that the package sets."""
     return Finding(
-        f"user hacluster cannot {what} {state.path} ({state.permissions} {state.owner}:{state.group})",
+        f"user hacluster cannot {action} {state.path} ({state.permissions} {state.owner}:{state.group})",
         at=evidence(sh("ls -ld -- {}", state.path), state.listed),
         why=why,
         severity=severity,
@@ -30,7 +32,7 @@ def refuses(
 
 
 def writes(state: FileState) -> bool:
-    """Returns whether the user hacluster, whose group is haclient, can create files there."""
+    """Returns whether the user hacluster, whose group is haclient, can create files in a folder."""
     if state.owner == "hacluster":
         return state.mode & 0o300 == 0o300
     return (

@@ -63,21 +63,21 @@ EFFECTS = (
     advice="delete or move files there, but none of the cluster's in /var/lib and no /dev/shm/qb-*",
 )
 def file_system_full(storage: Storage) -> Findings:
-    for room in storage.rooms:
-        least = min(room.total // 20, 100 * MIB)
-        scarce = room.free < room.total // 20 and not room.temporary
-        if room.read_only or not (room.free < least or scarce):
+    for space in storage.rooms:
+        minimum = min(space.total // 20, 100 * MIB)
+        scarce = space.free < space.total // 20 and not space.temporary
+        if space.read_only or not (space.free < minimum or scarce):
             continue
-        mount = room.mount or room.path
-        left = f"has only {amount(room.free)} left ({percent(room.free, room.total)})"
-        needed = room.path.startswith(NEEDED)
+        mount = space.mount or space.path
+        nearly_full = f"has only {amount(space.free)} left ({percent(space.free, space.total)})"
+        needed = space.path.startswith(NEEDED)
         yield Finding(
-            f"{mount} {'is full' if room.free < MIB else left}",
+            f"{mount} {'is full' if space.free < MIB else nearly_full}",
             at=evidence(
-                sh("df -- {}", room.path),
-                f"{room.mount}: {amount(room.free)} free of {amount(room.total)}",
+                sh("df -- {}", space.path),
+                f"{space.mount}: {amount(space.free)} free of {amount(space.total)}",
             ),
-            why=next(why for path, why in EFFECTS if room.path.startswith(path)),
-            severity=Severity.ERROR if room.free < MIB and needed else Severity.WARNING,
+            why=next(why for path, why in EFFECTS if space.path.startswith(path)),
+            severity=Severity.ERROR if space.free < MIB and needed else Severity.WARNING,
             about=(file(mount),),
         )

@@ -55,14 +55,14 @@ from . import NEEDED
     advice="find the folders with the most files (du --inodes -x), and delete those you don't need",
 )
 def inodes_used_up(storage: Storage) -> Findings:
-    for room in storage.rooms:
-        if not room.inodes or room.inodes_free > room.inodes // 50:
+    for space in storage.rooms:
+        if not space.inodes or space.inodes_free > space.inodes // 50:
             continue
-        mount, needed = room.mount or room.path, room.path.startswith(NEEDED)
+        mount, needed = space.mount or space.path, space.path.startswith(NEEDED)
         yield Finding(
-            f"{mount} has only {room.inodes_free} of {room.inodes} inodes left",
-            at=evidence(sh("df -i -- {}", room.path), str(room.inodes_free)),
+            f"{mount} has only {space.inodes_free} of {space.inodes} inodes left",
+            at=evidence(sh("df -i -- {}", space.path), str(space.inodes_free)),
             why="no new files can be created there",
-            severity=Severity.ERROR if room.inodes_free < 100 and needed else Severity.WARNING,
+            severity=Severity.ERROR if space.inodes_free < 100 and needed else Severity.WARNING,
             about=(file(mount),),
         )

@@ -51,11 +51,11 @@ from . import NEEDED
     advice="look for disk errors before you remount it: journalctl -k -p err",
 )
 def file_system_read_only(storage: Storage) -> Findings:
-    for room in storage.rooms:
-        if room.read_only and room.path.startswith(NEEDED):
+    for space in storage.rooms:
+        if space.read_only and space.path.startswith(NEEDED):
             yield Finding(
-                f"{room.path} is read-only",
-                at=evidence("/proc/self/mountinfo", f"{room.mount} ro"),
+                f"{space.path} is read-only",
+                at=evidence("/proc/self/mountinfo", f"{space.mount} ro"),
                 why="the daemons cannot write there, so they do not start, or exit",
-                about=(file(room.path),),
+                about=(file(space.path),),
             )

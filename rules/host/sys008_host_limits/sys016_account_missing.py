@@ -53,7 +53,9 @@ def account_missing(files: ClusterFiles) -> Findings:
     # who has that number now.
     owners = {file.owner for file in files.files if file.path.startswith(PACEMAKER)} - {"root"}
     orphaned = bool(owners) and "hacluster" not in owners
-    missing = [one for one in ("user hacluster", "group haclient") if one not in files.users]
+    missing = [
+        account for account in ("user hacluster", "group haclient") if account not in files.users
+    ]
     if orphaned and missing:
         yield Finding(
             f"{' and '.join(missing)} {'is' if len(missing) == 1 else 'are'} missing",

@@ -60,8 +60,8 @@ def folder_closed(files: ClusterFiles) -> Findings:
             why = (
                 "Pacemaker's daemons run as hacluster: they do not start, or cannot store anything"
             )
-            stored = state.path == f"{PACEMAKER}/cib"
-            severity = Severity.ERROR if stored else Severity.WARNING
+            holds_cib = state.path == f"{PACEMAKER}/cib"
+            severity = Severity.ERROR if holds_cib else Severity.WARNING
             yield refuses(state, "write to", why, "0750", owner, severity)
         elif state.path == LOGS and not writes(state):
             why = "most of Pacemaker's daemons run as hacluster, and cannot write logs"

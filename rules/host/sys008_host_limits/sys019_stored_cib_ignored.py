@@ -49,15 +49,20 @@ STORED = (f"{PACEMAKER}/cib/cib.xml", f"{PACEMAKER}/cib/cib.xml.sig")
 )
 def stored_cib_ignored(files: ClusterFiles) -> Findings:
     for state in files.files:
-        gone = state.owner.isdecimal() and "user hacluster" not in files.users
-        if state.path in STORED and state.kind == "file" and not gone and not _accepted(state):
+        owner_deleted = state.owner.isdecimal() and "user hacluster" not in files.users
+        if (
+            state.path in STORED
+            and state.kind == "file"
+            and not owner_deleted
+            and not _accepted(state)
+        ):
             why = "Pacemaker starts without its configuration, or does not start"
             yield refuses(state, "use", why, "0600", "hacluster:haclient", Severity.ERROR)
 
 
 def _accepted(state: FileState) -> bool:
-    """Returns whether pacemaker-based accepts a stored file: by its owner or its group, as its library
-    checks."""
+    """Returns whether pacemaker-based accepts a stored file. Like its library, this checks the owner and
+    the group."""
     return (state.owner == "hacluster" and bool(state.mode & 0o600)) or (
         state.group == "haclient" and bool(state.mode & 0o060)
     )

@@ -56,29 +56,37 @@ from hadoctor.rule import Findings, rule
 
 @rule("CLU016", severity=Severity.WARNING)
 def cluster_name_shared(fleet: Fleet) -> Findings:
-    first: dict[str, Cluster] = {}
+    by_name: dict[str, Cluster] = {}
     for cluster in fleet.clusters:
-        other = first.setdefault(cluster.name, cluster) if cluster.name else cluster
+        other = by_name.setdefault(cluster.name, cluster) if cluster.name else cluster
         if other is cluster:
             continue
-        mine, theirs = cluster.files[0], other.files[0]
-        devices = (mine.votes.device, theirs.votes.device) == ("net", "net")
-        here, there = ([g for g in groups(f) if g.derived] for f in (mine, theirs))
-        shared = {(g.what, port) for g in here for port in g.ports}
-        if shared & {(g.what, port) for g in there for port in g.ports} and not devices:
-            continue  # CLU015
-        entry, before = mine.entry("totem.cluster_name"), theirs.entry("totem.cluster_name")
-        if entry and before:
-            grave = devices or (here and there)
+        file, other_file = cluster.files[0], other.files[0]
+        both_use_qnetd = (file.votes.device, other_file.votes.device) == ("net", "net")
+        derived, other_derived = (
+            [group for group in groups(conf) if group.derived] for conf in (file, other_file)
+        )
+        endpoints = {(group.what, port) for group in derived for port in group.ports}
+        if (
+            endpoints & {(group.what, port) for group in other_derived for port in group.ports}
+            and not both_use_qnetd
+        ):
+            continue  # CLU015 reports the shared multicast address.
+        entry, other_entry = (
+            file.entry("totem.cluster_name"),
+            other_file.entry("totem.cluster_name"),
+        )
+        if entry and other_entry:
+            serious = both_use_qnetd or (derived and other_derived)
             yield Finding(
                 f"the cluster name '{cluster.name}' is also used by the cluster of '{other.paths[0]}'",
                 at=entry.span,
-                notes=(Note(before.span, "the other cluster"),),
+                notes=(Note(other_entry.span, "the other cluster"),),
                 why="a qnetd server considers both as one cluster"
-                if devices
+                if both_use_qnetd
                 else "udp derives the multicast address from the name"
-                if grave
+                if serious
                 else "programs that identify a cluster by its name cannot tell them apart",
-                severity=Severity.WARNING if grave else Severity.INFO,
+                severity=Severity.WARNING if serious else Severity.INFO,
                 fix=guided("use a different name for each cluster"),
             )

@@ -82,14 +82,14 @@ def multicast_address_shared(fleet: Fleet) -> Findings:
         for claim in groups(file)
     )
     seen = set()
-    for mine, cluster, other, owner in clashes(claims, by_port=True):
+    for claim, cluster, other, owner in clashes(claims, by_port=True):
         if (cluster, owner) not in seen:
             seen.add((cluster, owner))
-            derived = ", derived from the name" if mine.derived else ""
+            derived = ", derived from the name" if claim.derived else ""
             yield Finding(
-                f"{cluster.label} and {owner.label} both send to '{mine.what}'{derived},"
-                f" ports {mine.port} and {other.port}",
-                at=mine.at,
+                f"{cluster.label} and {owner.label} both send to '{claim.what}'{derived},"
+                f" ports {claim.port} and {other.port}",
+                at=claim.at,
                 notes=(Note(other.at, f"{owner.label}, port {other.port}"),),
                 why="in one network each receives the messages of the other; udp also uses the port below",
                 fix=guided("use different ports or addresses"),

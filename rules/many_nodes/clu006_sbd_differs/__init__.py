@@ -11,19 +11,20 @@ from hadoctor.source import Span
 
 
 def disks(peers: Peers) -> dict[Peer, frozenset[str]]:
-    """The names of the disks on each node whose settings are known."""
-    found = {peer: frozenset(file.sbd.devices) for peer, file in peers.each(SbdFile)}
+    """Returns the names of the disks on each node whose settings are known."""
+    configured = {peer: frozenset(file.sbd.devices) for peer, file in peers.each(SbdFile)}
     # Without a file there are no disks; a file that was not readable may name some.
-    return found | {
+    return configured | {
         member: frozenset() for member in peers.members if not member.facts.applies_to(SbdFile)
     }
 
 
 def place(peer: Peer, file: SbdFile | None, name: str) -> Span:
-    """A setting of SBD on a node."""
+    """Returns where a node sets an SBD variable. If it does not, the span is the start of the file, or says
+    that there is no file."""
     if file is None:
         identity = peer.facts.get(Identity)
-        row = identity.distribution if isinstance(identity, Identity) else None
-        return peer.evidence(f"{(row or DEBIAN).settings}/sbd", "there is no such file")
+        distribution = identity.distribution if isinstance(identity, Identity) else None
+        return peer.evidence(f"{(distribution or DEBIAN).settings}/sbd", "there is no such file")
     written = file.sbd.get(name)
     return written.at if written is not None else file.sbd.source.span(0, 0)

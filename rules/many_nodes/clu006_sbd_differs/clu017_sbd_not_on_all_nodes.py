@@ -50,13 +50,15 @@ from .._sides import places, sides, table
 def sbd_not_on_all_nodes(peers: Peers) -> Findings:
     units = [(peer, services.get("sbd")) for peer, services in peers.each(Services)]
     known = [
-        (p, u is not None and u.enabled) for p, u in units if u is None or u.enabled is not None
+        (peer, unit is not None and unit.enabled)
+        for peer, unit in units
+        if unit is None or unit.enabled is not None
     ]
-    found = sides((peer, "enabled" if at_boot else "not") for peer, at_boot in known)
-    if found:
-        at, notes = places(found, lambda peer: peer.evidence("systemctl show sbd", "sbd.service"))
+    groups = sides((peer, "enabled" if at_boot else "not") for peer, at_boot in known)
+    if groups:
+        at, notes = places(groups, lambda peer: peer.evidence("systemctl show sbd", "sbd.service"))
         yield Finding(
-            f"sbd is not enabled on all nodes: {table(found)}",
+            f"sbd is not enabled on all nodes: {table(groups)}",
             at,
             notes,
             why="a node without SBD does not reset itself, but the others assume that it did",

@@ -51,7 +51,7 @@ from .._sides import places, sides, table
 from . import disks, place
 
 UNIQUE = re.compile(r"/dev/disk/by-id/(wwn-0x|scsi-3|dm-uuid-mpath-3|nvme-eui\.)[0-9a-f]+")
-"""A disk has only one name of each of these kinds, and the same on all hosts."""
+"""A disk has only one name of each of these kinds, and that name is the same on all hosts."""
 WHY = "a node that reads another disk does not receive the message that fences it"
 
 
@@ -61,43 +61,52 @@ def sbd_disks_differ(peers: Peers) -> Findings:
     if not any(names.values()):
         return
     files, headers = dict(peers.each(SbdFile)), dict(peers.each(SbdDisks))
-    where = {peer: place(peer, files.get(peer), "SBD_DEVICE") for peer in names}
-    uuids = {p: u for p, found in headers.items() if (u := _uuids(found, names.get(p)))}
+    spans = {peer: place(peer, files.get(peer), "SBD_DEVICE") for peer in names}
+    uuids = {
+        peer: peer_uuids
+        for peer, peer_disks in headers.items()
+        if (peer_uuids := _uuids(peer_disks, names.get(peer)))
+    }
     if uuids.keys() == names.keys():
-        yield from _by_uuid(uuids, where)
+        yield from _by_uuid(uuids, spans)
     else:
-        yield from _by_name(names, where)
+        yield from _by_name(names, spans)
 
 
-def _uuids(found: SbdDisks, names: frozenset[str] | None) -> frozenset[str]:
-    """The UUIDs of all disks of a node; none if one of the disks cannot be read."""
-    uuids = frozenset(disk.uuid for disk in found.disks if disk.uuid and not disk.trouble)
+def _uuids(headers: SbdDisks, names: frozenset[str] | None) -> frozenset[str]:
+    """Returns the UUIDs of all disks of a node, or an empty set if one of the disks cannot be read."""
+    uuids = frozenset(disk.uuid for disk in headers.disks if disk.uuid and not disk.trouble)
     return (
-        uuids if names is not None and len(found.disks) == len(names) == len(uuids) else frozenset()
+        uuids
+        if names is not None and len(headers.disks) == len(names) == len(uuids)
+        else frozenset()
     )
 
 
-def _by_uuid(uuids: dict[Peer, frozenset[str]], where: dict[Peer, Span]) -> Findings:
-    shown = {peer: ", ".join(sorted(one[:8] for one in found)) for peer, found in uuids.items()}
-    if found := sides(shown.items()):
-        at, notes = places(found, where.__getitem__)
-        text = f"the nodes use different SBD disks, according to their UUIDs: {table(found)}"
+def _by_uuid(uuids: dict[Peer, frozenset[str]], spans: dict[Peer, Span]) -> Findings:
+    shown = {
+        peer: ", ".join(sorted(uuid[:8] for uuid in peer_uuids))
+        for peer, peer_uuids in uuids.items()
+    }
+    if groups := sides(shown.items()):
+        at, notes = places(groups, spans.__getitem__)
+        text = f"the nodes use different SBD disks, according to their UUIDs: {table(groups)}"
         yield Finding(text, at, notes, why=WHY)
 
 
-def _by_name(names: dict[Peer, frozenset[str]], where: dict[Peer, Span]) -> Findings:
-    numbers = sides((peer, len(disks)) for peer, disks in names.items())
-    found = sides(names.items())
-    if numbers:
-        at, notes = places(numbers, where.__getitem__)
-        text = f"SBD_DEVICE has a different number of disks: {table(numbers)}"
+def _by_name(names: dict[Peer, frozenset[str]], spans: dict[Peer, Span]) -> Findings:
+    by_count = sides((peer, len(disks)) for peer, disks in names.items())
+    groups = sides(names.items())
+    if by_count:
+        at, notes = places(by_count, spans.__getitem__)
+        text = f"SBD_DEVICE has a different number of disks: {table(by_count)}"
         yield Finding(text, at, notes, why=WHY)
-    elif found:
-        at, notes = places(found, where.__getitem__)
+    elif groups:
+        at, notes = places(groups, spans.__getitem__)
         matches = [UNIQUE.fullmatch(name) for disks in names.values() for name in disks]
         kinds = {match[1] if match is not None else "" for match in matches}
         if len(kinds) == 1 and "" not in kinds:
-            text = f"SBD_DEVICE on {found[-1].names} names other disks than on {found[0].names}"
+            text = f"SBD_DEVICE on {groups[-1].names} names other disks than on {groups[0].names}"
             yield Finding(text, at, notes, why=WHY)
         else:
             text = "SBD_DEVICE has different names on the nodes, which can mean the same disks"

@@ -48,11 +48,13 @@ def sbd_watchdog_differs(peers: Peers) -> Findings:
     if any(disks(peers).values()):
         return  # The headers of the disks contain the timeout.
     files = dict(peers.each(SbdFile))
-    found = sides((p, f"{file.sbd.watchdog_timeout / 1000:g} s") for p, file in files.items())
-    if found:
-        at, notes = places(found, lambda peer: place(peer, files[peer], "SBD_WATCHDOG_TIMEOUT"))
+    groups = sides(
+        (peer, f"{file.sbd.watchdog_timeout / 1000:g} s") for peer, file in files.items()
+    )
+    if groups:
+        at, notes = places(groups, lambda peer: place(peer, files[peer], "SBD_WATCHDOG_TIMEOUT"))
         yield Finding(
-            f"SBD_WATCHDOG_TIMEOUT differs: {table(found)}",
+            f"SBD_WATCHDOG_TIMEOUT differs: {table(groups)}",
             at,
             notes,
             why="a node may be reset later than the others expect",

@@ -9,15 +9,15 @@ from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import Node
 
 
-def this_node(corosync: Corosync, here: Here) -> Node | None:
-    """The node of the nodelist that this host is."""
-    node: Node | Unknown | None = here.node(corosync) if corosync.target.since("3.0") else None
+def this_node(corosync: Corosync, host: Here) -> Node | None:
+    """Returns the node of the nodelist that this host is."""
+    node: Node | Unknown | None = host.node(corosync) if corosync.target.since("3.0") else None
     if node is None:
-        mine = here.interfaces.nodes_here(corosync)
-        node = mine[0] if len(mine) == 1 else None
+        candidates = host.interfaces.nodes_here(corosync)
+        node = candidates[0] if len(candidates) == 1 else None
     return node if isinstance(node, Node) else None
 
 
 def shown(text: str, literal: object) -> str:
-    """An address as it is in the file, with that to which a name resolves."""
+    """Returns an address as it is written in the file, followed by the IP address if it is a name."""
     return f"'{text}'" + ("" if text == str(literal) else f" ({literal})")

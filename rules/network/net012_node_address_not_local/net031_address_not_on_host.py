@@ -85,39 +85,40 @@ def address_not_on_host(
         no_ipv6 = not isinstance(sysctls, Unknown) and sysctls.get(NO_IPV6) == "1"
         yield from _on_the_node(corosync, Here(interfaces, identity, names), no_ipv6)
         return
-    here = interfaces.nodes_here(corosync)
-    parts = [_parts(node, interfaces) for node in here]
-    if not parts or not all(away for _, away in parts):
+    candidates = interfaces.nodes_here(corosync)
+    parts = [_parts(node, interfaces) for node in candidates]
+    if not parts or not all(foreign for _, foreign in parts):
         return
-    ours, away = parts[0]
+    local, foreign = parts[0]
     yield Finding(
-        f"{away[0].pair.key} '{away[0].text}' of node '{here[0].label}' is not an address of this host",
-        at=away[0].span,
+        f"{foreign[0].pair.key} '{foreign[0].text}' of node '{candidates[0].label}' is not an address of this host",
+        at=foreign[0].span,
         notes=(
-            Note(ours[0].span, "this one is"),
-            *also([e.span for e in away], "here too"),
+            Note(local[0].span, "this one is"),
+            *also([entry.span for entry in foreign], "here too"),
         ),
         why="the link never comes up",
         fix=guided("use the address of this node on that link"),
-        about=links(*(link for link, entry in here[0].addresses.items() if entry in away)),
+        about=links(*(link for link, entry in candidates[0].addresses.items() if entry in foreign)),
     )
 
 
-def _on_the_node(corosync: Corosync, here: Here, no_ipv6: bool) -> Findings:
-    """Where the host itself is asked: it is known which node it is, and what names resolve to."""
-    node = this_node(corosync, here)
+def _on_the_node(corosync: Corosync, host: Here, no_ipv6: bool) -> Findings:
+    """Checks the addresses with the facts of the host itself, which show which node it is and what names
+    resolve to."""
+    node = this_node(corosync, host)
     if node is None:
         return
-    by_name = here.by_name(corosync) is node
-    owners = here.interfaces.nodes_here(corosync)
+    by_name = host.by_name(corosync) is node
+    owners = host.interfaces.nodes_here(corosync)
     mistaken = by_name and len(owners) == 1 and owners[0] is not node
     for link, entry in node.addresses.items():
-        literal = here.address(entry, corosync.families)
+        literal = host.address(entry, corosync.families)
         if not isinstance(literal, Literal) or literal.loopback:
-            continue  # NET009's, NET003's and NET004's
+            continue  # NET009, NET003 and NET004 report these.
         if link and corosync.transport != "knet" and corosync.target.since("3.0"):
-            continue  # TOT012's: udp and udpu have no such link
-        if here.interfaces.own(literal) is not None:
+            continue  # udp and udpu have no such link; TOT012 reports that.
+        if host.interfaces.own(literal) is not None:
             continue
         if no_ipv6 and literal.family == 6:
             yield Finding(
@@ -129,46 +130,47 @@ def _on_the_node(corosync: Corosync, here: Here, no_ipv6: bool) -> Findings:
             )
         else:
             matched = ", found by its name" if by_name else ""
-            beside = here.interfaces.near(literal)
-            # udp and udpu look for an interface in the network of the address, and take that one's.
-            near = beside if corosync.transport != "knet" else []
+            same_network = host.interfaces.near(literal)
+            # udp and udpu look for an interface in the network of the address, and use the address of that
+            # interface.
+            substitutes = same_network if corosync.transport != "knet" else []
             yield Finding(
                 f"{entry.pair.key} {shown(entry.text, literal)} is not an address of this host"
                 f" (node '{node.label}'{matched})"
-                + "".join(f"; {one.interface} has {one.literal}" for one in beside[:1]),
+                + "".join(f"; {local.interface} has {local.literal}" for local in same_network[:1]),
                 at=entry.span,
-                why=f"corosync uses {near[0].literal} instead, but the other nodes send to the address in their"
+                why=f"corosync uses {substitutes[0].literal} instead, but the other nodes send to the address in their"
                 " own file"
-                if near
+                if substitutes
                 else "the link never comes up",
                 fix=guided(
                     f"correct the address of '{entry.text}' in the hosts file"
                     if isinstance(parse(entry.text), Name)
                     else f"this host has the address of '{owners[0].label}': correct its host name"
-                    f" '{here.identity.hostname}', or the nodelist on all nodes"
+                    f" '{host.identity.hostname}', or the nodelist on all nodes"
                     if mistaken
-                    else _either(literal, beside)
+                    else _either(literal, same_network)
                 ),
                 about=links(link),
                 data=WrongHosts((entry.text,)) if isinstance(parse(entry.text), Name) else None,
             )
 
 
-def _either(listed: Literal, beside: list[Local]) -> str:
-    """The host may have lost its address, or the file may be wrong."""
-    if not beside:
+def _either(listed: Literal, same_network: list[Local]) -> str:
+    """Returns advice for both cases: the host may have lost its address, or the file may be wrong."""
+    if not same_network:
         return f"give this host the address {listed}, or correct it in the file on all nodes"
-    other = f"{beside[0].literal} on {beside[0].interface}"
+    other = f"{same_network[0].literal} on {same_network[0].interface}"
     return f"if {other} is right, correct the file on all nodes; if not, give this host {listed}"
 
 
 def _parts(node: Node, interfaces: Interfaces) -> tuple[list[Entry], list[Entry]]:
-    """The addresses of a node that are this host's, and those that are not."""
-    ours, away = [], []
+    """Returns the addresses of a node that belong to this host, and those that do not."""
+    local, foreign = [], []
     for entry in node.addresses.values():
         literal = parse(entry.text)
         if interfaces.own(literal):
-            ours.append(entry)
-        elif isinstance(literal, Literal) and not literal.loopback:  # else NET003's
-            away.append(entry)
-    return ours, away
+            local.append(entry)
+        elif isinstance(literal, Literal) and not literal.loopback:  # NET003 reports loopback.
+            foreign.append(entry)
+    return local, foreign

@@ -59,22 +59,22 @@ from . import shown, this_node
 def link_interface_down(
     corosync: Corosync, interfaces: Interfaces, identity: Identity, names: Names
 ) -> Findings:
-    here = Here(interfaces, identity, names)
-    node = this_node(corosync, here)
+    host = Here(interfaces, identity, names)
+    node = this_node(corosync, host)
     for link, entry in node.addresses.items() if node else ():
-        literal = here.address(entry, corosync.families)
+        literal = host.address(entry, corosync.families)
         if not isinstance(literal, Literal) or literal.loopback:
-            continue  # NET009, NET003 and NET004
+            continue  # NET009, NET003 and NET004 report these.
         local = interfaces.own(literal)
         if local is None:
-            continue  # NET031
+            continue  # NET031 reports this.
         interface = next(
             interface for interface in interfaces.interfaces if interface.name == local.interface
         )
         if interface.up and "NO-CARRIER" not in interface.flags:
             continue
         state = "has no carrier" if interface.up else "is down"
-        cure = (
+        advice = (
             "check the cable and the switch"
             if interface.up
             else sh("ip link set {} up", interface.name)
@@ -83,7 +83,7 @@ def link_interface_down(
             f"{interface.name} {state}; it has {entry.pair.key} {shown(entry.text, literal)}",
             at=entry.span,
             why="this link cannot send or receive",
-            fix=guided(cure),
+            fix=guided(advice),
             about=(*links(link), Thing(Kind.INTERFACE, interface.name)),
             data=interface,
         )
