@@ -11,6 +11,7 @@ from types import FrameType
 from typing import NamedTuple, NoReturn
 
 from hadoctor.cli.exit import say
+from hadoctor.cli.terminal import is_yes, read_answer
 from hadoctor.collect.inputs.files import from_bytes
 from hadoctor.collect.inputs.folders import is_own_conf
 from hadoctor.collect.inputs.language import CONF, is_template
@@ -226,12 +227,9 @@ class Fixer:
         place = f"{printable(one.finding.at.source.name)}:{one.finding.at.line}"
         print(f"{place}: {one.code} {printable(one.finding.message)}", file=sys.stderr)
         kind = one.finding.fix.applicability.value
-        question = (
-            f"  {printable(one.finding.fix.title)} ({kind} fix; d shows the change)? [y/n/d] "
-        )
+        question = f"  {printable(one.finding.fix.title)} ({kind} fix; d shows the change)? [y/n/d]"
         while True:
-            print(question, end="", file=sys.stderr, flush=True)
-            answer = sys.stdin.readline().strip().lower()
+            answer = read_answer(question, sys.stderr).lower()
             if answer != "d":
-                return answer in ("y", "yes")
+                return is_yes(answer)
             print("\n".join(difference(before, after, place, place)), file=sys.stderr)

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 
 from hadoctor.cli.exit import Exit, fail
+from hadoctor.cli.terminal import show_prompt
 from hadoctor.collect.probe.machine import Machine
 from hadoctor.generate.ask import DEVICE, ask_all, known
 from hadoctor.generate.files import NAME, change, manifest, raised
@@ -191,7 +192,7 @@ def ask(question: str, default: str) -> str:
     """On standard error: the output may go into a file."""
     while True:
         shown = f" [{default}]" if default else ""
-        print(f"{printable(question)}{printable(shown)}: ", end="", file=sys.stderr, flush=True)
+        show_prompt(printable(f"{question}{shown}:"), sys.stderr)
         line = sys.stdin.buffer.readline()
         if not line:
             fail("no answer", Exit.USAGE)

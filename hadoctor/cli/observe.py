@@ -13,7 +13,7 @@ from hadoctor.cli.check import exit_code, outputs, rule_set
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.cli.options import Options, for_node, parse
 from hadoctor.cli.output import say_unseen, write, write_outputs
-from hadoctor.cli.terminal import Progress, working
+from hadoctor.cli.terminal import counting_progress, working
 from hadoctor.collect.inputs import snapshot
 from hadoctor.collect.inputs.language import read_bytes, reason
 from hadoctor.collect.inputs.snapshot import NodeSnapshot
@@ -88,8 +88,8 @@ class Looker:
         world = Machine(one_look=True)
         ask_here = partial(ask, world, sending=self.options.probe, meanwhile=self._prepare)
         if progress:
-            with Progress() as shown:
-                asked = ask_here(shown.ended)
+            with counting_progress() as advance:
+                asked = ask_here(advance)
         else:
             with working("checking the node"):
                 asked = ask_here()

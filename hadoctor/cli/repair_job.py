@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from hadoctor.cli.exit import Exit, fail
 from hadoctor.cli.repair_planner import Planner, Scope
-from hadoctor.cli.terminal import paused, still_there, working, yes_or_no
+from hadoctor.cli.terminal import paused, read_answer, still_there, working, yes_or_no
 from hadoctor.command import sh
 from hadoctor.engine import Report
 from hadoctor.engine.fix import new_errors
@@ -296,6 +296,6 @@ class StopConsent:
             return ""
         if yes:
             return sh("it stops all nodes, which needs --stop-cluster {}", name)
-        question = f"This stops the cluster on all nodes. To confirm, type its name ({name}): "
-        print(printable(question), end="", flush=True)
-        return "" if sys.stdin.readline().strip() in self._names else "its name was not typed"
+        question = f"This stops the cluster on all nodes. To confirm, type its name ({name}):"
+        answer = read_answer(printable(question), sys.stdout)
+        return "" if answer in self._names else "its name was not typed"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
+from collections.abc import Sequence
 from typing import Annotated, NoReturn
 
 import typer
@@ -15,6 +16,8 @@ from hadoctor.engine.site_rules import in_folders, of_config, trust, trust_list,
 from hadoctor.facts.subject import Input
 from hadoctor.report.text import printable
 from hadoctor.rule import Rule
+
+_SEVERITY_STYLES = {"error": "red", "warning": "yellow", "info": "blue"}
 
 
 def rule(
@@ -47,10 +50,7 @@ def rule(
     if path is not None:
         fail(f"rule takes one code, not also {path!r}", Exit.USAGE)
     if every or code is None:
-        listed = (*all_rules(), *site_rules(config))
-        wide = max(len(r.name) for r in listed)
-        for one in listed:
-            print(f"{one.code}  {one.name:<{wide}}  {one.severity.word}")
+        _print_rules((*all_rules(), *site_rules(config)))
         return
     found, group = find(code), find_group(code)
     if found is None and group is not None:
@@ -70,6 +70,29 @@ def rule(
         fail(f"unknown rule {code!r}{did_you_mean(near)}", Exit.USAGE)
     _print(found.page)
     print(f"\nseverity: {found.severity.word}, since hadoctor {found.since}")
+
+
+def _print_rules(rules: Sequence[Rule]) -> None:
+    """Prints a line for each rule; on a terminal, as a table with headings and colours."""
+    name_width = max(len(listed.name) for listed in rules)
+    if not sys.stdout.isatty():
+        for listed in rules:
+            print(f"{listed.code}  {listed.name:<{name_width}}  {listed.severity.word}")
+        return
+    from rich.console import Console
+    from rich.table import Table
+    from rich.text import Text
+
+    table = Table("Code", "Name", "Severity", box=None, pad_edge=False)
+    for listed in rules:
+        severity = listed.severity.word
+        table.add_row(
+            Text(listed.code, "bold"),
+            Text(printable(listed.name)),
+            Text(severity, _SEVERITY_STYLES[severity]),
+        )
+    # The table takes only the width that it needs. With less, rich would cut off codes and names.
+    Console(width=name_width + 80, markup=False, emoji=False, highlight=False).print(table)
 
 
 def _print(page: str) -> None:

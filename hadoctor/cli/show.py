@@ -115,15 +115,15 @@ def _print_config(options: Options) -> None:
 
 
 def _print_own(*, probe: bool) -> None:
-    from hadoctor.cli.terminal import Progress
+    from hadoctor.cli.terminal import counting_progress
     from hadoctor.collect.inputs.snapshot import dump
     from hadoctor.collect.probe.inventory import with_inventory
     from hadoctor.collect.probe.machine import Machine
     from hadoctor.collect.probe.node import ask
 
     world = Machine(one_look=True)
-    with Progress() as progress:
-        node = with_inventory(world, ask(world, progress.ended, sending=probe).node)
+    with counting_progress() as advance:
+        node = with_inventory(world, ask(world, advance, sending=probe).node)
     sys.stdout.write(dump(node) + "\n")
 
 

@@ -1,7 +1,8 @@
-"""Progress and questions on the terminal."""
+"""The progress line and the prompts, which rich draws on a terminal, and the polling of all nodes."""
 
 from __future__ import annotations
 
+import io
 import os
 import select
 import signal
@@ -9,8 +10,10 @@ import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from functools import cache
-from types import TracebackType
+from functools import cache, partial
+from itertools import count
+from threading import Lock
+from typing import TYPE_CHECKING, TextIO, cast
 
 from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.collect.remote.route import is_destination
@@ -18,109 +21,201 @@ from hadoctor.collect.remote.survey import Look, Survey, Visit, survey
 from hadoctor.facts.kinds import Unreachable
 from hadoctor.report.text import printable
 
-# A line on the terminal that shows the progress.
+if TYPE_CHECKING:
+    from rich.console import Console
+    from rich.live import Live
+
+
+def _plain_console(stream: TextIO) -> Console:
+    """Returns a console for a terminal that takes all text literally. It adds no colours, so that
+    `--color never` needs no special case."""
+    from rich.console import Console
+
+    return Console(
+        file=stream,
+        force_terminal=True,
+        force_interactive=True,
+        color_system=None,
+        markup=False,
+        emoji=False,
+        highlight=False,
+    )
+
+
+# The progress line.
 
 PATIENCE = 2.0
 """Work that takes fewer seconds shows no progress."""
 
 
-@contextmanager
-def working(what: str | Callable[[], str]) -> Iterator[None]:
-    """Shows what takes so long, and for how long. The block prints or asks only while `paused`.
-    Inside another such block, the outer one goes on counting.
+class _LossyStderr(io.TextIOBase):
+    """Standard error without a buffer, so that a signal handler can write to it. Write errors are
+    ignored: a lost terminal must not interrupt a repair."""
 
-    A timer signal drives it: a thread would receive the signals that `write.undisturbed` holds back.
+    def write(self, text: str) -> int:
+        with suppress(OSError):
+            os.write(sys.stderr.fileno(), text.encode())
+        return len(text)
+
+
+class _ProgressLine:
+    """The transient line on standard error. All displays of progress share it."""
+
+    def __init__(self) -> None:
+        # Imported now, as `show` runs in a signal handler, which may interrupt another import.
+        from rich.live import Live
+        from rich.text import Text
+
+        self._console = _plain_console(cast(TextIO, _LossyStderr()))
+        self._new_text = Text
+        self._new_live = partial(
+            Live,
+            console=self._console,
+            transient=True,
+            auto_refresh=False,
+            redirect_stdout=False,
+            redirect_stderr=False,
+        )
+        self._live: Live | None = None
+        self._drawing = Lock()
+
+    def show(self, message: str) -> None:
+        """Draws as many words of `message` as fit on one line. Does nothing while the line is being
+        drawn, as a signal handler cannot wait for the code that it has interrupted."""
+        if not self._drawing.acquire(blocking=False):
+            return
+        try:
+            with self._console as console:
+                if self._live is None:
+                    self._live = self._new_live()
+                    self._live.start()
+                    # rich hides the cursor, which would stay hidden if hadoctor is killed.
+                    console.show_cursor()
+                text = self._new_text(printable(message))
+                first_line = text.wrap(console, console.width, overflow="crop")[0]
+                self._live.update(first_line, refresh=True)
+        finally:
+            self._drawing.release()
+
+    def clear(self) -> None:
+        with self._drawing:
+            live, self._live = self._live, None
+            if live:
+                live.stop()
+
+
+@cache
+def _progress_line() -> _ProgressLine:
+    return _ProgressLine()
+
+
+def _can_show_progress() -> bool:
+    return sys.stderr.isatty() and os.environ.get("TERM") not in ("dumb", "unknown")
+
+
+@contextmanager
+def working(activity: str | Callable[[], str]) -> Iterator[None]:
+    """Shows the activity and its duration if the block takes long. The block may print or ask only while
+    the progress is paused. In nested blocks, only the outermost activity is shown.
+
+    A timer signal updates the line: a thread would receive the signals that `undisturbed` holds back.
     """
-    _, counting = signal.getitimer(signal.ITIMER_REAL)
-    if counting or not sys.stderr.isatty() or os.environ.get("TERM") == "dumb":
+    _, outer_interval = signal.getitimer(signal.ITIMER_REAL)
+    if outer_interval or not _can_show_progress():
         yield
         return
-    start = time.monotonic()
+    line, start = _progress_line(), time.monotonic()
 
     def tick(*_: object) -> None:
-        _show(f"{what() if callable(what) else what} ({time.monotonic() - start:.0f} s)")
+        label = activity() if callable(activity) else activity
+        line.show(f"{label} ({time.monotonic() - start:.0f} s)")
 
-    before = signal.signal(signal.SIGALRM, tick)
+    previous_handler = signal.signal(signal.SIGALRM, tick)
     signal.setitimer(signal.ITIMER_REAL, PATIENCE, 1)
     try:
         yield
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
-        signal.signal(signal.SIGALRM, before)
-        if time.monotonic() - start >= PATIENCE:
-            _show("")
+        signal.signal(signal.SIGALRM, previous_handler)
+        line.clear()
 
 
 @contextmanager
 def paused() -> Iterator[None]:
-    """Keeps `working` from overwriting a question or a result."""
-    left, interval = signal.setitimer(signal.ITIMER_REAL, 0)
-    if interval:
-        _show("")
+    """Clears the progress line and stops its timer, so that it overwrites no question or result."""
+    remaining, interval = signal.setitimer(signal.ITIMER_REAL, 0)
+    if _can_show_progress():
+        _progress_line().clear()
     try:
         yield
     finally:
-        signal.setitimer(signal.ITIMER_REAL, left or interval, interval)
+        signal.setitimer(signal.ITIMER_REAL, remaining or interval, interval)
 
 
-def _show(text: str) -> None:
-    with suppress(OSError):  # a lost terminal must not interrupt a repair
-        os.write(sys.stderr.fileno(), f"\r\033[K{text}".encode())
+@contextmanager
+def counting_progress() -> Iterator[Callable[[str, int], None]]:
+    """Yields a callback that shows how many probes or nodes have been checked. It takes the name of the
+    one that has just finished, and their total number."""
+    line = _progress_line() if _can_show_progress() else None
+    counter = count(1)
+
+    def advance(name: str, total: int) -> None:
+        if line:
+            line.show(f"checked {next(counter)} of {total} ({name})")
+
+    try:
+        yield advance
+    finally:
+        if line:
+            line.clear()
 
 
-class Progress:
-    """Writes to standard error where that is a terminal, and wipes its line at the end."""
-
-    def __init__(self) -> None:
-        self.done = 0
-        self.shown = sys.stderr.isatty()
-
-    def __enter__(self) -> Progress:
-        return self
-
-    def ended(self, name: str, total: int) -> None:
-        self.done += 1
-        if self.shown:
-            _show(f"checked {self.done} of {total} ({name})")
-
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        value: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
-        if self.shown:
-            _show("")
-
-
-# Questions on the terminal. Anything but yes is no.
+# Prompts.
 
 WITHIN = 100
-"""Seconds for the answer whether the operator is still there; the timer comes a little later."""
+"""The seconds in which the operator must confirm a repair. The rollback timer fires a little later."""
+
+
+def show_prompt(prompt: str, stream: TextIO) -> None:
+    """Prints a prompt and a blank, without a line end. On a terminal, it is wrapped between words."""
+    if not stream.isatty():
+        print(prompt, end=" ", file=stream, flush=True)
+        return
+    from rich.cells import cell_len
+    from rich.text import Text
+
+    console = _plain_console(stream)
+    # The last column is for the blank. rich would split a word that is longer than the width.
+    width = max(console.width - 1, *(cell_len(word) + 1 for word in prompt.split()))
+    console.print(Text("\n").join(Text(prompt).wrap(console, width)), end=" ", soft_wrap=True)
+
+
+def read_answer(prompt: str, stream: TextIO) -> str:
+    """Shows a prompt on `stream`, and returns the answer without surrounding blanks."""
+    show_prompt(prompt, stream)
+    return sys.stdin.readline().strip()
+
+
+def is_yes(answer: str) -> bool:
+    return answer.strip().lower() in ("y", "yes")
 
 
 def yes_or_no(question: str) -> bool:
-    print(f"{question} [y/N] ", end="", flush=True)
-    return _answer()
+    """Asks a question on standard output. Anything but yes is no."""
+    return is_yes(read_answer(f"{question} [y/N]", sys.stdout))
 
 
 @paused()
 def still_there() -> bool:
-    """Asks after a repair that could have cut the operator off; no answer in time is no."""
-    print(
-        f"  applied. Keep it? (rolled back in {WITHIN} s unless confirmed) [y/N] ",
-        end="",
+    """Asks whether to keep a repair that could have cut the operator off. No answer in time is no."""
+    show_prompt(
+        f"  applied. Keep it? (rolled back in {WITHIN} s unless confirmed) [y/N]", sys.stdout
     )
-    sys.stdout.flush()
     ready, _, _ = select.select([sys.stdin], [], [], WITHIN)
     if not ready:
         print()
         return False
-    return _answer()
-
-
-def _answer() -> bool:
-    return sys.stdin.readline().strip().lower() in ("y", "yes")
+    return is_yes(sys.stdin.readline())
 
 
 # `--all` and `--on`: asks all nodes, with progress and the prompt for sudo on the terminal.
@@ -142,8 +237,8 @@ def ask_all(
             )
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
-    with working("waiting for the nodes"), Progress() as progress:
-        found = survey(destinations, _password, progress.ended, meanwhile, look, earlier)
+    with working("waiting for the nodes"), counting_progress() as advance:
+        found = survey(destinations, _password, advance, meanwhile, look, earlier)
     if not found.visits:
         say_unreachable(found.unreachable)
         sys.exit(Exit.INPUT)
@@ -166,6 +261,6 @@ def _password() -> str | None:
     if not sys.stdin.isatty():
         return None
     try:
-        return getpass("\r\033[KPassword for sudo on the nodes: ") or None
+        return getpass("Password for sudo on the nodes: ") or None
     except EOFError:
         return None

@@ -6,6 +6,7 @@ import os
 import select
 import subprocess
 import sys
+from contextlib import suppress
 from types import SimpleNamespace
 
 import pytest
@@ -13,6 +14,7 @@ import pytest
 import hadoctor
 from hadoctor.cli.diagnose import run_watch
 from hadoctor.cli.options import Options
+from hadoctor.cli.terminal import show_prompt
 from tests.cli.test_check import BAD, GOOD
 
 
@@ -38,6 +40,19 @@ def test_what_cannot_be_watched(cli, more):
     assert cli(f"diagnose --watch {more}").code == 2
 
 
+ERASED = b"\r\033[1A\033[2K"
+"""How rich removes a transient line."""
+
+
+def read_screen(screen: int) -> bytes:
+    """Reads all output of a pseudo-terminal whose other side is closed, and closes it."""
+    shown = b""
+    with open(screen, "rb", buffering=0) as stream, suppress(OSError):
+        while chunk := stream.read(4096):
+            shown += chunk
+    return shown
+
+
 def test_progress_goes_on_across_steps_but_not_during_a_question():
     script = """if True:
         import os, signal, time
@@ -54,10 +69,9 @@ def test_progress_goes_on_across_steps_but_not_during_a_question():
     screen, terminal = os.openpty()
     env = os.environ | {"TERM": "xterm"}
     subprocess.run([sys.executable, "-c", script], stderr=terminal, env=env, timeout=60, check=True)
-    os.write(terminal, b"\n")
-    with open(screen, "rb") as stream:
-        before, after = stream.readline().split(b"keep?yes")
     os.close(terminal)
+    before, after = read_screen(screen).split(b"keep?yes")
+    assert before.endswith(ERASED)
     assert (b"outer (" in before, b"outer (" in after, b"inner" in before) == (True, True, False)
 
 
@@ -72,5 +86,33 @@ def test_a_slow_check_shows_progress(tmp_path):
             stream.write(BAD.read_bytes())
         assert process.wait() == 1
     os.close(terminal)
-    assert os.read(screen, 4096).endswith(b"\r\033[K")
-    os.close(screen)
+    assert read_screen(screen).endswith(ERASED)
+
+
+def test_progress_takes_text_literally_and_survives_a_lost_terminal():
+    script = """if True:
+        import sys
+        from hadoctor.cli.terminal import counting_progress
+        with counting_progress() as advance:
+            advance("[/b] ocf:heartbeat:IPaddr2", 2)
+            assert (sys.stdout, sys.stderr) == (sys.__stdout__, sys.__stderr__)
+            sys.stdin.read()
+            advance("n2", 2)
+        """
+    screen, terminal = os.openpty()
+    command, env = [sys.executable, "-c", script], os.environ | {"TERM": "xterm", "COLUMNS": "80"}
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=terminal, env=env) as process:
+        os.close(terminal)
+        shown = os.read(screen, 4096)
+        os.close(screen)
+    assert b"checked 1 of 2 ([/b] ocf:heartbeat:IPaddr2)" in shown
+    assert process.returncode == 0
+
+
+def test_a_prompt_is_wrapped_between_words(monkeypatch):
+    monkeypatch.setenv("COLUMNS", "20")
+    monkeypatch.setenv("TERM", "xterm")
+    screen, terminal = os.openpty()
+    with open(terminal, "w", encoding="utf-8") as stream:
+        show_prompt("restart [/b] with ocf:heartbeat:Filesystem now? [y/N]", stream)
+    assert read_screen(screen) == b"restart [/b] with \r\nocf:heartbeat:Filesystem \r\nnow? [y/N] "
