@@ -44,7 +44,7 @@ _OWNER = {
     "rsc_location": "location",
     "fencing-topology": "fencing",
 }
-"""The prefix for the parts of an object without an id."""
+"""For each kind of object, the prefix for the ids of its parts if the object itself has no id."""
 
 WITHOUT = frozenset(
     {
@@ -64,14 +64,14 @@ WITHOUT = frozenset(
     }
 )
 _TRIES = 99
-"""After suffix 98 the shell gives up and uses the taken id again."""
+"""The number of suffixes to try. After suffix 98 the shell gives up and uses the taken id again."""
 
 _NUMBER = re.compile(r"\d+$")
 _OBJECT_ID = re.compile(r"[A-Za-z_][\w._-]*$")
 
 
 def is_object_id(text: str) -> bool:
-    """True if the text is a valid id for an object; nodes are exempt."""
+    """Returns whether the text is a valid id for an object other than a node."""
     return _OBJECT_ID.match(text) is not None
 
 
@@ -84,18 +84,20 @@ class Ids:
         self._without = WITHOUT | {*container_types(crmsh)}
 
     def take(self, text: str) -> None:
+        """Marks an id as taken."""
         if text:
             self._taken.add(text)
 
     def make(self, element: Element, owner: str) -> str:
-        """An unused id for an element that belongs to the object or list `owner`."""
-        made = proposal(element, owner)
-        if made in self._taken:
-            made = self._free(made)
+        """Generates and reserves an id for an element that belongs to the object or list with the id
+        `owner`."""
+        new_id = proposal(element, owner)
+        if new_id in self._taken:
+            new_id = self._free(new_id)
         if self._dots:
-            made = made.replace("#", ".")
-        self._taken.add(made)
-        return made
+            new_id = new_id.replace("#", ".")
+        self._taken.add(new_id)
+        return new_id
 
     def _free(self, wanted: str) -> str:
         for number in range(_TRIES):
@@ -104,28 +106,29 @@ class Ids:
         return wanted
 
     def identify(self, element: Element, owner: str) -> None:
-        """Give the element its id: its own, a node's name, or a new one."""
+        """Reserves the element's id. An element without one gets its uname as id, or else a generated
+        id."""
         attributes = element.attributes
-        if "id" in attributes and (known := attributes["id"].text):
-            self._taken.add(known)
+        if "id" in attributes and (written_id := attributes["id"].text):
+            self._taken.add(written_id)
         elif "uname" in attributes and (uname := attributes["uname"].text):
             self._taken.add(uname)
             attributes["id"] = Value(uname)
-        elif made := self.make(element, owner):
-            attributes["id"] = Value(made)
+        elif new_id := self.make(element, owner):
+            attributes["id"] = Value(new_id)
 
-    def fill(self, top: Element) -> list[Element]:
-        """Give ids to all elements of an object, in text order. Returns the elements that have an
-        id-ref instead."""
+    def fill(self, root: Element) -> list[Element]:
+        """Assigns ids to all elements of an object, in text order. Returns the elements that have an id-ref
+        instead."""
         referring: list[Element] = []
-        todo = [(top, _OWNER.get(top.tag, ""))]
-        without = self._without
+        todo = [(root, _OWNER.get(root.tag, ""))]
+        tags_without_id = self._without
         while todo:
             element, owner = todo.pop()
             attributes = element.attributes
             if "id-ref" in attributes:
                 referring.append(element)
-            elif element.tag not in without:
+            elif element.tag not in tags_without_id:
                 self.identify(element, owner)
             if element.children:
                 if element.tag == "node" and "uname" in attributes:
@@ -137,6 +140,8 @@ class Ids:
 
 
 def proposal(element: Element | Node, owner: str) -> str:
+    """Returns the id that the shell tries first for an element of the object or list with the id
+    `owner`."""
     tag = element.tag
     if owner[:1].isdecimal() and tag != "node" and _NUMBER.match(owner):
         owner = f"num-{owner}"
@@ -150,7 +155,7 @@ def proposal(element: Element | Node, owner: str) -> str:
     return f"{owner}-{suffix}" if suffix else owner
 
 
-# Assigns ids to the statements of a file. Each needs one, and no two may have the same.
+# Assigns ids to the statements of a file. Each statement needs an id, and the ids must be unique.
 
 _MERGED = SETTINGS | {"node"}
 """Kinds for which a session may have several statements about the same object."""
@@ -158,8 +163,8 @@ _FORM = "a letter or _, then letters, digits, _ . or -"
 
 
 class Identified(NamedTuple):
-    """A statement with its id. `element` is the element with that id: for defaults, the list
-    inside."""
+    """A statement with its id. `element` is the element that has the id: the statement itself, or for
+    rsc_defaults and op_defaults the list inside it."""
 
     id: str
     statement: Element
@@ -171,64 +176,70 @@ class Identified(NamedTuple):
 
 
 class Statements(NamedTuple):
+    """The statements that have a valid and unique id (`good`), and the errors in the others."""
+
     good: list[Identified]
     refusals: list[Refusal]
     left_out: set[str]
     """Ids of rejected statements; references to them are not reported."""
 
 
-def identify(loose: Iterable[Element], ids: Ids, session: bool) -> Statements:
-    """The statements in order. Operations get their ids here, before all other elements."""
+def identify(statements: Iterable[Element], ids: Ids, session: bool) -> Statements:
+    """Determines the id of each statement, in order, and rejects invalid and duplicate ids.
+
+    `monitor` statements get their ids here, before all other elements."""
     seen = _Seen({}, {})
-    found = Statements([], [], set())
-    for statement in loose:
+    result = Statements([], [], set())
+    for statement in statements:
         element = _carrier(statement)
         if element is None:
             message = f"the crm shell crashes on an empty {statement.tag}"
-            found.refusals.append(Refusal(Stage.CRASH, message, statement.span))
+            result.refusals.append(Refusal(Stage.CRASH, message, statement.span))
             continue
-        one = Identified(_id(statement.tag, element, ids), statement, element)
-        refusal = _bad(one) or _double(one, seen.first(one), session)
+        identified = Identified(_id(statement.tag, element, ids), statement, element)
+        refusal = _bad(identified) or _double(identified, seen.first(identified), session)
         if refusal is None:
-            seen.add(one)
-            found.good.append(one)
+            seen.add(identified)
+            result.good.append(identified)
             continue
-        found.refusals.append(refusal)
-        first = seen.first(one)
-        if first is None or first.tag != one.tag:
-            found.left_out.add(one.id)
-    return found
+        result.refusals.append(refusal)
+        first = seen.first(identified)
+        if first is None or first.tag != identified.tag:
+            result.left_out.add(identified.id)
+    return result
 
 
 class _Seen(NamedTuple):
-    """Node ids have a namespace of their own."""
+    """The first statement seen for each id. Node ids have a namespace of their own."""
 
     nodes: dict[str, Element]
     others: dict[str, Element]
 
-    def first(self, one: Identified) -> Element | None:
-        return (self.nodes if one.tag == "node" else self.others).get(one.id)
+    def first(self, identified: Identified) -> Element | None:
+        return (self.nodes if identified.tag == "node" else self.others).get(identified.id)
 
-    def add(self, one: Identified) -> None:
-        names = self.nodes if one.tag == "node" else self.others
-        names.setdefault(one.id, one.statement)
+    def add(self, identified: Identified) -> None:
+        names = self.nodes if identified.tag == "node" else self.others
+        names.setdefault(identified.id, identified.statement)
 
 
 def _carrier(statement: Element) -> Element | None:
+    """Returns the element that has the statement's id, or None for defaults without a list."""
     if statement.tag not in DEFAULTS:
         return statement
     if not statement.children:
         return None
-    inside = statement.children[0]
+    nvset = statement.children[0]
     if not statement.comments:
-        return inside
-    copy = bare(inside)
-    copy.children = inside.children
-    copy.comments = [*statement.comments, *inside.comments]
+        return nvset
+    copy = bare(nvset)
+    copy.children = nvset.children
+    copy.comments = [*statement.comments, *nvset.comments]
     return copy
 
 
 def _id(tag: str, element: Element, ids: Ids) -> str:
+    """Returns the id of a statement: the written one, a generated one, or the default for its kind."""
     if tag == "fencing-topology":
         return FENCING_ID
     written = element.id or element.get("uname")
@@ -241,43 +252,47 @@ def _id(tag: str, element: Element, ids: Ids) -> str:
     return default
 
 
-def _bad(one: Identified) -> Refusal | None:
-    kind = KINDS[one.tag]
-    if not one.id:
-        if one.element.get("uname") is not None:
+def _bad(identified: Identified) -> Refusal | None:
+    kind = KINDS[identified.tag]
+    if not identified.id:
+        if identified.element.get("uname") is not None:
             return None
         return Refusal(
-            Stage.STRUCTURE, f"{kind.spoken} without an id", one.element.span, about=Topic.ID
+            Stage.STRUCTURE, f"{kind.spoken} without an id", identified.element.span, about=Topic.ID
         )
-    if one.tag == "node" or is_object_id(one.id):
+    if identified.tag == "node" or is_object_id(identified.id):
         return None
-    message = f"'{one.id}' is not a valid id for {kind.spoken}"
-    return Refusal(Stage.STRUCTURE, message, one.element.place("id"), _FORM, about=Topic.ID)
+    message = f"'{identified.id}' is not a valid id for {kind.spoken}"
+    return Refusal(Stage.STRUCTURE, message, identified.element.place("id"), _FORM, about=Topic.ID)
 
 
-def _double(one: Identified, first: Element | None, session: bool) -> Refusal | None:
-    if first is None or (session and first.tag == one.tag and one.tag in _MERGED):
+def _double(identified: Identified, first: Element | None, session: bool) -> Refusal | None:
+    """Returns the error for an id that the statement `first` already uses, unless the shell merges the
+    two."""
+    if first is None or (session and first.tag == identified.tag and identified.tag in _MERGED):
         return None
-    kind = KINDS[one.tag]
+    kind = KINDS[identified.tag]
     expected = ""
-    if first.tag != one.tag:
-        message = f"the id '{one.id}' is already used by {KINDS[first.tag].spoken}"
-    elif one.tag == "fencing-topology":
+    if first.tag != identified.tag:
+        message = f"the id '{identified.id}' is already used by {KINDS[first.tag].spoken}"
+    elif identified.tag == "fencing-topology":
         message = "a second fencing_topology"
         expected = "one statement with all levels"
     else:
-        message = f"duplicate {kind.keyword} '{one.id}'"
-        if one.tag in SETTINGS:
+        message = f"duplicate {kind.keyword} '{identified.id}'"
+        if identified.tag in SETTINGS:
             expected = "one statement with all options"
     note = Note(first.span, "the first one")
-    return Refusal(Stage.STRUCTURE, message, one.element.place("id"), expected, (note,), Topic.ID)
+    return Refusal(
+        Stage.STRUCTURE, message, identified.element.place("id"), expected, (note,), Topic.ID
+    )
 
 
-def named(one: Identified) -> Element:
-    """The element of a statement, with its id."""
-    if one.element.id == one.id or one.tag in {"node", "fencing-topology"}:
-        return one.element
-    copy = bare(one.element)
-    copy.attributes["id"] = Value(one.id)
-    copy.children = one.element.children
+def named(identified: Identified) -> Element:
+    """Returns the element of a statement, or a copy with the id added if the text has none."""
+    if identified.element.id == identified.id or identified.tag in {"node", "fencing-topology"}:
+        return identified.element
+    copy = bare(identified.element)
+    copy.attributes["id"] = Value(identified.id)
+    copy.children = identified.element.children
     return copy

@@ -1,5 +1,5 @@
-"""Loads crm text: the configuration that the shell stores for it, and the reasons why it would
-reject it."""
+"""Loads crm text. The result is the configuration that the shell would store, and its reasons for rejecting
+the text."""
 
 from __future__ import annotations
 
@@ -34,15 +34,16 @@ from hadoctor.target import DEFAULTS, PACEMAKERS, Target, Targets
 
 
 class Loaded(NamedTuple):
-    """`configuration` contains everything that could be read, even if something was rejected."""
+    """The result of loading crm text. `configuration` contains everything that could be read, even if some
+    statements were rejected."""
 
     source: Source
     script: Script
     configuration: Element
     refusals: tuple[Refusal, ...]
     session: Span | None = None
-    """The first place which shows that the text is a pasted session rather than a file to load. It
-    was then read as the commands of that session."""
+    """The first place that shows that the text is a pasted session rather than a file to load. If there is
+    such a place, the text was read as the commands of that session."""
     commented: bool = False
     """Whether the shell would treat the whole session as comments."""
     variables: tuple[Span, ...] = ()
@@ -61,13 +62,14 @@ class Loaded(NamedTuple):
 
     @property
     def understood(self) -> bool:
-        """Returns whether every statement was read, so that nothing in the text is missing here."""
+        """Returns whether every statement was read, so that `configuration` has everything in the text."""
         return not self.variables and not any(
             refusal.stage in (Stage.SYNTAX, Stage.CRASH) for refusal in self.refusals
         )
 
 
 def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
+    """Parses crm text, builds its configuration, and validates that against the CIB schema."""
     from hadoctor.model.cib.schema import validate
 
     unwrapped = unwrap(source)
@@ -75,7 +77,7 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
     # An empty CIB has the newest schema.
     schema = number_of(newest(targets.pacemaker))
     dialect = Dialect(targets.crmsh, session=unwrapped.at is not None, lists=lists_of(schema))
-    loose: list[Element] = []
+    elements: list[Element] = []
     refusals = list(_text_faults(script, unwrapped))
     unread: list[str] = []
     variables: list[Span] = []
@@ -90,18 +92,18 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
         ):
             variables.append(statement.span)
             continue
-        found = _lost_word(statement.span, expanded) or read(statement, dialect)
-        if isinstance(found, Refusal):
-            refusals.append(found)
+        parsed = _lost_word(statement.span, expanded) or read(statement, dialect)
+        if isinstance(parsed, Refusal):
+            refusals.append(parsed)
             unread += [word.text for word in statement.words[1:2]]
             if len(refusals) > MOST_REFUSALS:
                 raise TooLargeError(f"more than {MOST_REFUSALS:,} lines are not crm statements")
         else:
-            _count(found, budget)
-            loose.append(found)
-    lost = _incomplete(loose) if dialect.session else set()
+            _count(parsed, budget)
+            elements.append(parsed)
+    incomplete = _incomplete(elements) if dialect.session else set()
     assembly = assemble(
-        loose, unwrapped.source, dialect, pacemaker=targets.pacemaker, unread=unread
+        elements, unwrapped.source, dialect, pacemaker=targets.pacemaker, unread=unread
     )
     refusals += assembly.refusals
     elsewhere = tuple(refusal.at for refusal in refusals if dialect.session and refusal.missing)
@@ -111,16 +113,16 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
             for refusal in refusals
             if refusal.topic not in _ELSEWHERE and not refusal.missing
         ]
-    told = {(refusal.at.start, refusal.at.end) for refusal in refusals}
+    reported = {(refusal.at.start, refusal.at.end) for refusal in refusals}
     for refusal in islice(validate(assembly.configuration, schema), MOST_REFUSALS):
         # Do not report again what the shell has already rejected, nor a missing name whose
         # statement could not be read.
-        if (refusal.at.start, refusal.at.end) in told or refusal.at.start in lost:
+        if (refusal.at.start, refusal.at.end) in reported or refusal.at.start in incomplete:
             continue
         if refusal.topic in _ELSEWHERE and (dialect.session or refusal.at.text in unread):
             continue
         refusals.append(refusal)
-    refusals.sort(key=lambda r: (r.at.start, r.at.end))
+    refusals.sort(key=lambda refusal: (refusal.at.start, refusal.at.end))
     return Loaded(
         unwrapped.source,
         script,
@@ -136,14 +138,18 @@ def load(source: Source, targets: Targets = DEFAULTS) -> Loaded:
 
 def _count(statement: Element, budget: Budget) -> None:
     # Each element will get an id that begins with that of its statement.
-    own_id = 1 + len(statement.id) // 64
+    """Charges the elements of a statement to the size budget."""
+    id_cost = 1 + len(statement.id) // 64
     todo = [statement]
     for element in todo:
-        budget.spend(element.tag, len(element.attributes) - ("id" in element.attributes) + own_id)
+        budget.spend(element.tag, len(element.attributes) - ("id" in element.attributes) + id_cost)
         todo += element.children
 
 
 def _lost_word(statement: Span, expanded: dict[int, bool]) -> Refusal | None:
+    """Returns the error for a word of the statement that the POSIX shell would remove, if there is one.
+
+    `expanded` maps each line that passes through a POSIX shell to whether it is in a here-document."""
     if not expanded or statement.line not in expanded:
         return None
     return next(lost_words(statement, document=expanded[statement.line]), None)
@@ -154,12 +160,12 @@ _ELSEWHERE = (Topic.REFERENCE, Topic.CONSTRAINT, Topic.MEMBER)
 _VARIABLE = re.compile(r"`|\$(?:[{(@*]|(?!(?:id|id-ref|role)=)\w)")
 
 
-def _incomplete(loose: list[Element]) -> set[int]:
-    """The containers whose members are not in the text, by their start."""
-    known = {element.id for element in loose}
+def _incomplete(elements: list[Element]) -> set[int]:
+    """Returns the start offsets of the containers that have a member which the text does not define."""
+    known = {element.id for element in elements}
     return {
         element.start
-        for element in loose
+        for element in elements
         if any(child.tag == "crmsh-ref" and child.id not in known for child in element.children)
     }
 
@@ -183,52 +189,55 @@ def _text_faults(script: Script, unwrapped: Unwrapped) -> Iterator[Refusal]:
 
 
 class Assembly(NamedTuple):
-    """`configuration` is what the shell stores; if anything is rejected, what it would store
-    without that."""
+    """The result of combining statements. `configuration` is what the shell stores, without any rejected
+    parts."""
 
     configuration: Element
     refusals: tuple[Refusal, ...]
-    """All of them, in text order."""
+    """All errors, in text order."""
     objects: Mapping[str, Element]
     """The objects other than nodes by id, as they are in the configuration."""
 
 
 def assemble(
-    loose: Iterable[Element],
+    elements: Iterable[Element],
     source: Source,
     dialect: Dialect,
     *,
     pacemaker: Target = PACEMAKERS["2.1"],
     unread: Collection[str] = (),
 ) -> Assembly:
-    """Combine statements as `crm configure load update` does, or one by one for a session. Their
-    elements become parts of the configuration.
+    """Combines statements as `crm configure load update` does, or one by one for a session. Their elements
+    become parts of the configuration.
 
-    `unread`: ids of statements that could not be read; references to them are not reported.
-    """
-    work = _Work(dialect, pacemaker)
-    statements = identify(loose, work.ids, dialect.session)
-    work.refusals.extend(statements.refusals)
-    work.names = Names(
-        {one.id: one.tag for one in statements.good if one.tag != "node"},
+    `unread` holds the ids of statements that could not be read. References to them are not reported."""
+    assembler = _Work(dialect, pacemaker)
+    statements = identify(elements, assembler.ids, dialect.session)
+    assembler.refusals.extend(statements.refusals)
+    assembler.names = Names(
+        {
+            identified.id: identified.tag
+            for identified in statements.good
+            if identified.tag != "node"
+        },
         statements.left_out.union(unread),
     )
     order = statements.good
     if not dialect.session:
-        order = sorted(order, key=lambda one: KINDS[one.tag].rank)
-    for one in order:
-        work.create(one)
-    work.refusals.extend(merging.check(work.objects))
-    work.refusals.extend(check_constrained(work.objects, work.names))
+        order = sorted(order, key=lambda identified: KINDS[identified.tag].rank)
+    for identified in order:
+        assembler.create(identified)
+    assembler.refusals.extend(merging.check(assembler.objects))
+    assembler.refusals.extend(check_constrained(assembler.objects, assembler.names))
     if dialect.crmsh.since("4.6.2"):
-        work.refusals.extend(check_fatal(work.objects, dialect.crmsh))
-    if not any(refusal.refused for refusal in work.refusals):
-        work.refusals.extend(check_reread(work.objects, source, dialect.crmsh))
-    refusals = sorted(work.refusals, key=lambda each: (each.at.start, each.at.end))
+        assembler.refusals.extend(check_fatal(assembler.objects, dialect.crmsh))
+    if not any(refusal.refused for refusal in assembler.refusals):
+        assembler.refusals.extend(check_reread(assembler.objects, source, dialect.crmsh))
+    refusals = sorted(assembler.refusals, key=lambda refusal: (refusal.at.start, refusal.at.end))
     return Assembly(
-        configuration(work.objects, source, pacemaker),
+        configuration(assembler.objects, source, pacemaker),
         tuple(refusals),
-        {each.id: each.element for each in work.objects if not each.is_node},
+        {obj.id: obj.element for obj in assembler.objects if not obj.is_node},
     )
 
 
@@ -243,53 +252,58 @@ class _Work:
         self.names = Names({}, ())
         self.refusals: list[Refusal] = []
 
-    def create(self, one: Identified) -> None:
-        """Create the object of one statement, or merge it into the existing one."""
-        tag = one.tag
-        element = named(one)
+    def create(self, identified: Identified) -> None:
+        """Creates the object of one statement, or merges the statement into the existing object."""
+        tag = identified.tag
+        element = named(identified)
         referring = self.ids.fill(element)
         if referring:
-            dead = list(unreadable(referring))
-            if dead:
-                self.refusals.extend(dead)
+            crashes = list(unreadable(referring))
+            if crashes:
+                self.refusals.extend(crashes)
                 return
             resolve(referring, self.objects)
         if tag == "op":
             self.refusals.extend(merging.attach(element, self.objects, self.names))
         elif tag in SETTINGS:
-            self._settings(one, element)
+            self._settings(identified, element)
         elif tag == "node":
-            self._node(one, element)
+            self._node(identified, element)
         else:
-            self._other(one, element)
+            self._other(identified, element)
 
-    def _node(self, one: Identified, element: Element) -> None:
-        known = self.objects.node(one.id)
-        if known is None:
-            self.objects.add(Object(element, one.id, "node", one.statement))
+    def _node(self, identified: Identified, element: Element) -> None:
+        """Adds a node, or merges the statement into the existing node."""
+        existing = self.objects.node(identified.id)
+        if existing is None:
+            self.objects.add(Object(element, identified.id, "node", identified.statement))
             return
-        merge_node(known, element)
+        merge_node(existing, element)
 
-    def _settings(self, one: Identified, element: Element) -> None:
-        known = self.objects.find(one.id)
-        if known is None and self.crmsh.since("5") and one.id == KINDS[one.tag].default_id:
-            known = self.objects.last(one.tag)
-        if known is None:
-            made = Element(
+    def _settings(self, identified: Identified, element: Element) -> None:
+        option_set = self.objects.find(identified.id)
+        if (
+            option_set is None
+            and self.crmsh.since("5")
+            and identified.id == KINDS[identified.tag].default_id
+        ):
+            option_set = self.objects.last(identified.tag)
+        if option_set is None:
+            empty_set = Element(
                 element.tag, element.source, element.start, element.end, element.head_end
             )
-            made.attributes["id"] = element.attributes["id"]
-            known = Object(made, one.id, one.tag, one.statement)
-            self.objects.add(known)
-        pour(known, element, self.ids)
+            empty_set.attributes["id"] = element.attributes["id"]
+            option_set = Object(empty_set, identified.id, identified.tag, identified.statement)
+            self.objects.add(option_set)
+        pour(option_set, element, self.ids)
 
-    def _other(self, one: Identified, element: Element) -> None:
-        new = Object(element, one.id, one.tag, one.statement)
-        if new.tag in CONTAINERS:
-            self.refusals.extend(merging.adopt(new, self.objects, self.names))
-        elif new.tag in {"primitive", "template"}:
-            mend(new.element, self.pacemaker)
-        self.objects.add(new)
+    def _other(self, identified: Identified, element: Element) -> None:
+        obj = Object(element, identified.id, identified.tag, identified.statement)
+        if obj.tag in CONTAINERS:
+            self.refusals.extend(merging.adopt(obj, self.objects, self.names))
+        elif obj.tag in {"primitive", "template"}:
+            mend(obj.element, self.pacemaker)
+        self.objects.add(obj)
 
 
 # Checks that the resources named in constraints exist.
@@ -303,12 +317,14 @@ _ATTRIBUTES = {
 
 
 def references(constraint: Element) -> Iterator[tuple[str, Span]]:
-    """The resources that a constraint names, as the shell looks them up, with their places."""
+    """Yields the name and position of each resource in a constraint, as the shell looks them up."""
     if constraint.tag == "rsc_location" and constraint.get("rsc"):
         yield constraint.attributes["rsc"].text, constraint.place("rsc")
         return
     in_sets = [
-        member for each in constraint.all("resource_set") for member in each.all("resource_ref")
+        member
+        for resource_set in constraint.all("resource_set")
+        for member in resource_set.all("resource_ref")
     ]
     for member in in_sets:
         if "id" in member.attributes:
@@ -321,8 +337,8 @@ def references(constraint: Element) -> Iterator[tuple[str, Span]]:
 
 
 def check_constrained(objects: Objects, names: Names) -> Iterator[Refusal]:
-    """Constraints on missing resources. The shell accepts any object, even a template or another
-    constraint."""
+    """Yields an error for each unknown resource in a constraint. The shell accepts any object as a
+    resource, even a template or another constraint."""
     for constraint in objects:
         if constraint.tag not in CONSTRAINTS:
             continue
@@ -339,20 +355,20 @@ def check_constrained(objects: Objects, names: Names) -> Iterator[Refusal]:
             )
 
 
-# Configurations that newer shells refuse to commit even if forced; older ones accept them or only
-# warn.
+# Configurations that newer shells refuse to commit even if forced. Older shells accept them or only warn.
 
 
 def check_fatal(objects: Objects, crmsh: Target) -> Iterator[Refusal]:
     # 5.0.0 checks remote resources, too, but its release candidate in Debian 13 does not.
-    remote = crmsh.since("5.0.1")
-    for each in objects:
-        if remote and each.tag == "group":
-            yield from _grouped(each)
-        elif remote and each.tag in {"rsc_colocation", "rsc_order"}:
-            yield from _constrained(each, objects)
-        elif each.tag in {"primitive", "template"}:
-            yield from _operations(each, objects)
+    """Yields the errors for misplaced remote resources and unsupported operations."""
+    checks_remote = crmsh.since("5.0.1")
+    for obj in objects:
+        if checks_remote and obj.tag == "group":
+            yield from _grouped(obj)
+        elif checks_remote and obj.tag in {"rsc_colocation", "rsc_order"}:
+            yield from _constrained(obj, objects)
+        elif obj.tag in {"primitive", "template"}:
+            yield from _operations(obj, objects)
 
 
 def _grouped(group: Object) -> Iterator[Refusal]:
@@ -363,48 +379,51 @@ def _grouped(group: Object) -> Iterator[Refusal]:
 
 
 def _constrained(constraint: Object, objects: Objects) -> Iterator[Refusal]:
-    """Remote resources in colocation and order constraints with two resources. The shell does not
-    check sets."""
+    """Yields an error for each remote resource in a colocation or order constraint. The shell does not
+    check resource sets."""
     if constraint.element.first("resource_set") is not None:
         return
     for name, place in references(constraint.element):
-        found = objects.other(name)
-        if found is not None and _is_remote(found.element):
+        resource = objects.other(name)
+        if resource is not None and _is_remote(resource.element):
             message = (
-                f"the remote resource '{found.id}' cannot be in {constraint.keyword}"
+                f"the remote resource '{resource.id}' cannot be in {constraint.keyword}"
                 f" '{constraint.id}'"
             )
             yield Refusal(Stage.STRUCTURE, message, place)
 
 
 def _operations(resource: Object, objects: Objects) -> Iterator[Refusal]:
-    """Operations that the agent does not support. Unknown agents are not checked."""
-    operations = [op for each in resource.element.all("operations") for op in each.all("op")]
+    """Yields an error for each operation that the agent does not support. Unknown agents are not
+    checked."""
+    operations = [
+        op for container in resource.element.all("operations") for op in container.all("op")
+    ]
     names = {op.get("name") or "" for op in operations} - _ALWAYS
     if not names:
         return
     from hadoctor.model.pacemaker.agents import packaged
 
-    based_on = resource.element.get("template")
-    template = objects.find(based_on) if based_on else resource
+    template_id = resource.element.get("template")
+    template = objects.find(template_id) if template_id else resource
     if template is None:
         return
-    cls = template.element.get("class") or ""
-    provider = (template.element.get("provider") or "") if cls == "ocf" else ""
-    facts = packaged(cls, provider, template.element.get("type") or "")
-    if facts is None:
+    agent_class = template.element.get("class") or ""
+    provider = (template.element.get("provider") or "") if agent_class == "ocf" else ""
+    metadata = packaged(agent_class, provider, template.element.get("type") or "")
+    if metadata is None:
         return
-    offered = {action.name for action in facts.actions} - _NOT_OPERATIONS | _ALWAYS
-    if cls == "stonith":
-        offered |= {"start", "stop"}
+    supported = {action.name for action in metadata.actions} - _NOT_OPERATIONS | _ALWAYS
+    if agent_class == "stonith":
+        supported |= {"start", "stop"}
     for op in operations:
-        if (name := op.get("name") or "") not in offered:
+        if (name := op.get("name") or "") not in supported:
             yield Refusal(
                 Stage.STRUCTURE,
                 f"{resource.keyword} '{resource.id}' has the operation '{name}', which"
-                f" {facts.name} does not support",
+                f" {metadata.name} does not support",
                 op.place("name"),
-                f"one of {', '.join(sorted(offered))}",
+                f"one of {', '.join(sorted(supported))}",
             )
 
 
@@ -420,60 +439,61 @@ def _is_remote(element: Element) -> bool:
 
 
 def resolve(referring: Iterable[Element], objects: Objects) -> None:
-    """Replace references that name an object by references to its first list of the same kind.
+    """Replaces each reference to an object by a reference to its first list of the same kind.
 
-    `$id-ref=web` in `params` means the first instance_attributes of the object `web`, if that was
-    created before. Anything else is an id and stays as it is.
-    """
-    for each in referring:
-        reference = each.attributes["id-ref"]
+    `$id-ref=web` in `params` means the first instance_attributes of the object `web`, if that object was
+    created before. Any other reference is an id and stays as it is."""
+    for element in referring:
+        reference = element.attributes["id-ref"]
         target = objects.find(reference.text)
-        found = "" if target is None else target.first(each.tag)
-        if found and found != reference.text:
-            each.attributes["id-ref"] = reference.with_text(found)
+        list_id = "" if target is None else target.first(element.tag)
+        if list_id and list_id != reference.text:
+            element.attributes["id-ref"] = reference.with_text(list_id)
 
 
 def unreadable(referring: Iterable[Element]) -> Iterator[Refusal]:
-    """References that crash the shell, because it puts the text between quotes into an XPath."""
-    for each in referring:
-        reference = each.attributes["id-ref"].text
+    """Yields an error for each reference that contains a double quote. Such a reference crashes the shell,
+    which puts it between quotes in an XPath."""
+    for element in referring:
+        reference = element.attributes["id-ref"].text
         if '"' in reference:
             message = f"the crm shell crashes on the quote in the reference '{reference}'"
-            yield Refusal(Stage.CRASH, message, each.place("id-ref"))
+            yield Refusal(Stage.CRASH, message, element.place("id-ref"))
 
 
 # Builds the configuration as one tree, with the objects in their sections.
 
 _CHANGED = str.maketrans({"\t": "    ", "\n": "\\n", "\r": "\\r", "\x7f": "\\177"})
-"""What Pacemaker before 2.1.10 writes for certain characters in a value."""
+"""The text that Pacemaker before 2.1.10 writes in place of each control character in a value."""
 _TAB = re.compile(rb"\t(?<=\S\t)")
-"""A tab that does not indent a line, in a text without spaces. The search is fast as the tab comes first."""
+"""A tab that does not indent a line, in a text whose spaces were removed. The pattern starts with the tab
+because that makes the search fast."""
 
 
 def configuration(objects: Objects, source: Source, pacemaker: Target) -> Element:
-    """Moves top-level objects into their sections, which are created in the order in which they are
-    needed."""
-    whole = Element("configuration", source, 0, len(source.data), 0)
-    sections = {tag: _section(tag, whole) for tag in SECTIONS}
-    for each in objects:
-        if each.parent is not None:
+    """Returns the `<configuration>` element with each top-level object in its section. Optional sections
+    are created in the order in which they are needed."""
+    root = Element("configuration", source, 0, len(source.data), 0)
+    sections = {tag: _section(tag, root) for tag in SECTIONS}
+    for obj in objects:
+        if obj.parent is not None:
             continue
-        tag = KINDS[each.tag].section
+        tag = KINDS[obj.tag].section
         if not tag:
-            whole.children.append(each.element)
+            root.children.append(obj.element)
             continue
         if tag not in sections:
-            sections[tag] = _section(tag, whole)
-        sections[tag].children.append(each.element)
+            sections[tag] = _section(tag, root)
+        sections[tag].children.append(obj.element)
     if pacemaker.before("2.1.8") and _sections_suspicious(source.data):
-        _spoil(whole)
-    return whole
+        _spoil(root)
+    return root
 
 
-def _section(tag: str, whole: Element) -> Element:
-    made = Element(tag, whole.source, whole.start, whole.end, whole.start)
-    whole.children.append(made)
-    return made
+def _section(tag: str, root: Element) -> Element:
+    section = Element(tag, root.source, root.start, root.end, root.start)
+    root.children.append(section)
+    return section
 
 
 def _sections_suspicious(text: bytes) -> bool:
@@ -481,19 +501,19 @@ def _sections_suspicious(text: bytes) -> bool:
     return b"&#" in text or b"\x7f" in text or _TAB.search(text.translate(None, b" ")) is not None
 
 
-def _spoil(whole: Element) -> None:
-    for element in whole.walk():
+def _spoil(root: Element) -> None:
+    """Escapes the control characters in all ASCII values as older releases of Pacemaker do."""
+    for element in root.walk():
         attributes = element.attributes
         for name, value in list(attributes.items()):
             if value.text.isascii() and not value.text.isprintable():
                 attributes[name] = value.with_text(value.text.translate(_CHANGED))
 
 
-# Objects on which the shell crashes while it loads them.
-#
-# It prints each new object in the crm language and reads that back, to find out whether it can use
-# this form. Quotes and backslashes that it prints unescaped, and elements that the language cannot
-# express, make it crash there, before anything is stored.
+# Objects on which the shell crashes while it loads them. The shell prints each new object in the crm
+# language and reads that back, to find out whether it can use this form. It crashes there, before anything
+# is stored, on quotes and backslashes that it prints unescaped, and on elements that the language cannot
+# express.
 
 _DANGEROUS = frozenset("\\'\"\n")
 _DANGER = re.compile(r"[\\'\"\n]")
@@ -506,42 +526,44 @@ _XML = re.compile(rb"\bxml\b")
 
 
 def check_reread(objects: Iterable[Object], source: Source, crmsh: Target) -> Iterator[Refusal]:
-    """The objects of a file that crash the shell. Sets of options are not printed while loading."""
+    """Yields an error for each object that crashes the shell when it is printed and read back. The shell
+    does not print sets of options while loading."""
     if not _reread_suspicious(source.data):
         return
-    for each in objects:
-        if each.tag in SETTINGS:
+    for obj in objects:
+        if obj.tag in SETTINGS:
             continue
-        at = _suspicion(each.made)
-        if at is not None and (message := _death(each, crmsh)):
+        at = _suspicion(obj.made)
+        if at is not None and (message := _death(obj, crmsh)):
             yield Refusal(Stage.CRASH, message, at)
 
 
 def _reread_suspicious(text: bytes) -> bool:
-    """Returns whether the text may have an object that crashes the shell. Searching for each sign
-    separately takes a tenth of the time of a combined search."""
+    """Returns whether the text may contain an object that crashes the shell. Three separate searches take a
+    tenth of the time of a combined one."""
     if b"'" in text or _BACKSLASH.search(text):
         return True
     lower = text.lower()
     return b"xml" in lower and _XML.search(lower) is not None
 
 
-def _suspicion(top: Element) -> Span | None:
-    """The place of something that may be printed wrongly; most objects have none."""
-    if top.start >= 0 and top.source.text[top.start : top.start + 1] == "<":
-        return top.span
+def _suspicion(root: Element) -> Span | None:
+    """Returns the position of XML or of a value that the shell may print wrongly, or None."""
+    if root.start >= 0 and root.source.text[root.start : root.start + 1] == "<":
+        return root.span
     texts: list[str] = []
-    todo = [top]
+    todo = [root]
     while todo:
         element = todo.pop()
         texts += [value.text for value in element.attributes.values()]
         todo += [child for child in element.children if child.tag not in _OTHERS]
-    # Most objects have none, so all their values are searched as one text first.
-    return _placed(top) if _DANGER.search(" ".join(texts)) else None
+    # Most objects have no dangerous character, so all their values are searched as one text first.
+    return _placed(root) if _DANGER.search(" ".join(texts)) else None
 
 
-def _placed(top: Element) -> Span | None:
-    todo = [top]
+def _placed(root: Element) -> Span | None:
+    """Returns the position of a value that contains a dangerous character, or None."""
+    todo = [root]
     while todo:
         element = todo.pop()
         for name, value in element.attributes.items():
@@ -554,25 +576,26 @@ def _placed(top: Element) -> Span | None:
 
 
 _OTHERS = frozenset({"primitive", "group"})
-"""Members are separate objects; their container prints only their names."""
+"""The tags of members. Members are separate objects, and their container prints only their names."""
 
 
-def _death(each: Object, crmsh: Target) -> str:
+def _death(obj: Object, crmsh: Target) -> str:
+    """Prints an object and reads it back. Returns the message for a crash, or an empty string."""
     from hadoctor.model.crm.dump.objects import WRITERS
     from hadoctor.model.crm.dump.tree import Look, UnprintableError, from_element
 
-    if each.tag == "rsc_location" and not _has_target(each.made):
+    if obj.tag == "rsc_location" and not _has_target(obj.made):
         return ""  # it prints an error and continues
-    what = f"{each.keyword} '{each.id}'"
+    label = f"{obj.keyword} '{obj.id}'"
     try:
-        lines = WRITERS[each.tag](from_element(each.made), Look(crmsh))
+        lines = WRITERS[obj.tag](from_element(obj.made), Look(crmsh))
     except UnprintableError:
-        return f"the crm shell crashes on {what}: its language cannot express it"
+        return f"the crm shell crashes on {label}: its language cannot express it"
     printed = Source("", " ".join(lines).encode("utf-8", "surrogateescape"))
     for statement in parse(printed).statements:
-        again = read(statement, Dialect(crmsh))
-        if isinstance(again, Refusal) and again.stage is Stage.CRASH:
-            return f"the crm shell crashes on {what}: it cannot read its own output"
+        reread = read(statement, Dialect(crmsh))
+        if isinstance(reread, Refusal) and reread.stage is Stage.CRASH:
+            return f"the crm shell crashes on {label}: it cannot read its own output"
     return ""
 
 

@@ -1,5 +1,5 @@
-"""Merges statements into the objects that they refer to: members of groups, monitors, settings and
-parameters."""
+"""Merges statements into the objects that they refer to: members into containers, monitors into primitives,
+and options into their sets. It also corrects parameter names as the crm shell does."""
 
 from __future__ import annotations
 
@@ -28,12 +28,11 @@ _ANY = "a primitive or group"
 _HOLDS = {"group": "primitives", "clone": _ANY, "master": _ANY, "bundle": "a primitive"}
 
 
-def adopt(new: Object, objects: Objects, names: Names) -> Iterator[Refusal]:
-    """Replace the member names of a container by the members themselves.
+def adopt(container: Object, objects: Objects, names: Names) -> Iterator[Refusal]:
+    """Replaces the member names of a container by the members themselves, and yields the errors.
 
-    Unknown names are reported and left out. The shell does the same and stores the rest.
-    """
-    element = new.element
+    Unknown names are reported and left out. The shell does the same and stores the rest."""
+    element = container.element
     kept: list[Element] = []
     for child in element.children:
         if child.tag != "crmsh-ref":
@@ -41,32 +40,33 @@ def adopt(new: Object, objects: Objects, names: Names) -> Iterator[Refusal]:
             continue
         member = objects.other(child.id)
         if member is None:
-            yield from _missing(new, child, names)
+            yield from _missing(container, child, names)
         elif member.tag not in MEMBERS:
             kept.append(member.element)
-            yield _unfit(new, child, member)
-        elif member.parent is None or member.parent is new:
+            yield _unfit(container, child, member)
+        elif member.parent is None or member.parent is container:
             kept.append(member.element)
-            member.parent = new
+            member.parent = container
         else:
-            yield _taken(new, child, member)
+            yield _taken(container, child, member)
     element.children = _last_ones(kept)
-    yield from _inline(new, objects)
+    yield from _inline(container, objects)
 
 
 def _last_ones(children: list[Element]) -> list[Element]:
-    """Keeps only the last occurrence of each member: `p1 p*` contains `p1` once."""
-    last = {child.id: at for at, child in enumerate(children) if child.tag in MEMBERS}
+    """Returns the children with only the last occurrence of each member: `p1 p*` contains `p1` once."""
+    last = {child.id: index for index, child in enumerate(children) if child.tag in MEMBERS}
     return [
         child
-        for at, child in enumerate(children)
-        if child.tag not in MEMBERS or last[child.id] == at
+        for index, child in enumerate(children)
+        if child.tag not in MEMBERS or last[child.id] == index
     ]
 
 
-def _inline(new: Object, objects: Objects) -> Iterator[Refusal]:
-    """Members defined inside an `xml` statement replace those of their own statements."""
-    todo = [new]
+def _inline(outer: Object, objects: Objects) -> Iterator[Refusal]:
+    """Makes members that are defined inside an `xml` statement replace the elements from their own
+    statements, and yields the errors."""
+    todo = [outer]
     while todo:
         container = todo.pop()
         container.element.children = _last_ones(container.element.children)
@@ -93,8 +93,8 @@ def _inline(new: Object, objects: Objects) -> Iterator[Refusal]:
 
 
 def check(objects: Objects) -> Iterator[Refusal]:
-    """Checks the members of a container once all are known: own statements, valid kind, no
-    duplicates."""
+    """Checks the members of all containers once all objects are known. Each member needs its own statement
+    and a valid kind, and may be listed only once."""
     for container in objects:
         if container.tag not in CONTAINERS:
             continue
@@ -124,43 +124,45 @@ def check(objects: Objects) -> Iterator[Refusal]:
             seen.add(child.id)
 
 
-def _missing(new: Object, child: Element, names: Names) -> Iterator[Refusal]:
+def _missing(container: Object, child: Element, names: Names) -> Iterator[Refusal]:
+    """Yields the error for a member that does not exist yet, unless its statement could not be read."""
     if names.unread(child.id):
         return
-    lost = f"the crm shell drops '{child.id}' from {new.keyword} '{new.id}'"
-    expected, near = _HOLDS.get(new.tag, "resources"), ""
+    dropped = f"the crm shell drops '{child.id}' from {container.keyword} '{container.id}'"
+    expected, near = _HOLDS.get(container.tag, "resources"), ""
     tag = names.tag(child.id)
-    if child.id == new.id:
-        message = f"{lost}, which cannot contain itself"
+    if child.id == container.id:
+        message = f"{dropped}, which cannot contain itself"
     elif tag in RESOURCES:
-        message = f"{lost}: it is {KINDS[tag].spoken}, which the shell creates later"
+        message = f"{dropped}: it is {KINDS[tag].spoken}, which the shell creates later"
     elif tag:
-        message = f"{lost}: it is {KINDS[tag].spoken}"
+        message = f"{dropped}: it is {KINDS[tag].spoken}"
     else:
-        message, expected = f"{lost}: it does not exist", ""
+        message, expected = f"{dropped}: it does not exist", ""
         near = names.near(child.id) or ""
     yield Refusal(Stage.LOSS, message, child.place("id"), expected, near=near, missing=not tag)
 
 
-def _taken(new: Object, child: Element, member: Object) -> Refusal:
-    holder = member.parent
-    assert holder is not None
+def _taken(container: Object, child: Element, member: Object) -> Refusal:
+    owner = member.parent
+    assert owner is not None
     return Refusal(
         Stage.STRUCTURE,
-        f"'{member.id}' cannot be in {new.keyword} '{new.id}': it is already in {holder.keyword}"
-        f" '{holder.id}'",
+        f"'{member.id}' cannot be in {container.keyword} '{container.id}': it is already in {owner.keyword}"
+        f" '{owner.id}'",
         child.place("id"),
-        notes=(Note(holder.written.span, f"{holder.keyword} '{holder.id}'"),),
+        notes=(Note(owner.written.span, f"{owner.keyword} '{owner.id}'"),),
         about=Topic.MEMBER,
     )
 
 
-def _unfit(new: Object, child: Element, member: Object) -> Refusal:
+def _unfit(container: Object, child: Element, member: Object) -> Refusal:
     return _refusal(
-        f"{new.keyword} '{new.id}' cannot contain '{member.id}', which is {KINDS[member.tag].spoken}",
+        f"{container.keyword} '{container.id}' cannot contain '{member.id}',"
+        f" which is {KINDS[member.tag].spoken}",
         child,
         member,
-        _HOLDS.get(new.tag, "resources"),
+        _HOLDS.get(container.tag, "resources"),
     )
 
 
@@ -188,24 +190,27 @@ _MILLISECONDS = {
     "hr": (3_600_000, 1),
 }
 _DIGITS = 18
-"""Longer numbers are compared as text, because converting them takes more than linear time."""
+"""The maximum number of digits that are converted. Longer numbers are compared as text, because converting
+them takes more than linear time."""
 
 
 def shell_milliseconds(text: str | None) -> int | str:
-    """A time as the shell reads it, which differs slightly from Pacemaker; -1 if it is invalid."""
-    found = _TIME.match(text or "")
-    if found is None:
+    """Returns a duration in milliseconds, or -1 if it is invalid. The shell reads durations slightly
+    differently from Pacemaker. A very long number is returned as text."""
+    match = _TIME.match(text or "")
+    if match is None:
         return -1
-    unit = _MILLISECONDS.get((found[2] or "").lower())
+    unit = _MILLISECONDS.get((match[2] or "").lower())
     if unit is None:
         return -1
-    if len(found[1]) > _DIGITS:
-        return found[0]
-    return int(found[1]) * unit[0] // unit[1]
+    if len(match[1]) > _DIGITS:
+        return match[0]
+    return int(match[1]) * unit[0] // unit[1]
 
 
 def _operations(owner: Object) -> dict[Hashable, Element]:
-    """The operations of a primitive by name and interval; of duplicates, the first."""
+    """Returns the operations of a primitive by name and interval. If there are duplicates, the first is
+    used."""
     if owner.index is None:
         owner.index = {}
         for operations in owner.element.all("operations"):
@@ -219,7 +224,8 @@ def _key(op: Element) -> tuple[str | None, int | str]:
 
 
 def attach(op: Element, objects: Objects, names: Names) -> Iterator[Refusal]:
-    """Add the operation to its primitive, or report why that is impossible."""
+    """Adds the operation of a `monitor` statement to its primitive, or yields the reason why that is
+    impossible."""
     name = op.get("rsc") or ""
     owner = objects.other(name)
     if owner is None:
@@ -237,14 +243,14 @@ def attach(op: Element, objects: Objects, names: Names) -> Iterator[Refusal]:
         yield Refusal(Stage.STRUCTURE, message, op.place("rsc"), "a primitive")
         return
     known = _operations(owner)
-    same = known.get(_key(op))
-    if same is not None:
+    duplicate = known.get(_key(op))
+    if duplicate is not None:
         yield Refusal(
             Stage.STRUCTURE,
-            f"'{owner.id}' already has a {op.get('name')} with interval {same.get('interval')}",
+            f"'{owner.id}' already has a {op.get('name')} with interval {duplicate.get('interval')}",
             op.place("interval"),
             "a different interval",
-            (Note(same.span, "the first one"),),
+            (Note(duplicate.span, "the first one"),),
         )
         return
     _append(owner.element, op)
@@ -253,7 +259,8 @@ def attach(op: Element, objects: Objects, names: Names) -> Iterator[Refusal]:
 
 
 def _append(primitive: Element, op: Element) -> None:
-    """Append the operation; its comments go before those of the primitive."""
+    """Appends an operation to a primitive. The operation's comments go before the comments of the
+    primitive."""
     op.attributes.pop("rsc", None)
     if op.comments:
         above = [Comment(comment.text, 0, comment.start, comment.end) for comment in op.comments]
@@ -270,39 +277,38 @@ def _append(primitive: Element, op: Element) -> None:
 
 
 def pour(target: Object, source: Element, ids: Ids) -> None:
-    """Merge the pairs and rules of one statement into the set, as the shell does.
+    """Merges the pairs and rules of one statement into the set `target`, as the shell does.
 
-    An existing name gets the new value and keeps its position and id. A pair without value is
-    appended as it is. A rule with a known id replaces the old one.
-    """
-    into = target.element
+    An existing name gets the new value and keeps its position and id. A pair without a value is appended as
+    it is. A rule with a known id replaces the old rule."""
+    option_set = target.element
     known = _known(target)
-    seen = {comment.text for comment in into.comments}
+    seen = {comment.text for comment in option_set.comments}
     for comment in source.comments:
         if comment.text not in seen:
             seen.add(comment.text)
-            into.add_comment(comment._replace(before=len(into.children)))
+            option_set.add_comment(comment._replace(before=len(option_set.children)))
     for child in source.children:
         if child.tag == "nvpair" and "value" in child.attributes:
-            same = known.get(_name(child))
-            if same is not None:
-                same.attributes["value"] = child.attributes["value"]
+            existing = known.get(_name(child))
+            if existing is not None:
+                existing.attributes["value"] = child.attributes["value"]
                 continue
             if "id" not in child.attributes:
-                made = ids.make(child, into.get("id") or child.get("name") or "")
-                child.attributes["id"] = Value(made)
+                new_id = ids.make(child, option_set.get("id") or child.get("name") or "")
+                child.attributes["id"] = Value(new_id)
         elif child.tag != "nvpair" and ("id", child.id) in known and child.id:
-            at = into.children.index(known["id", child.id])
-            into.children[at] = child
+            position = option_set.children.index(known["id", child.id])
+            option_set.children[position] = child
             known["id", child.id] = child
             continue
-        into.children.append(child)
+        option_set.children.append(child)
         _note(child, known)
         target.grown(child)
 
 
 def _known(target: Object) -> dict[Hashable, Element]:
-    """The children of a set by name and by id; of duplicates, the first."""
+    """Returns the children of a set by name and by id. If there are duplicates, the first is used."""
     if target.index is None:
         target.index = {}
         for child in target.element.children:
@@ -321,68 +327,66 @@ def _name(child: Element) -> Hashable:
 
 
 def merge_node(target: Object, source: Element) -> None:
-    """Merge the lists of a second `node` statement for the same node into the first."""
-    into = target.element
+    """Merges the lists of a second `node` statement into the existing node."""
+    node = target.element
     if target.index is None:
         target.index = {}
-        for child in into.children:
+        for child in node.children:
             _note_list(child, target.index)
-    new: list[Element] = []
+    added: list[Element] = []
     for child in source.children:
         if child.tag not in NVSETS:
             continue
-        known = target.index.get(child.tag)
-        if known is None:
-            new.append(child)
+        existing = target.index.get(child.tag)
+        if existing is None:
+            added.append(child)
             continue
-        for pair in _merge_pairs(known, child, target.index):
+        for pair in _merge_pairs(existing, child, target.index):
             target.grown(pair)
-    into.children.extend(new)
-    for child in new:
+    node.children.extend(added)
+    for child in added:
         _note_list(child, target.index)
         target.grown(child)
 
 
 def _note_list(child: Element, index: dict[Hashable, Element]) -> None:
-    """Remember the first list of each kind, and its pairs by name."""
+    """Adds a list and its pairs to the index, if it is the first list of its kind."""
     if child.tag in NVSETS and child.tag not in index:
         index[child.tag] = child
         for pair in child.all("nvpair"):
             index.setdefault((child.tag, pair.get("name")), pair)
 
 
-def _merge_pairs(into: Element, source: Element, index: dict[Hashable, Element]) -> list[Element]:
-    """Merge the pairs of one list into another, with new ones added."""
-    new: list[Element] = []
+def _merge_pairs(target: Element, source: Element, index: dict[Hashable, Element]) -> list[Element]:
+    """Merges the pairs of `source` into `target`. Returns the pairs that were added."""
+    added: list[Element] = []
     for child in source.all("nvpair"):
-        known = index.get((into.tag, child.get("name")))
-        if known is None:
-            new.append(child)
+        existing = index.get((target.tag, child.get("name")))
+        if existing is None:
+            added.append(child)
             continue
         for name, value in child.attributes.items():
             if name != "id":
-                known.attributes[name] = value
-    into.children.extend(new)
-    for child in new:
-        index.setdefault((into.tag, child.get("name")), child)
-    return new
+                existing.attributes[name] = value
+    target.children.extend(added)
+    for child in added:
+        index.setdefault((target.tag, child.get("name")), child)
+    return added
 
 
 # Parameter names that the shell corrects: `cidr-netmask` becomes `cidr_netmask`.
 
 
 def mend(resource: Element, pacemaker: Target) -> None:
-    """Replace `-` by `_` in names that the agent does not know, if it knows the result.
+    """Replaces `-` by `_` in parameter names that the agent does not know, if the agent knows the result.
 
-    The generated ids stay as they are. Applies only to resources and templates with an agent of
-    their own.
-    """
+    The generated ids stay as they are. A primitive that takes its agent from a template is not changed."""
     if resource.get("template") and resource.tag == "primitive":
         return
     pairs = [
         pair
-        for each in resource.all("instance_attributes")
-        for pair in each.all("nvpair")
+        for nvset in resource.all("instance_attributes")
+        for pair in nvset.all("nvpair")
         if "-" in (pair.get("name") or "")
     ]
     if not pairs:
@@ -390,24 +394,24 @@ def mend(resource: Element, pacemaker: Target) -> None:
     known = _parameters(resource, pacemaker)
     for pair in pairs:
         name = pair.attributes["name"]
-        mended = name.text.replace("-", "_")
-        if name.text not in known and mended in known:
-            pair.attributes["name"] = name.with_text(mended)
+        corrected = name.text.replace("-", "_")
+        if name.text not in known and corrected in known:
+            pair.attributes["name"] = name.with_text(corrected)
 
 
 def _parameters(resource: Element, pacemaker: Target) -> Container[str]:
-    """The parameters that the shell knows for the agent; for a fence device also those of the
-    fencer."""
+    """Returns the parameter names that the shell knows for the agent. For a fence device, they include the
+    parameters of the fencer."""
     from hadoctor.model.pacemaker.agents import agent
 
-    cls = resource.get("class") or ""
-    provider = (resource.get("provider") or "") if cls == "ocf" else ""
-    facts = agent(cls, provider, resource.get("type") or "")
-    if facts is None:
+    agent_class = resource.get("class") or ""
+    provider = (resource.get("provider") or "") if agent_class == "ocf" else ""
+    metadata = agent(agent_class, provider, resource.get("type") or "")
+    if metadata is None:
         return ()
-    if cls != "stonith":
-        return facts.parameters
+    if agent_class != "stonith":
+        return metadata.parameters
     from hadoctor.model.pacemaker.option import Place
     from hadoctor.model.pacemaker.options import names
 
-    return {*facts.parameters, *names(Place.FENCE, pacemaker)}
+    return {*metadata.parameters, *names(Place.FENCE, pacemaker)}

@@ -1,4 +1,5 @@
-"""The kinds of objects in the crm shell, and the objects of a configuration under construction."""
+"""The kinds of objects in the crm shell, the objects of a configuration under construction, and the
+differences between releases of the shell and of the CIB schema."""
 
 from __future__ import annotations
 
@@ -14,19 +15,19 @@ from hadoctor.target import CRMSHS, Target
 
 
 class Kind(NamedTuple):
-    """One kind of statement. `rank`: objects are created in this order, whatever their order in the
+    """One kind of object. The shell creates objects in the order of `rank`, whatever their order in the
     file."""
 
     tag: str
     keyword: str
     section: str
-    """The section that contains the objects; empty for the configuration itself."""
+    """The CIB section that contains the objects. It is empty for a direct child of `<configuration>`."""
     rank: int
     default_id: str = ""
 
     @property
     def spoken(self) -> str:
-        """The name with its article, for messages."""
+        """Returns the keyword with its indefinite article, for messages."""
         vowel = self.keyword.startswith(("a", "o", "ms", "rsc"))
         return f"{'an' if vowel else 'a'} {self.keyword}"
 
@@ -83,10 +84,9 @@ _COMPARISONS = 50_000
 
 
 class Names:
-    """The ids that statements define, with their kinds.
+    """The ids that the statements of a text define, with their kinds.
 
-    `unread`: ids of statements that could not be read; references to them are not reported.
-    """
+    `unread` holds the ids of statements that could not be read. References to them are not reported."""
 
     def __init__(self, kinds: Mapping[str, str], unread: Collection[str]) -> None:
         self._kinds = kinds
@@ -94,18 +94,19 @@ class Names:
         self._left = _COMPARISONS
 
     def unread(self, name: str) -> bool:
+        """Returns whether the statement with this id could not be read."""
         return name in self._unread
 
     def tag(self, name: str) -> str:
-        """The kind of the object with that id; empty if there is none."""
+        """Returns the tag of the object with this id, or an empty string if there is none."""
         return self._kinds.get(name, "")
 
     def near(self, name: str) -> str | None:
-        """The id of a resource that `name` is probably a misspelling of."""
+        """Returns the id of the resource that `name` is probably a misspelling of, or None."""
         self._left -= len(self._kinds)
         if self._left < 0:
             return None
-        resources = [n for n, tag in self._kinds.items() if tag in RESOURCES]
+        resources = [id_ for id_, tag in self._kinds.items() if tag in RESOURCES]
         return suggest(name, resources)
 
 
@@ -113,30 +114,32 @@ class Names:
 
 _GLOB = frozenset("*?[")
 _LOOKS = 1_000_000
-"""Maximum names compared with wildcards; after that, wildcards are ordinary characters. Bounds the
-time for texts full of them."""
+"""The maximum number of names that are compared with wildcard patterns. After that, wildcards are ordinary
+characters. This bounds the time for texts that are full of them."""
 _COMPILING = 100
 """The cost of compiling a pattern, in comparisons."""
 
 
 class Object:
-    """One object: the element that a statement created, and its container."""
+    """An object of the crm shell: the element that a statement created, and its container."""
 
     __slots__ = ("_firsts", "element", "id", "index", "made", "parent", "tag", "written")
 
     def __init__(self, element: Element, id: str, tag: str, written: Element) -> None:
         self.element = element
         self.made = element
-        """The element of its own statement; inside a container, `element` may be another one."""
+        """The element that the object's own statement created. `element` differs from it if an `xml`
+        statement for the container defines the member again."""
         self.id = id
         self.tag = tag
-        """The kind, a key of KINDS; for rsc_defaults the element is a meta_attributes."""
+        """The kind, as a key of KINDS. For rsc_defaults and op_defaults, the element itself is a
+        meta_attributes."""
         self.written = written
-        """The statement, for positions."""
+        """The statement as it was written, for the positions in messages."""
         self.parent: Object | None = None
-        """The container that it is a member of."""
+        """The group, clone or bundle that contains the object."""
         self.index: dict[Hashable, Element] | None = None
-        """For each kind of statement, a cache of what it has to find again in the object."""
+        """A cache of the object's operations, pairs or lists, for merging further statements into it."""
         self._firsts: dict[str, str] | None = None
 
     @property
@@ -148,23 +151,23 @@ class Object:
         return self.tag == "node"
 
     def first(self, tag: str) -> str:
-        """The id of the first element with that tag inside the object; empty if there is none or it
-        has no id."""
+        """Returns the id of the first element with this tag inside the object. The result is empty if there
+        is no such element or it has no id."""
         if self._firsts is None:
             self._firsts = {}
-            for each in self.element.walk():
-                if each is not self.element:
-                    self._firsts.setdefault(each.tag, each.id)
+            for descendant in self.element.walk():
+                if descendant is not self.element:
+                    self._firsts.setdefault(descendant.tag, descendant.id)
         return self._firsts.get(tag, "")
 
     def grown(self, child: Element) -> None:
-        """A child was added to the object, after all others of its kind."""
+        """Updates the cache for `first` after `child` was added behind all other children of its kind."""
         if self._firsts is not None:
-            for each in child.walk():
-                self._firsts.setdefault(each.tag, each.id)
+            for descendant in child.walk():
+                self._firsts.setdefault(descendant.tag, descendant.id)
 
     def changed(self) -> None:
-        """Clear the cache, as the element was replaced."""
+        """Clears the caches after the element was replaced."""
         self._firsts = None
         self.index = None
 
@@ -185,16 +188,16 @@ class Objects:
     def __iter__(self) -> Iterator[Object]:
         return iter(self._all)
 
-    def add(self, new: Object) -> None:
-        self._all.append(new)
-        if new.is_node:
-            self._nodes.setdefault(new.id, new)
-            self._nodes.setdefault(new.element.get("uname") or new.id, new)
+    def add(self, obj: Object) -> None:
+        self._all.append(obj)
+        if obj.is_node:
+            self._nodes.setdefault(obj.id, obj)
+            self._nodes.setdefault(obj.element.get("uname") or obj.id, obj)
         else:
-            self._others.setdefault(new.id, new)
+            self._others.setdefault(obj.id, obj)
 
     def other(self, name: str) -> Object | None:
-        """An object other than a node: what the shell calls a resource."""
+        """Returns the object with this name, ignoring nodes. The shell calls all such objects resources."""
         if _GLOB.isdisjoint(name):
             return self._others.get(name)
         return self._match(name, nodes=False)
@@ -205,7 +208,7 @@ class Objects:
         return self._match(name, nodes=True)
 
     def find(self, name: str) -> Object | None:
-        """An object of any kind; nodes are searched last."""
+        """Returns the object of any kind with this name. Nodes are searched last."""
         return self.other(name) or self.node(name)
 
     def _match(self, pattern: str, nodes: bool) -> Object | None:
@@ -217,31 +220,31 @@ class Objects:
             return names.get(pattern)
         self._looks += len(self._all) + _COMPILING
         match = re.compile(translate(pattern)).match
-        for each in self._all:
-            if each.is_node is nodes and any(map(match, _names(each))):
-                return each
+        for obj in self._all:
+            if obj.is_node is nodes and any(map(match, _names(obj))):
+                return obj
         return None
 
     def ids(self) -> Iterable[str]:
-        """The ids that a constraint can refer to."""
+        """Returns the ids that a constraint can refer to."""
         return self._others.keys()
 
     def last(self, tag: str) -> Object | None:
-        """The most recent object of that kind."""
-        return next((each for each in reversed(self._all) if each.tag == tag), None)
+        """Returns the most recently created object of this kind."""
+        return next((obj for obj in reversed(self._all) if obj.tag == tag), None)
 
 
-def _names(found: Object) -> tuple[str, ...]:
-    if not found.is_node:
-        return (found.id,)
-    return tuple(filter(None, (found.id, found.element.get("uname"))))
+def _names(obj: Object) -> tuple[str, ...]:
+    if not obj.is_node:
+        return (obj.id,)
+    return tuple(filter(None, (obj.id, obj.element.get("uname"))))
 
 
 # Copies of elements.
 
 
 def bare(element: Element) -> Element:
-    """A copy with attributes and comments but without children."""
+    """Returns a copy of an element with its attributes and comments, but without children."""
     # Bypasses __init__, which would only create containers to be replaced.
     copy = Element.__new__(Element)
     copy.tag = element.tag
@@ -256,14 +259,14 @@ def bare(element: Element) -> Element:
 
 
 def deep(element: Element) -> Element:
-    """A deep copy. Not recursive, so any depth is safe."""
-    top = bare(element)
-    todo = [(element, top)]
+    """Returns a deep copy of an element. It does not recurse, so any depth is safe."""
+    root = bare(element)
+    todo = [(element, root)]
     while todo:
-        written, copy = todo.pop()
-        copy.children = [bare(child) for child in written.children]
-        todo.extend(zip(written.children, copy.children, strict=True))
-    return top
+        original, copy = todo.pop()
+        copy.children = [bare(child) for child in original.children]
+        todo.extend(zip(original.children, copy.children, strict=True))
+    return root
 
 
 # Everything besides the text itself that affects how crm text is read.
@@ -285,36 +288,37 @@ _OPERATION = (
 
 
 class Lists(NamedTuple):
-    """Lists that the shell takes from the schema of the CIB; the defaults are those of 3.7 and
-    later."""
+    """The allowed values that the shell takes from the schema of the CIB. The defaults are those of schema
+    3.7 and later."""
 
     roles: tuple[str, ...] = _ROLES
     actions: tuple[str, ...] = ("start", "promote", "demote", "stop")
     kinds: tuple[str, ...] = ("Optional", "Mandatory", "Serialize")
+    """The kinds of order constraints."""
     expression_types: tuple[str, ...] = ("string", "integer", "number", "version")
     operation: frozenset[str] = frozenset(_OPERATION)
     """Names that are attributes of an operation; any other name is a parameter."""
     promoted: bool = True
-    """The schema knows the roles Promoted and Unpromoted."""
+    """Whether the schema knows the roles Promoted and Unpromoted."""
     permissions: bool = True
-    """Roles have `acl_permission` elements instead of `read`, `write` and `deny`."""
+    """Whether ACL roles have `acl_permission` elements instead of `read`, `write` and `deny`."""
 
 
 def lists_of(schema: str) -> Lists:
-    """The lists for a schema, given its version, e.g. `3.9`."""
+    """Returns the allowed values for a schema version such as `3.9`."""
     major, _, minor = schema.partition(".")
     if not (major.isdigit() and minor.isdigit()):
         return Lists()
     version = (int(major), int(minor))
-    lists = Lists(permissions=version >= (2, 0))
+    values = Lists(permissions=version >= (2, 0))
     if version < (3, 7):
         roles = tuple(role for role in _ROLES if not role.lower().endswith("promoted"))
-        lists = lists._replace(roles=roles, promoted=False)
+        values = values._replace(roles=roles, promoted=False)
     if version < (3, 5):
-        lists = lists._replace(expression_types=("string", "number", "version"))
+        values = values._replace(expression_types=("string", "number", "version"))
     if version < (3, 0):
-        lists = lists._replace(operation=lists.operation | {"requires"})
-    return lists
+        values = values._replace(operation=values.operation | {"requires"})
+    return values
 
 
 _NEWER = {"Master": "Promoted", "Slave": "Unpromoted"}
@@ -322,14 +326,14 @@ _OLDER = {"Promoted": "Master", "Unpromoted": "Slave"}
 
 
 def container_types(crmsh: Target) -> tuple[str, ...]:
-    """The kinds of containers that the shell knows."""
+    """Returns the container technologies that the shell supports in bundles."""
     if crmsh.since("5"):
         return ("docker", "podman")
     return ("docker", "podman", "rkt") if crmsh.since("4.6.1") else ("docker", "rkt")
 
 
 def node_types(crmsh: Target) -> tuple[str, ...]:
-    """The types of nodes that the shell knows, its default first."""
+    """Returns the node types that the shell knows, with its default first."""
     if crmsh.since("5"):
         return ("member", "remote")
     return (
@@ -340,22 +344,27 @@ def node_types(crmsh: Target) -> tuple[str, ...]:
 
 
 class Dialect(NamedTuple):
+    """The release of the shell and the circumstances in which it reads a statement."""
+
     crmsh: Target = CRMSHS["4.4"]
     nodes: tuple[str, ...] = ()
     """Names of the nodes in the CIB when the statement is read."""
     session: bool = False
-    """The statement was typed or is in a script, rather than in a file to load."""
+    """Whether the statement was typed or is in a script, rather than in a file to load."""
     lists: Lists = Lists()
     keeps_roles: bool = False
-    """crmsh 5 keeps Master and Slave when it reads back its own output to compare it."""
+    """Whether Master and Slave stay unchanged. crmsh 5 keeps them when it reads back its own output."""
 
     @property
     def five(self) -> bool:
+        """Returns whether the shell is crmsh 5 or later."""
         return self.crmsh.since("5")
 
     def role(self, text: str, name: str = "role") -> str:
-        """A role as the shell stores it: with the names that the schema knows, and in crmsh 5 with
-        those that it prefers. `name` is the attribute; values other than roles stay as they are."""
+        """Returns a role as the shell stores it: under the name that the schema knows, and in crmsh 5 under
+        the newer name.
+
+        `name` is the attribute. The values of attributes that are not roles stay as they are."""
         if name not in ("role", "target-role"):
             return text
         if not self.lists.promoted:
@@ -365,10 +374,10 @@ class Dialect(NamedTuple):
 
 @lru_cache(maxsize=256)
 def provider(type: str) -> str:
-    """The provider that the shell uses for an OCF agent written without one."""
+    """Returns the provider that the shell uses for an OCF agent that is written without one."""
     from hadoctor.model.pacemaker.agents import ocf_providers
 
-    found = ocf_providers(type)
-    if not found or "heartbeat" in found:
+    providers = ocf_providers(type)
+    if not providers or "heartbeat" in providers:
         return "heartbeat"
-    return "pacemaker" if "pacemaker" in found else found[0]
+    return "pacemaker" if "pacemaker" in providers else providers[0]

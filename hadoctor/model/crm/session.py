@@ -1,16 +1,16 @@
-"""Sessions of the crm shell: statements with what is typed around them.
+"""Extracts the statements from sessions of the crm shell, which take these forms:
 
     crm configure primitive vip IPaddr2 params ip=10.0.0.9      a command line
     crm(live/node1)configure# property stonith-enabled=false    a session, with its prompt
     crm configure <<EOF … EOF                                   standard input
     property … / commit                                         a batch for `crm configure < FILE`
 
-`collect/inputs/embedded/script.py` brings scripts and pasted text into this form, without anything else of the
-POSIX shell than its quotes.
+`collect/inputs/embedded/script.py` converts scripts and pasted text into these forms. Of the POSIX shell
+syntax, it leaves only the quotes.
 
-`crm configure load` does not accept such a text, but the statements in it are read all the same.
-Wrappings are replaced by blanks, so that all positions stay valid. Text without wrappings is not
-changed.
+`crm configure load` does not accept such a text, but hadoctor still reads its statements. The text around
+them (prompts, `crm configure`, other commands and their output) is called wrappings here. Wrappings are
+replaced by spaces, so that all positions stay valid. Text without wrappings is not changed.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ COMMANDS = frozenset(
     " reset rm rsctest save schema set show simulate template up upgrade validate-all verify"
     " .. ?".split()
 )
-"""Other commands in a session, which add nothing to the configuration here."""
+"""The commands of a session that are not statements. They are ignored."""
 KEYWORDS = frozenset(kind.keyword for kind in KINDS.values()) | {
     *("collocation", "fencing-topology", "master", "resource", "xml"),
 }
@@ -46,7 +46,8 @@ _LINE = (
     rf"(?i)[ \t]*(?:(?P<crm>{CRM_PROMPT})(?:(?:sudo )?crm{_OPTIONS}{_CONFIGURE})?"
     rf"|crm(?={_OPTIONS}[ \t\\]|{_OPTIONS}$)(?P<configure>{_OPTIONS}{_CONFIGURE})?)"
 )
-"""Not compiled here: that takes long, and most runs see no session."""
+"""The pattern for a crm prompt or a `crm` command at the start of a line. It is not compiled here, because
+that is slow and most runs see no session."""
 _INPUT = re.compile(r" <<('?)EOF\1$")
 _CONFIGURE_ALONE = re.compile(_CONFIGURE.removeprefix(r"[ \t]+"), re.IGNORECASE)
 _BEGINNING = re.compile(r"(?m)\\\s*\n[^\n\\]*|^[ \t]*([A-Za-z_-]+)(?!\S)")
@@ -59,7 +60,8 @@ _LOST_IN_DOCUMENT = rf"\\.|{_VARIABLE}"
 
 
 class Unwrapped(NamedTuple):
-    """`source` is the text to read: the same bytes, but `text` has blanks instead of wrappings."""
+    """A text without its wrappings. `source` has the original bytes, but its `text` has spaces in place of
+    the wrappings."""
 
     source: Source
     at: Span | None = None
@@ -72,14 +74,16 @@ class Unwrapped(NamedTuple):
     batch: bool = False
     """Whether the only wrappings are commands such as `commit`."""
     expanded: tuple[tuple[int, bool], ...] = ()
-    """The lines that pass through a POSIX shell: their number, and whether in a here-document."""
+    """The lines that pass through a POSIX shell. Each entry is a line number and whether the line is in a
+    here-document."""
 
 
 def unwrap(source: Source) -> Unwrapped:
+    """Returns the text with its wrappings replaced by spaces, and without terminal escape sequences."""
     colours = None
-    if b"\x1b" in source.data and (found := _ANSI.search(source.data)):
+    if b"\x1b" in source.data and (match := _ANSI.search(source.data)):
         plain = Source(source.name, _ANSI.sub(b"", source.data))
-        colours = Span(plain, found.start(), min(found.start() + 1, len(plain.data)))
+        colours = Span(plain, match.start(), min(match.start() + 1, len(plain.data)))
         source = plain
     if b"crm" in source.data and any(map(re.compile(_LINE).match, _lines(source.text))):
         masked = _Masked(source)
@@ -91,34 +95,38 @@ def unwrap(source: Source) -> Unwrapped:
 
 
 def statement_of(command: str) -> str:
-    """What follows `crm configure` on a command line."""
+    """Returns the text after `crm configure` on a command line, or an empty string for any other
+    command."""
     match = re.match(_LINE, command)
     return command[match.end() :].strip() if match and match["configure"] else ""
 
 
 def lost_words(statement: Span, *, document: bool) -> Iterator[Refusal]:
-    """Words of the crm language that mean something else to a POSIX shell. `document`: the statement
-    is in a here-document."""
+    """Yields an error for each word of the crm language that a POSIX shell treats as a variable or a
+    comment.
+
+    `document` says whether the statement is in a here-document."""
     source, start, end = statement
     pattern = re.compile(_LOST_IN_DOCUMENT if document else _LOST)
     for match in pattern.finditer(source.text, start, end):
         if match.lastgroup:
-            what = "a variable and removes it" if match["lost"] else "the start of a comment"
-            message = f"the shell takes '{match[0]}' for {what}"
+            meaning = "a variable and removes it" if match["lost"] else "the start of a comment"
+            message = f"the shell takes '{match[0]}' for {meaning}"
             yield Refusal(Stage.SYNTAX, message, source.span(*match.span()), f"\\{match[0]}")
 
 
 def _reading(source: Source, text: str) -> Source:
-    """The bytes stay the same for reports; only the reader sees the blanks."""
-    reading = copy(source)
-    reading.text = text
-    return reading
+    """Returns a copy of the source with a different text. The parser sees the new text, while reports still
+    show the original bytes."""
+    masked = copy(source)
+    masked.text = text
+    return masked
 
 
 def _batch(source: Source) -> Unwrapped:
-    """Input for `crm configure < FILE` or `crm -f FILE`, which run it line by line."""
+    """Unwraps input for `crm configure < FILE` or `crm -f FILE`, which run it line by line."""
     pieces: list[str] = []
-    first, done, text = None, 0, source.text
+    first, position, text = None, 0, source.text
     for match in _BEGINNING.finditer(text):
         word = (match[1] or "").lower()
         if word == "configure" or word in COMMANDS:
@@ -126,22 +134,23 @@ def _batch(source: Source) -> Unwrapped:
             assert line is not None
             kept = word == "configure" and not COMMANDS.intersection(line[0].split()[1:2])
             end = match.end(1) if kept else line.end()
-            if start >= done:
-                pieces += text[done:start], _blank(text[start:end])
-                first, done = first or match.span(1), end
+            if start >= position:
+                pieces += text[position:start], _blank(text[start:end])
+                first, position = first or match.span(1), end
     if first is None:
         return Unwrapped(source)
-    at = _reading(source, "".join(pieces) + text[done:]).span(*first)
+    at = _reading(source, "".join(pieces) + text[position:]).span(*first)
     return Unwrapped(at.source, at, batch=True)
 
 
 class _Masked:
-    """A text with blanks instead of wrappings."""
+    """Replaces the wrappings in a text by spaces. `text` is the result, and `at` holds the offsets of the
+    first wrapping."""
 
     def __init__(self, source: Source) -> None:
         self.at: tuple[int, int] | None = None
         self.input = False
-        """Whether the lines are standard input."""
+        """Whether the current line is in a here-document for crm's standard input."""
         self.literal = False
         """Whether the marker of that here-document is quoted."""
         self.command = False
@@ -154,20 +163,21 @@ class _Masked:
         continued = hidden = False
         for number, line in enumerate(_lines(text), 1):
             if continued:
-                new = _blank(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
+                masked = _blank(line) if hidden else re.sub(r"\A([ \t]*)> ", r"\1  ", line)
                 if self.at is None:
-                    new = line
+                    masked = line
             else:
                 self.command = False
-                new = self._line(line, at)
-                hidden = not new.strip() and bool(line.strip())
+                masked = self._line(line, at)
+                hidden = not masked.strip() and bool(line.strip())
             if self.command or (self.input and not self.literal):
                 self.expanded.append((number, not self.command))
-            yield new
+            yield masked
             continued = line.rstrip().endswith("\\")
             at += len(line)
 
     def _line(self, line: str, at: int) -> str:
+        """Masks a line that does not continue the previous one. `at` is its offset in the text."""
         if self.input and line.strip() == "EOF":
             self.input = False
             return _blank(line)
@@ -175,15 +185,16 @@ class _Masked:
         if match is None:
             return self._bare(line)
         self.at = self.at or (at + len(line) - len(line.lstrip()), at + match.end())
-        if here := _INPUT.search(line):
-            self.input, self.literal = True, bool(here[1])
-        if here or (match["crm"] is None and match["configure"] is None):
+        if heredoc := _INPUT.search(line):
+            self.input, self.literal = True, bool(heredoc[1])
+        if heredoc or (match["crm"] is None and match["configure"] is None):
             return _blank(line)
         self.command = match["crm"] is None
         return _blank(line[: match.end()]) + self._statement(line[match.end() :])
 
     def _bare(self, line: str) -> str:
-        """A line without wrapping; between wrappings it can be a command or the output of one."""
+        """Masks a line that has no prompt or `crm` command. Such a line can be a statement, a command or a
+        command's output."""
         first = _FIRST.search(line)
         word = first[0].lower() if first else ""
         if not self.input and _is_prose(line):
@@ -196,24 +207,24 @@ class _Masked:
             return _blank(line)
         return line
 
-    def _statement(self, rest: str) -> str:
-        """The text after a prompt or `crm configure`."""
+    def _statement(self, text: str) -> str:
+        """Masks the text after a prompt or `crm configure`, keeping only a statement."""
         before = ""
-        first = _FIRST.search(rest)
+        first = _FIRST.search(text)
         word = first[0].lower() if first else ""
         if first is not None and _CONFIGURE_ALONE.match(word):
-            # The level, possibly followed by a statement.
-            before, rest = _blank(rest[: first.end()]), rest[first.end() :]
-            first = _FIRST.search(rest)
+            # The word `configure`, possibly followed by a statement.
+            before, text = _blank(text[: first.end()]), text[first.end() :]
+            first = _FIRST.search(text)
             word = first[0].lower() if first else ""
         if not word or word in COMMANDS or word == "#":
-            return before + _blank(rest)
-        return before + rest
+            return before + _blank(text)
+        return before + text
 
 
 def _is_prose(line: str) -> bool:
-    """Returns whether a line between commands is a sentence or a heading, even if its first word is one of
-    the shell's: "Order the disks", "configure the guests"."""
+    """Returns whether a line between commands is a sentence or a heading, even if it starts with a keyword,
+    as "Order the disks" and "configure the guests" do."""
     first, second, *_ = *line.split(None, 2), "", ""
     if first.lower() == "configure" and second.isalpha():
         return second not in KEYWORDS and "=" not in line and not suggest(second, list(KEYWORDS))
@@ -225,5 +236,5 @@ def _blank(text: str) -> str:
 
 
 def _lines(text: str) -> Iterator[str]:
-    """Lines as the shell's reader splits them: a lone carriage return also ends one."""
-    return (m[0] for m in re.finditer(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+", text))
+    """Yields the lines as the shell splits them: a lone carriage return also ends a line."""
+    return (match[0] for match in re.finditer(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+", text))

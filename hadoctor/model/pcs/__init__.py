@@ -1,10 +1,12 @@
-"""What pcs stores for its commands.
+"""A model of pcs: the configuration that its commands store.
 
-* `load` runs the commands in order, and `commands/` has a module for each of their topics.
-* `catalogue` finds the function for a command, `copies` follows `-f FILE`, and `releases` chooses
-  the targets.
-* `cib` is the configuration that they change, and `arguments` takes their words apart.
+* `load` runs the commands in order, and tracks the CIB copies that `-f FILE` changes.
+* `catalogue` finds the handler for a command, and `commands/` holds the handlers.
+* `arguments` parses the words of a command, and holds the corosync.conf that commands change.
+* `cib` holds the CIB that commands change.
+* `resources` creates, moves and deletes resources in that CIB.
+* `output/` reads what `pcs config` prints.
+* `write/` writes a configuration as pcs commands.
 
-Commands are read tolerantly: the forms of all releases are accepted, and what is not understood is
-listed as not checked.
-"""
+Commands are read tolerantly: the forms of all releases are accepted, and anything that is not understood is
+listed as not checked."""

@@ -1,4 +1,4 @@
-"""The words of a pcs command, and the corosync.conf that commands change."""
+"""Parses the arguments of pcs commands, and models the corosync.conf that the commands change."""
 
 from __future__ import annotations
 
@@ -12,15 +12,16 @@ from hadoctor.syntax import tree
 from hadoctor.syntax.derived import Derived, Piece
 from hadoctor.syntax.pcs import Invocation, Pair, Word, unquoted
 
-# The words of a command after its name, and what can be wrong with them.
+# The arguments of a command.
 
 _WORD = re.compile(r"[^\s\\]+")
 MADE_UP = -2
-"""The `name_start` of a word that is not in the text."""
+"""The `name_start` of a word that pcs implies and that is not in the text."""
 
 
 class NotUnderstoodError(Exception):
-    """The command is skipped and listed as not checked. `why` is for the user."""
+    """A command cannot be understood, so it is skipped and listed as not checked. `why` is the reason to
+    show to the user."""
 
     def __init__(self, why: str, at: Span) -> None:
         super().__init__(why)
@@ -28,66 +29,71 @@ class NotUnderstoodError(Exception):
         self.at = at
 
 
-def needed(command: Invocation, number: int, what: str) -> Word:
-    """An argument without which the command means nothing."""
-    if number >= len(command.words):
+def needed(command: Invocation, index: int, what: str) -> Word:
+    """Returns the argument with this index. Raises NotUnderstoodError if it is missing; `what` describes it
+    in the message."""
+    if index >= len(command.words):
         raise NotUnderstoodError(f"{what} is missing", command.at)
-    return command.words[number]
+    return command.words[index]
 
 
 def pairs(words: Iterable[Word]) -> list[Pair]:
-    found = []
+    """Returns the words as `NAME=VALUE` pairs. Raises NotUnderstoodError for any other word."""
+    parsed = []
     for word in words:
         pair = word.pair()
         if pair is None or not pair.name.text:
             raise NotUnderstoodError("expected NAME=VALUE", word.at)
-        found.append(pair)
-    return found
+        parsed.append(pair)
+    return parsed
 
 
 def sections(words: Sequence[Word], *keywords: str) -> list[tuple[Word | None, list[Word]]]:
-    """The words before the first keyword, then each keyword with the words after it."""
-    found: list[tuple[Word | None, list[Word]]] = [(None, [])]
+    """Splits the words at the keywords. Returns each keyword with the words after it, starting with None
+    and the words before the first keyword."""
+    parts: list[tuple[Word | None, list[Word]]] = [(None, [])]
     for word in words:
         if word.text in keywords:
-            found.append((word, []))
+            parts.append((word, []))
         else:
-            found[-1][1].append(word)
-    return found
+            parts[-1][1].append(word)
+    return parts
 
 
-def in_order(given: Iterable[Pair]) -> list[Pair]:
-    """By name, as most commands store them. Of two with the same name, the later one is left."""
-    by_name = {one.name.text: one for one in given}
+def in_order(settings: Iterable[Pair]) -> list[Pair]:
+    """Returns the pairs sorted by name, as most commands store them. If a name is repeated, the last pair
+    wins."""
+    by_name = {pair.name.text: pair for pair in settings}
     return [by_name[name] for name in sorted(by_name)]
 
 
 def implied(name: str, value: str, at: Span) -> Pair:
-    """The setting that a keyword or option implies, e.g. `target-role` for `--disabled`."""
+    """Returns the setting that a keyword or option implies, such as `target-role` for `--disabled`."""
     return Pair(Word(name, at, MADE_UP), Word(value, at, MADE_UP), at)
 
 
 def option(command: Invocation, name: str) -> Word | None:
-    """The value of an option."""
-    found = command.options.get(name)
-    if found is not None and found.value is None:
-        raise NotUnderstoodError(f"{name} needs a value", found.at)
-    return None if found is None else found.value
+    """Returns the value of an option, or None if the command does not have the option."""
+    flag = command.options.get(name)
+    if flag is not None and flag.value is None:
+        raise NotUnderstoodError(f"{name} needs a value", flag.at)
+    return None if flag is None else flag.value
 
 
-def spanning(first: Word, rest: Sequence[Word | Pair]) -> Span:
-    return Span(first.at.source, first.at.start, (rest[-1] if rest else first).at.end)
+def spanning(first: Word, following: Sequence[Word | Pair]) -> Span:
+    """Returns the span from `first` to the last of the `following` words."""
+    return Span(first.at.source, first.at.start, (following[-1] if following else first).at.end)
 
 
 def name_of(command: Invocation) -> list[Word]:
-    """The words before the first argument, such as `resource op add`."""
-    source, options = command.at.source, [one.at for one in command.options.values()]
+    """Returns the words before the first argument, such as `resource op add`."""
+    source, option_spans = command.at.source, [flag.at for flag in command.options.values()]
     end = command.words[0].at.start if command.words else command.at.end
-    found = _WORD.finditer(source.text, command.program.at.end, end)
+    matches = _WORD.finditer(source.text, command.program.at.end, end)
     return [
-        Word(unquoted(one[0]), Span(source, *one.span()))
-        for one in found
-        if not any(at.start <= one.start() < at.end for at in options)
+        Word(unquoted(match[0]), Span(source, *match.span()))
+        for match in matches
+        if not any(at.start <= match.start() < at.end for at in option_spans)
     ]
 
 
@@ -95,9 +101,9 @@ def name_of(command: Invocation) -> list[Word]:
 
 LINKS = range(8)
 MOST_NODES = 400
-"""Corosync allows 384."""
+"""The maximum number of nodes that are read. Corosync itself allows 384."""
 UNKNOWN = "unknown"
-"""In an excerpt, a placeholder for a value that the cluster must already have."""
+"""A placeholder for a value that the cluster must already have, in a partial corosync.conf."""
 _INSIDE = {
     "totem": ("interface",),
     "interface": ("member",),
@@ -107,34 +113,38 @@ _INSIDE = {
 }
 
 
-def head(given: Invocation) -> Span:
-    """The name of a command: the place of what pcs adds because of it."""
-    source, start, end = given.at
-    arguments = *(word.at for word in given.words), *(one.at for one in given.options.values())
+def head(invocation: Invocation) -> Span:
+    """Returns the span of a command's name. Settings that pcs adds by itself are located there."""
+    source, start, end = invocation.at
+    arguments = (
+        *(word.at for word in invocation.words),
+        *(flag.at for flag in invocation.options.values()),
+    )
     end = min((at.start for at in arguments), default=end)
     return Span(source, start, start + len(source.data[start:end].rstrip(b" \t\r\n\\")))
 
 
 def by_keyword(words: Sequence[Word], *keywords: str) -> dict[str, list[Word]]:
-    """The words after each keyword. Those before the first have the empty key."""
-    found: dict[str, list[Word]] = {name: [] for name in ("", *keywords)}
+    """Returns the words after each keyword. The words before the first keyword have the empty string as
+    their key."""
+    parts: dict[str, list[Word]] = {name: [] for name in ("", *keywords)}
     for keyword, after in sections(words, *keywords):
-        found[keyword.text if keyword else ""] += after
-    return found
+        parts[keyword.text if keyword else ""] += after
+    return parts
 
 
 def made(name: str, value: str, at: Span) -> Pair:
-    """A setting that pcs adds by itself, because of the words at `at`."""
+    """Returns a setting that pcs adds by itself because of the words at `at`."""
     return Pair(Word(name, at), Word(value, at), at)
 
 
 def named(name: str, value: Word) -> Pair:
-    """A setting whose value is a word of the command."""
+    """Returns a setting whose value is a word of the command."""
     return Pair(Word(name, value.at), value, value.at)
 
 
 class Section:
-    """`at` is the part of a command that the section comes from."""
+    """A section of corosync.conf. `at` is the part of a command that the section comes from."""
 
     def __init__(self, name: str, at: Span, settings: Iterable[Pair] = ()) -> None:
         self.name = name
@@ -148,7 +158,7 @@ class Section:
         return self.settings[name].value.text if name in self.settings else ""
 
     def set(self, pair: Pair) -> None:
-        """An empty value removes the setting."""
+        """Stores a setting, or removes it if its value is empty."""
         name, value = pair.name.text, pair.value.text
         if not re.fullmatch(r"[\w/-]+", name, re.ASCII) or re.search(r"[{}\r\n]", value):
             raise NotUnderstoodError("a corosync.conf cannot hold this name or value", pair.at)
@@ -157,8 +167,9 @@ class Section:
         else:
             self.remove(name)
 
-    def update(self, pairs: Iterable[Pair], prefix: str = "") -> None:
-        for pair in sorted(pairs, key=lambda one: one.name.text):
+    def update(self, settings: Iterable[Pair], prefix: str = "") -> None:
+        """Stores the settings in the order of their names, with `prefix` before each name."""
+        for pair in sorted(settings, key=lambda setting: setting.name.text):
             self.set(pair._replace(name=pair.name.with_text(prefix + pair.name.text)))
 
     def remove(self, *names: str) -> None:
@@ -166,14 +177,17 @@ class Section:
             self.settings.pop(name, None)
 
     def section(self, name: str, at: Span) -> Section:
-        """Adds it if there is none."""
+        """Returns the subsection with this name, and adds it if there is none."""
         if not any(section.name == name for section in self.sections):
             self.sections.append(Section(name, at))
         return next(section for section in self.sections if section.name == name)
 
     def pieces(self, indent: str = "") -> Iterator[Piece]:
-        """Names never count as copied, because many have another spelling in the command. So a fix
-        can only change values."""
+        """Yields the text of the section in pieces, each with its origin in the commands. An empty section
+        yields nothing.
+
+        Names are never marked as copied from the command, because many are spelt differently there. So a
+        fix can only change values."""
         if not self.sections and self.settings.keys() <= {"linknumber"}:
             return
         yield Piece(f"{indent}{self.name} {{\n", self.at.start, self.at.end)
@@ -188,7 +202,7 @@ class Section:
 
 
 class Conf:
-    """The file of one `pcs cluster setup`, whose first words are at `at`."""
+    """The corosync.conf that one `pcs cluster setup` creates. `at` is the span of that command's name."""
 
     def __init__(self, at: Span, name: Word, *, corosync_2: bool) -> None:
         self.at = at
@@ -200,7 +214,8 @@ class Conf:
 
     @staticmethod
     def of(file: Corosync, at: Span) -> Conf:
-        """An existing file, for commands to change. All that it has gets the place `at`."""
+        """Converts an existing corosync.conf so that commands can change it. All its settings get the
+        position `at`."""
 
         def fill(section: Section, written: tree.Section) -> None:
             for child in written.children:
@@ -227,8 +242,9 @@ class Conf:
 
     @property
     def links(self) -> list[int]:
+        """Returns the numbers of the links on which the first node has an address."""
         first = self.nodelist.sections[:1]
-        return [number for number in LINKS for one in first if one.get(f"ring{number}_addr")]
+        return [number for number in LINKS for node in first if node.get(f"ring{number}_addr")]
 
     def add_node(self, name: Word, addresses: Iterable[Word]) -> None:
         if len(self.nodelist.sections) >= MOST_NODES:
@@ -237,7 +253,7 @@ class Conf:
         node = Section("node", name.at, (named(f"ring{n}_addr", word) for n, word in links))
         if not self.corosync_2:
             node.set(named("name", name))
-        # pcs 0.9 counts on from the highest id; later releases fill gaps.
+        # pcs 0.9 continues after the highest id; later releases fill gaps.
         used = {section.get("nodeid") for section in self.nodelist.sections}
         number = 1 + max(map(int, filter(str.isdecimal, used)), default=0) if self.corosync_2 else 1
         while str(number) in used:
@@ -252,46 +268,53 @@ class Conf:
         )
 
     def update_two_node(self) -> None:
+        """Sets or removes `two_node`, as pcs does."""
         tie_breaker = self.quorum.get("auto_tie_breaker") == "1"
         wanted = len(self.nodelist.sections) == 2 and not tie_breaker and not self.has_device
         self.quorum.set(made("two_node", "1" if wanted else "", self.at))
 
     def update_votes(self, at: Span) -> None:
-        """After a change in the number of votes. SBD without disks needs a tie breaker if it is even."""
+        """Updates the quorum options after the number of votes has changed. Diskless SBD needs
+        `auto_tie_breaker` if that number is even."""
         even = len(self.nodelist.sections) % 2 == 0 and not self.has_device
         if self.diskless_sbd and even and self.quorum.get("auto_tie_breaker") != "1":
             self.quorum.set(made("auto_tie_breaker", "1", at))
         self.update_two_node()
 
     def text(self) -> Derived:
-        """Without the logging section, which no command can change."""
-        top = self.totem, self.nodelist, self.quorum
-        return Derived(self.at.source, (piece for one in top for piece in one.pieces()))
+        """Returns the text of the file without the logging section, which no command can change."""
+        top_sections = self.totem, self.nodelist, self.quorum
+        return Derived(
+            self.at.source, (piece for section in top_sections for piece in section.pieces())
+        )
 
 
 class Confs:
-    """What the commands of a text have done to corosync. A guide may show several ways to set up a
-    cluster, and the commands after them change the last."""
+    """The corosync.conf files that the commands of a text have created.
+
+    A guide may show several ways to set up a cluster. Later commands change the last of these files."""
 
     def __init__(self, unchecked: list[Unchecked]) -> None:
         self._unchecked = unchecked
         self.written: list[Conf] = []
         self.excerpt: Conf | None = None
-        """The options that are set before any `cluster setup`."""
+        """A partial file with the options that are set before any `cluster setup`."""
         self.addresses: dict[str, Word] = {}
         """The default address of each node, from `pcs host auth`."""
 
-    def last(self, given: Invocation) -> list[Conf]:
-        """Empty if the cluster was set up elsewhere. The command is then listed as not checked."""
+    def last(self, invocation: Invocation) -> list[Conf]:
+        """Returns a list with the most recent file. If the text has not set up a cluster, the list is empty
+        and the command is recorded as not checked."""
         if not self.written:
             why = "the effect on corosync.conf, as no 'pcs cluster setup' comes before it"
-            self._unchecked.append(Unchecked(why, given.at))
+            self._unchecked.append(Unchecked(why, invocation.at))
         return self.written[-1:]
 
-    def for_options(self, given: Invocation) -> Conf:
-        """For a command whose names and values can be checked without the rest of the file."""
-        for conf in self.last(given):
+    def for_options(self, invocation: Invocation) -> Conf:
+        """Returns the most recent file, or else the partial one. This suits commands whose names and values
+        can be checked without the rest of the file."""
+        for conf in self.last(invocation):
             return conf
-        at = head(given)
+        at = head(invocation)
         self.excerpt = self.excerpt or Conf(at, Word(UNKNOWN, at), corosync_2=False)
         return self.excerpt

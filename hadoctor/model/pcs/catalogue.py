@@ -1,7 +1,6 @@
-"""Which handler a command has, and the commands that need none.
+"""Finds the handler for a pcs command, and lists the commands that need none.
 
-Source: the usage texts and the changelog of pcs 0.9.169 to 0.12.3.
-"""
+Source: the usage texts and the changelog of pcs 0.9.169 to 0.12.3."""
 
 from __future__ import annotations
 
@@ -41,7 +40,7 @@ _SKIPPED = {
     "qdevice": "disable enable kill net-client sign-net-cert-request start status stop",
     "quorum": "config expected-votes status unblock",
     "quorum device": "check_local_qnetd_certs setup_local_qnetd_certs status",
-    # What move and ban leave behind is meant to be cleared again, so it is not part of the design.
+    # The constraints that move and ban create are temporary, so they are not checked.
     "resource": "agents ban cleanup clear config debug-demote debug-monitor debug-promote"
     " debug-start debug-stop describe failcount get_resource_agent_info list move"
     " move-with-constraint providers refresh relations relocate restart show standards status",
@@ -57,12 +56,13 @@ _SKIPPED = {
     "stonith sbd device": "message",
     "tag": "config list",
 }
-"""They only read or operate."""
+"""The commands that only show something or operate the cluster, so they need no handler. Each key is the
+start of a command, and its value lists the words that can follow."""
 _INSTEAD_OF_RUNNING = ("--help", "-h", "--fullhelp", "--version")
 
 
 class MisspeltError(NotUnderstoodError):
-    """No release of pcs knows the word, but all know a similar one."""
+    """No release of pcs knows a word, but `near` is a similar valid word."""
 
     def __init__(self, why: str, word: Word, near: str) -> None:
         super().__init__(why, word.at)
@@ -70,6 +70,8 @@ class MisspeltError(NotUnderstoodError):
 
 
 def unexpected(word: Word, known: Sequence[str], why: str) -> NotUnderstoodError:
+    """Returns the error for an unexpected word: a MisspeltError if it resembles a known word, otherwise an
+    error with the reason `why`."""
     near = suggest(word.text, tuple(known))
     if near is None:
         return NotUnderstoodError(why, word.at)
@@ -77,20 +79,25 @@ def unexpected(word: Word, known: Sequence[str], why: str) -> NotUnderstoodError
 
 
 def handler(command: Invocation) -> tuple[topics.Handler, Invocation] | None:
-    """What changes the configuration, and the command without its name. None: nothing does."""
+    """Returns the handler of a command and the command without its name, or None if the command does not
+    change the configuration."""
     if any(name in command.options for name in _INSTEAD_OF_RUNNING):
         return None
     name = _name(command)
-    rest = command.words[len(name) :]
-    if found := topics.HANDLERS.get(name):
-        return None if rest and rest[0].text == "help" else (found, command._replace(words=rest))
-    if rest and rest[0].text != "help" and (known := _followers()[name]):
-        raise unexpected(rest[0], sorted(known), "unknown command")
+    arguments = command.words[len(name) :]
+    if function := topics.HANDLERS.get(name):
+        return (
+            None
+            if arguments and arguments[0].text == "help"
+            else (function, command._replace(words=arguments))
+        )
+    if arguments and arguments[0].text != "help" and (known := _followers()[name]):
+        raise unexpected(arguments[0], sorted(known), "unknown command")
     return None
 
 
 def _name(command: Invocation) -> Name:
-    """The longest beginning that names a command or a group of commands."""
+    """Returns the longest prefix of the words that names a command or a group of commands."""
     name = tuple(word.text for word in command.words[:_LONGEST_NAME])
     while name not in _followers():
         name = name[:-1]
@@ -99,13 +106,13 @@ def _name(command: Invocation) -> Name:
 
 @cache
 def _followers() -> dict[Name, set[str]]:
-    """For each beginning of a name, the words that can come next."""
+    """Returns, for each prefix of a command name, the words that can come next."""
     for module in iter_modules(topics.__path__):
         import_module(f"{topics.__name__}.{module.name}")
     skipped = ((*head.split(), last) for head, words in _SKIPPED.items() for last in words.split())
-    found: dict[Name, set[str]] = {}
+    next_words: dict[Name, set[str]] = {}
     for name in (*topics.HANDLERS, *skipped):
-        found.setdefault(name, set())
+        next_words.setdefault(name, set())
         for length, word in enumerate(name):
-            found.setdefault(name[:length], set()).add(word)
-    return found
+            next_words.setdefault(name[:length], set()).add(word)
+    return next_words

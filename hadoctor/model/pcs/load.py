@@ -1,4 +1,4 @@
-"""Loads pcs commands: the configuration that they leave behind."""
+"""Runs the pcs commands of a text on a model, and returns the configuration that they produce."""
 
 from __future__ import annotations
 
@@ -34,6 +34,12 @@ _NODE_ATTRIBUTE = re.compile(r"#(?:uname|id|kind|is_dc|site-name|cluster-name|he
 
 
 class Loaded(NamedTuple):
+    """The result of running the pcs commands of a text.
+
+    `old_forms`, `elsewhere` and `unchecked` are described in `Notices`. `confs` holds the corosync.conf of
+    each `cluster setup`, and `excerpt` the corosync options that are set without one. `undone` lists the
+    commands that a later `cib-push` overwrites."""
+
     commands: tuple[Invocation, ...]
     configuration: Element
     refusals: tuple[Refusal, ...]
@@ -50,48 +56,49 @@ class Loaded(NamedTuple):
 
 
 def load(source: Source, targets: Targets = DEFAULTS, conf: Conf | None = None) -> Loaded:
-    """`old_forms` has those that the target rejects. If nobody has chosen one, the text is then read
-    for the release that it was written for. `conf`: the corosync.conf that exists; the commands
-    change it."""
-    given = tuple(one for one in commands(source) if one.program.text == "pcs")
-    loaded = _load(source, given, paired(targets), conf)
+    """Runs the pcs commands in `source`. `conf` is an existing corosync.conf for them to change.
+
+    The result's `old_forms` holds the forms that the target release rejects. If there are any and the user
+    has not chosen a release, the text is read again for the release that it was written for."""
+    invocations = tuple(command for command in commands(source) if command.program.text == "pcs")
+    loaded = _load(source, invocations, paired(targets), conf)
     old_forms = rejected(loaded.old_forms, loaded.targets.pcs)
     if conf is None and (older := as_written(old_forms, targets)):
-        loaded = _load(source, given, older, None)
+        loaded = _load(source, invocations, older, None)
     return loaded._replace(old_forms=old_forms)
 
 
 def _load(
-    source: Source, given: tuple[Invocation, ...], targets: Targets, conf: Conf | None
+    source: Source, invocations: tuple[Invocation, ...], targets: Targets, conf: Conf | None
 ) -> Loaded:
     cib = Cib(source, targets)
     cib.confs.written += [conf] if conf else []
-    lost = undone(given)
-    left_out = {one.at for one in lost}
+    overwritten = undone(invocations)
+    left_out = {change.at for change in overwritten}
     skipped, unreadable = [], []
-    for one in given:
+    for command in invocations:
         try:
-            if refusal := _cut_off(one):
+            if refusal := _cut_off(command):
                 unreadable.append(refusal)
-            elif one.at not in left_out and (found := handler(one)):
-                found[0](cib, found[1])
+            elif command.at not in left_out and (handled := handler(command)):
+                handled[0](cib, handled[1])
         except MisspeltError as error:
             unreadable.append(Refusal(Stage.SYNTAX, error.why, error.at, near=error.near))
         except NotUnderstoodError as error:
             skipped.append(Unchecked(f"a command was not understood: {error.why}", error.at))
     _add_nodes(cib)
-    # The commands have noted their unknown names, in their own words.
+    # The handlers have already reported unknown names, with messages of their own.
     schema = number_of(newest(targets.pacemaker))
-    invalid = (one for one in validate(cib.configuration, schema) if not one.missing)
+    invalid = (error for error in validate(cib.configuration, schema) if not error.missing)
     refusals = [
         *unreadable,
         *with_later_definitions(cib, cib.notices.refusals),
         *islice(invalid, MOST_REFUSALS),
     ]
-    refusals.sort(key=lambda one: (one.at.start, one.at.end))
-    pushes = (Unchecked("the content of the pushed file", at) for at in foreign_pushes(given))
+    refusals.sort(key=lambda error: (error.at.start, error.at.end))
+    pushes = (Unchecked("the content of the pushed file", at) for at in foreign_pushes(invocations))
     return Loaded(
-        given,
+        invocations,
         cib.configuration,
         tuple(refusals),
         tuple(cib.notices.old_forms),
@@ -101,41 +108,42 @@ def _load(
         tuple(cib.confs.written),
         cib.confs.excerpt,
         targets,
-        tuple(lost),
+        tuple(overwritten),
         not skipped and not unreadable,
     )
 
 
 def _cut_off(command: Invocation) -> Refusal | None:
-    """A rule whose `#uname` the shell takes for a comment."""
+    """Returns an error if the shell cuts off a rule because it reads an attribute such as `#uname` as a
+    comment."""
     comment = command.last_comment
-    found = comment and _NODE_ATTRIBUTE.match(comment.text)
-    if not comment or not found or not any(word.text == "rule" for word in command.words):
+    match = comment and _NODE_ATTRIBUTE.match(comment.text)
+    if not comment or not match or not any(word.text == "rule" for word in command.words):
         return None
-    at = comment._replace(end=comment.start + found.end())
-    message = f"the shell takes '{found[0]}' for the start of a comment"
-    return Refusal(Stage.SYNTAX, message, at, f"\\{found[0]}")
+    at = comment._replace(end=comment.start + match.end())
+    message = f"the shell takes '{match[0]}' for the start of a comment"
+    return Refusal(Stage.SYNTAX, message, at, f"\\{match[0]}")
 
 
 def _add_nodes(cib: Cib) -> None:
-    """Pacemaker adds those of corosync. Of several ways to set up a cluster, none is certain."""
+    """Adds the nodes of corosync.conf to the CIB, as Pacemaker does. If the text shows several ways to set
+    up a cluster, the nodes are uncertain and none are added."""
     if len(cib.confs.written) == 1:
         for section in cib.confs.written[0].nodelist.sections:
             if name := section.settings.get("name") or section.settings.get("ring0_addr"):
                 node(cib, name.value)
 
 
-# Copies of the CIB in files: `cluster cib FILE`, `-f FILE` and `cluster cib-push FILE`.
-#
-# A CIB is known by the commands that made it. Pushing a file undoes those that reached the cluster
-# after the file was copied. All others count in the order of the text, even if their file is never
-# pushed: another script may do that.
+# Copies of the CIB in files: `cluster cib FILE`, `-f FILE` and `cluster cib-push FILE`. Each CIB is
+# represented by the commands that changed it. Pushing a file undoes the commands that reached the cluster
+# after the file was copied. All other commands apply in the order of the text, even if their file is never
+# pushed, because another script may push it.
 
 _IN_CIB = ("acl", "alert", "constraint", "node", "property", "resource", "stonith", "tag")
 
 
 class Undone(NamedTuple):
-    """A command whose change is lost, and the push that does it."""
+    """A command whose change is lost, and the `cib-push` that overwrites the change."""
 
     at: Span
     push: Span
@@ -143,7 +151,8 @@ class Undone(NamedTuple):
 
 @dataclass(eq=False, repr=False)
 class _History:
-    """The last command, after a history that copies share."""
+    """The commands that changed a CIB, as a linked list with the latest first. Copies of a CIB share their
+    earlier commands."""
 
     last: Span
     before: _History | None
@@ -151,6 +160,8 @@ class _History:
 
 @dataclass
 class _File:
+    """A copy of the CIB in a file."""
+
     copied: bool = False
     """Whether the text shows where all of its content comes from."""
     history: _History | None = None
@@ -158,45 +169,47 @@ class _File:
 
 
 def undone(commands: Sequence[Invocation]) -> list[Undone]:
+    """Returns the commands whose changes a later `cib-push` overwrites."""
     cluster: _History | None = None
     files: dict[str, _File] = {}
+    # For each command, the offset in the text at which its change reached the cluster.
     arrived: dict[Span, int] = {}
     pushes: list[Span] = []
     for command in commands:
         words = [word.text for word in command.words]
-        # Scripts change folders, so only the name of a file counts.
-        named = next((basename(word) for word in words[2:] if "=" not in word), "")
-        own = file_of(command)
-        new: list[Span] = []
-        if words[:2] == ["cluster", "cib"] and named:
-            files[named] = _File(own is None and _is_whole(words), cluster)
+        # Scripts change directories, so only the base name of a file is compared.
+        file_name = next((basename(word) for word in words[2:] if "=" not in word), "")
+        target_file = file_of(command)
+        applied: list[Span] = []
+        if words[:2] == ["cluster", "cib"] and file_name:
+            files[file_name] = _File(target_file is None and _is_whole(words), cluster)
         elif words[:2] == ["cluster", "cib"]:
             files.clear()  # The output may be redirected to any of them.
-        elif words[:2] == ["cluster", "cib-push"] and (file := files.get(named)):
-            new, file.unpushed = file.unpushed, []
-            # Pushing an unchanged copy is a guide's way back: the steps before it are still checked.
-            if new and file.copied and _is_whole(words):
-                arrived.update(dict.fromkeys(new, command.at.end))
-                cluster, new = file.history, []
+        elif words[:2] == ["cluster", "cib-push"] and (file := files.get(file_name)):
+            applied, file.unpushed = file.unpushed, []
+            # Guides push an unchanged copy to show a rollback, so the steps before it are still checked.
+            if applied and file.copied and _is_whole(words):
+                arrived.update(dict.fromkeys(applied, command.at.end))
+                cluster, applied = file.history, []
                 pushes.append(command.at)
-        elif own is not None and _changes_cib(command):
-            file = files.setdefault(own, _File())
+        elif target_file is not None and _changes_cib(command):
+            file = files.setdefault(target_file, _File())
             file.history = _History(command.at, file.history)
             file.unpushed.append(command.at)
         elif _changes_cib(command):
-            new = [command.at]
-        for at in new:
+            applied = [command.at]
+        for at in applied:
             cluster = _History(at, cluster)
             arrived[at] = command.at.end
     kept = set(_commands(cluster))
     ends = [push.end for push in pushes]
     return [
-        Undone(at, pushes[bisect(ends, when)]) for at, when in arrived.items() if at not in kept
+        Undone(at, pushes[bisect(ends, offset)]) for at, offset in arrived.items() if at not in kept
     ]
 
 
 def foreign_pushes(commands: Sequence[Invocation]) -> list[Span]:
-    """The pushes of a file that no command has changed."""
+    """Returns the `cib-push` commands for files that no command in the text has changed."""
     changed = set(map(file_of, commands))
     return [
         command.at
@@ -207,11 +220,13 @@ def foreign_pushes(commands: Sequence[Invocation]) -> list[Span]:
 
 
 def _is_whole(words: Sequence[str]) -> bool:
-    """A section or a difference is merged with the rest."""
+    """Returns whether a `cib` or `cib-push` command covers the whole configuration. A single section or a
+    diff is merged with the rest instead of replacing it."""
     return all(word == "scope=configuration" for word in words if "=" in word)
 
 
 def file_of(command: Invocation) -> str | None:
+    """Returns the base name of the file in a command's `-f` option, or None."""
     for name, option in command.options.items():
         if name.startswith("-f"):
             return basename(option.value.text if option.value else name[2:])
@@ -220,11 +235,11 @@ def file_of(command: Invocation) -> str | None:
 
 def _changes_cib(command: Invocation) -> bool:
     try:
-        found = handler(command)
+        handled = handler(command)
     except NotUnderstoodError:
         return False
     words = [word.text for word in command.words]
-    if found is None or not found[1].words or words[0] not in _IN_CIB or words[1] == "sbd":
+    if handled is None or not handled[1].words or words[0] not in _IN_CIB or words[1] == "sbd":
         return False
     return words[1] not in ("attribute", "utilization") or "=" in words[-1]
 

@@ -1,4 +1,4 @@
-"""Creates primitives, and moves resources into and out of groups and clones."""
+"""Creates, moves and deletes resources and their operations in the CIB, as pcs does."""
 
 from __future__ import annotations
 
@@ -38,68 +38,74 @@ _LOWER_CASE = ("on-fail", "record-pending", "enabled")
 
 
 class Settings(NamedTuple):
+    """The parameters, meta attributes and operations that a command gives for a resource."""
+
     parameters: list[Pair]
     meta: list[Pair]
     operations: list[Operation]
 
 
 def settings(words: Sequence[Word]) -> Settings:
-    """`[NAME=VALUE]... [op ACTION NAME=VALUE...]... [meta NAME=VALUE...]...`"""
-    found = Settings([], [], [])
-    for keyword, rest in sections(words, "op", "meta"):
+    """Parses `[NAME=VALUE]... [op ACTION NAME=VALUE...]... [meta NAME=VALUE...]...`."""
+    parsed = Settings([], [], [])
+    for keyword, arguments in sections(words, "op", "meta"):
         if keyword is not None and keyword.text == "op":
-            found.operations.extend(written(keyword, rest))
+            parsed.operations.extend(written(keyword, arguments))
         else:
-            (found.parameters if keyword is None else found.meta).extend(pairs(rest))
-    return found
+            (parsed.parameters if keyword is None else parsed.meta).extend(pairs(arguments))
+    return parsed
 
 
 def agent_named(word: Word) -> Attributes:
-    """Class, provider and type. pcs looks for a type alone among the installed agents."""
+    """Returns the class, provider and type of an agent. If only the type is given, pcs searches the
+    installed agents for it."""
     if ":" not in word.text:
         provider, type_ = ocf_agent(word.text)
         return {"class": "ocf", "provider": provider, "type": word.with_text(type_)}
-    found = _AGENT.fullmatch(word.text)
-    if found is None:
+    match = _AGENT.fullmatch(word.text)
+    if match is None:
         raise NotUnderstoodError("expected CLASS:PROVIDER:TYPE or CLASS:TYPE", word.at)
-    start, plain = word.value.start, word.value.end - word.value.start == len(word.text)
+    start, is_verbatim = word.value.start, word.value.end - word.value.start == len(word.text)
 
     def part(number: int) -> Word | None:
-        first, end = found.span(number)
-        at = word.at.source.span(start + first, start + end) if plain else word.at
-        return Word(found[number], at) if found[number] else None
+        first, end = match.span(number)
+        at = word.at.source.span(start + first, start + end) if is_verbatim else word.at
+        return Word(match[number], at) if match[number] else None
 
-    first = 1 if found[1] else 4
+    first = 1 if match[1] else 4
     return {"class": part(first), "provider": part(first + 1), "type": part(first + 2)}
 
 
 def ocf_agent(name: str) -> tuple[str, str]:
-    """Provider and type for a type alone."""
+    """Returns the provider and the correctly spelt type of an OCF agent that is given by its type alone."""
     return _ocf_agents().get(name.lower(), ("heartbeat", name))
 
 
 @cache
 def _ocf_agents() -> dict[str, tuple[str, str]]:
-    """Provider and type, by the type in lower case. Of several providers, heartbeat is the usual."""
+    """Returns the provider and type of each known OCF agent, by its type in lower case. If there are
+    several providers, heartbeat is preferred."""
     known = [name.split(":")[1:] for name in agents.names() if name.startswith("ocf:")]
-    known.sort(key=lambda one: (one[0] == "heartbeat", one[0] == "pacemaker"))
+    known.sort(key=lambda agent: (agent[0] == "heartbeat", agent[0] == "pacemaker"))
     return {type_.lower(): (provider, type_) for provider, type_ in known}
 
 
 def new_primitive(
     cib: Cib,
-    given: Invocation,
+    invocation: Invocation,
     name: Word,
     agent: Attributes,
-    wanted: Settings,
+    requested: Settings,
     head: Span,
     parent: Element | None = None,
 ) -> Element:
-    """`head` is the last word of the head, and the place of the operations that pcs adds.
+    """Adds a primitive with its settings and operations, and returns it.
 
-    A second definition of an id is an alternative in a guide, or another branch of a script. It
-    replaces the first, and keeps its place in a group.
-    """
+    `head` is the last word that findings show of the primitive. The operations that pcs adds are located
+    there.
+
+    A second definition of an id is an alternative in a guide, or another branch of a script. It replaces
+    the first definition and keeps its position in a group."""
     parent = parent or cib.section("resources")
     index = None
     if old := cib.find(name.text, "primitive"):
@@ -109,26 +115,31 @@ def new_primitive(
         else:
             cib.remove(outermost(cib, old))
     attributes = {"id": name, **agent}
-    made = cib.add(parent, "primitive", given.at, attributes, head_end=head.end, index=index)
-    for tag, values in ((PARAMETERS, wanted.parameters), (META, wanted.meta)):
+    primitive = cib.add(
+        parent, "primitive", invocation.at, attributes, head_end=head.end, index=index
+    )
+    for tag, values in ((PARAMETERS, requested.parameters), (META, requested.meta)):
         _refuse_contradictions(cib, values)
-        cib.set_list(made, tag, in_order(values), empty=True)
-    names = {operation.name.text for operation in wanted.operations}
-    added = from_agent(cib, made, head, only_monitor="--no-default-ops" in given.options)
-    every = [*wanted.operations, *(one for one in added if one.name.text not in names)]
-    for one in sorted(every, key=lambda one: one.name.text):
-        op = add(cib, made, one)
-        for key in one.settings.keys() & _LOWER_CASE:
-            value = one.settings[key].value
+        cib.set_list(primitive, tag, in_order(values), empty=True)
+    names = {operation.name.text for operation in requested.operations}
+    added = from_agent(cib, primitive, head, only_monitor="--no-default-ops" in invocation.options)
+    operations = [
+        *requested.operations,
+        *(default for default in added if default.name.text not in names),
+    ]
+    for operation in sorted(operations, key=lambda operation: operation.name.text):
+        op = add(cib, primitive, operation)
+        for key in operation.settings.keys() & _LOWER_CASE:
+            value = operation.settings[key].value
             cib.update(op, {key: value.with_text(value.text.lower()) if value.text else None})
-        if CHECK_LEVEL in one.settings:
-            cib.set_list(op, PARAMETERS, [one.settings[CHECK_LEVEL]])
-    return made
+        if CHECK_LEVEL in operation.settings:
+            cib.set_list(op, PARAMETERS, [operation.settings[CHECK_LEVEL]])
+    return primitive
 
 
-def _refuse_contradictions(cib: Cib, given: Iterable[Pair]) -> None:
+def _refuse_contradictions(cib: Cib, values: Iterable[Pair]) -> None:
     seen: dict[str, str] = {}
-    for name, value, at in given:
+    for name, value, at in values:
         if seen.setdefault(name.text, value.text) != value.text:
             message = f"'{name.text}' is given twice, with different values"
             cib.refuse(message, at, Topic.SYNTAX)
@@ -138,29 +149,39 @@ def is_device(resource: Element) -> bool:
     return resource.get("class") == "stonith"
 
 
-def note_topic(cib: Cib, given: Invocation, resource: Element, at: Span) -> None:
-    """pcs 0.12 has `resource` commands only for services, and `stonith` ones only for devices."""
-    topic, *verb = (word.text for word in name_of(given))
+def note_topic(cib: Cib, invocation: Invocation, resource: Element, at: Span) -> None:
+    """Records an old form if a `resource` command is used for a fence device, or a `stonith` command for
+    another resource. pcs 0.12 rejects both."""
+    topic, *verb = (word.text for word in name_of(invocation))
     if is_device(resource) == (topic == "stonith"):
         return
-    kind, other = ("fence device", "stonith") if topic == "resource" else ("service", "resource")
+    kind, other_topic = (
+        ("fence device", "stonith") if topic == "resource" else ("service", "resource")
+    )
     what = f"'pcs {topic} {' '.join(verb)}' for a {kind}"
     if " ".join(verb) in _IN_BOTH_TOPICS:
-        old = OldForm(name_of(given)[0].at, what, "0.12", f"pcs {other} {' '.join(verb)}", other)
+        old = OldForm(
+            name_of(invocation)[0].at,
+            what,
+            "0.12",
+            f"pcs {other_topic} {' '.join(verb)}",
+            other_topic,
+        )
     else:
         old = OldForm(at, what, "0.12", "a fence device on its own, with 'pcs stonith' commands")
     cib.notices.old_forms.append(old)
 
 
-def target(cib: Cib, given: Invocation, name: Word, *tags: str) -> Element | None:
-    """The resource that a `resource` or `stonith` command changes."""
-    found = cib.named(name, *tags)
-    if found is not None:
-        note_topic(cib, given, found, name.at)
-    elif not cib.find(name.text, *RESOURCES) and any(word.pair() for word in given.words):
+def target(cib: Cib, invocation: Invocation, name: Word, *tags: str) -> Element | None:
+    """Returns the resource that a `resource` or `stonith` command changes. Records an error and returns
+    None if the text does not define it, or if it has none of the given `tags`."""
+    resource = cib.named(name, *tags)
+    if resource is not None:
+        note_topic(cib, invocation, resource, name.at)
+    elif not cib.find(name.text, *RESOURCES) and any(word.pair() for word in invocation.words):
         why = "the values for a resource that this file does not create"
-        cib.notices.unchecked.append(Unchecked(why, given.at))
-    return found
+        cib.notices.unchecked.append(Unchecked(why, invocation.at))
+    return resource
 
 
 def set_meta(cib: Cib, resource: Element, name: str, value: str, at: Span) -> None:
@@ -173,62 +194,66 @@ def members(resource: Element) -> list[Element]:
 
 
 def inside(resource: Element) -> list[Element]:
-    """The resource and all those in it."""
-    return [resource, *(one for member in members(resource) for one in inside(member))]
+    """Returns the resource and all resources nested in it."""
+    return [resource, *(nested for member in members(resource) for nested in inside(member))]
 
 
 def around(cib: Cib, resource: Element) -> list[Element]:
-    """The resources that contain it, from the inside out."""
+    """Returns the resources that contain this resource, innermost first."""
     parent = cib.parent(resource)
     return [parent, *around(cib, parent)] if parent.tag in RESOURCES else []
 
 
 def outermost(cib: Cib, resource: Element) -> Element:
-    """The resource, or the group or clone around it that would be empty without it."""
+    """Returns the outermost group or clone that would be empty without this resource, or else the resource
+    itself."""
     while (parent := cib.parent(resource)).tag in ("group", *CLONES):
-        if any(one is not resource for one in parent.all(*RESOURCES)):
+        if any(member is not resource for member in parent.all(*RESOURCES)):
             break
         resource = parent
     return resource
 
 
 def move(cib: Cib, resource: Element, parent: Element, index: int | None = None) -> None:
-    """Also removes the group or clone that this leaves empty."""
-    left = resource if cib.parent(resource) is parent else outermost(cib, resource)
+    """Moves a resource into `parent`, and removes the group or clone that this leaves empty."""
+    emptied = resource if cib.parent(resource) is parent else outermost(cib, resource)
     cib.move(resource, parent, index)
-    if left is not resource:
-        cib.remove(left)
+    if emptied is not resource:
+        cib.remove(emptied)
 
 
 def group_named(cib: Cib, name: Word, at: Span) -> Element:
-    """The group, which is created if necessary."""
+    """Returns the group with this name, and creates it if necessary."""
     return cib.find(name.text, "group") or cib.add(
         cib.section("resources"), "group", at, {"id": name}
     )
 
 
 def arrange(
-    cib: Cib, group: Element, new: Iterable[Element], before: Word | None, after: Word | None
+    cib: Cib, group: Element, primitives: Iterable[Element], before: Word | None, after: Word | None
 ) -> None:
     """Puts primitives into a group: next to one of its members, or at the end."""
-    beside = before or after
-    neighbour = None if beside is None else cib.named(beside)
-    if beside and neighbour and cib.parent(neighbour) is not group:
-        cib.refuse(f"'{beside.text}' is not in group '{group.id}'", beside.at, Topic.MEMBER)
+    neighbour_name = before or after
+    neighbour = None if neighbour_name is None else cib.named(neighbour_name)
+    if neighbour_name and neighbour and cib.parent(neighbour) is not group:
+        cib.refuse(
+            f"'{neighbour_name.text}' is not in group '{group.id}'", neighbour_name.at, Topic.MEMBER
+        )
         neighbour = None
-    for one in new:
-        if one is neighbour:
+    for primitive in primitives:
+        if primitive is neighbour:
             continue
-        move(cib, one, group)
+        move(cib, primitive, group)
         if neighbour is not None:
-            cib.move(one, group, group.children.index(neighbour) + (before is None))
-            neighbour = one if before is None else neighbour
+            cib.move(primitive, group, group.children.index(neighbour) + (before is None))
+            neighbour = primitive if before is None else neighbour
 
 
 def new_clone(
     cib: Cib, resource: Element, keyword: Word, name: Word | None, meta: list[Pair], at: Span
 ) -> Element:
-    """`keyword` is clone, promotable or master. A clone that the resource already has is replaced."""
+    """Wraps a resource in a new clone and returns the clone. `keyword` is clone, promotable or master. An
+    existing clone of the resource is replaced."""
     kind = keyword.text.lstrip("-")
     tag = "master" if kind == "master" and cib.targets.pcs.before("0.10") else "clone"
     if kind != "clone" and tag == "clone":
@@ -245,7 +270,7 @@ def new_clone(
 
 
 def id_and_settings(words: Sequence[Word]) -> tuple[Word | None, Settings]:
-    """An optional word, such as the id of a clone, and the settings after it."""
+    """Parses an optional leading word, such as the id of a clone, and the settings after it."""
     if words and "=" not in words[0].text and words[0].text not in ("op", "meta"):
         return words[0], settings(words[1:])
     return None, settings(words)
@@ -256,8 +281,9 @@ def is_remote_node(resource: Element) -> bool:
 
 
 def setting(resource: Element, tag: str, name: str) -> str | None:
-    every = (pair for found in resource.all(tag) for pair in found.children)
-    return next((pair.get("value") for pair in every if pair.get("name") == name), None)
+    """Returns the value of the pair `name` in the resource's lists with this tag, or None."""
+    nvpairs = (pair for nvset in resource.all(tag) for pair in nvset.children)
+    return next((pair.get("value") for pair in nvpairs if pair.get("name") == name), None)
 
 
 # The operations of a primitive: those that a command gives, and those that pcs takes from the agent.
@@ -269,6 +295,8 @@ _SERVICES = ("systemd", "service", "lsb")
 
 
 class Operation(NamedTuple):
+    """An operation as a command or an agent's metadata gives it."""
+
     name: Word
     settings: dict[str, Pair]
     at: Span
@@ -282,76 +310,80 @@ class Operation(NamedTuple):
 
 
 def written(keyword: Word | None, words: Sequence[Word]) -> list[Operation]:
-    """The operations after one `op`: each word without `=` begins another."""
-    found: list[tuple[Word, list[Word]]] = []
+    """Parses the operations after one `op` keyword. Each word without `=` starts another operation."""
+    parts: list[tuple[Word, list[Word]]] = []
     for word in words:
         if "=" not in word.text:
-            found.append((word, []))
-        elif not found:
+            parts.append((word, []))
+        elif not parts:
             raise NotUnderstoodError("the name of the operation is missing", word.at)
         else:
-            found[-1][1].append(word)
+            parts[-1][1].append(word)
     return [
         Operation(
             name,
-            {one.name.text: one for one in pairs(rest)},
-            spanning(keyword if keyword and name is words[0] else name, rest or [name]),
+            {pair.name.text: pair for pair in pairs(arguments)},
+            spanning(keyword if keyword and name is words[0] else name, arguments or [name]),
         )
-        for name, rest in found
+        for name, arguments in parts
     ]
 
 
 def seconds(interval: str) -> int | None:
-    found = re.fullmatch(r"([0-9]{1,12})([a-z]*)", interval)
-    return int(found[1]) * _UNITS[found[2]] if found and found[2] in _UNITS else None
+    match = re.fullmatch(r"([0-9]{1,12})([a-z]*)", interval)
+    return int(match[1]) * _UNITS[match[2]] if match and match[2] in _UNITS else None
 
 
 def from_agent(
     cib: Cib, primitive: Element, at: Span, *, only_monitor: bool
 ) -> Iterator[Operation]:
-    """What pcs adds. There is always a monitor, but its times are unknown if the agent is."""
+    """Yields the default operations that pcs takes from the agent. There is always a monitor, but for an
+    unknown agent its real interval and timeout are unknown."""
     cls, provider, type_ = (primitive.get(name) or "" for name in ("class", "provider", "type"))
     only_monitor = only_monitor or cls == "stonith"
     actions = [
-        one
-        for one in _actions(cib, cls, provider, type_)
-        if (one.name == "monitor" if only_monitor else one.name not in _NEVER_ADDED)
+        action
+        for action in _actions(cib, cls, provider, type_)
+        if (action.name == "monitor" if only_monitor else action.name not in _NEVER_ADDED)
     ]
     if not any(action.name == "monitor" for action in actions):
         actions.append(agents.Action("monitor"))
     used: set[tuple[str, int | None]] = set()
     for action in actions:
         interval = action.interval or ("60s" if action.name == "monitor" else "0s")
-        number = seconds(interval)
-        while number is not None and (action.name, number) in used:
-            number += 1
-            interval = str(number)
-        used.add((action.name, number))
-        settings = {
+        period = seconds(interval)
+        while period is not None and (action.name, period) in used:
+            period += 1
+            interval = str(period)
+        used.add((action.name, period))
+        values = {
             "interval": interval,
             "timeout": action.timeout,
             "role": action.role,
             "start-delay": action.start_delay,
             CHECK_LEVEL: "" if action.depth == "0" else action.depth,
         }
-        made = {name: implied(name, value, at) for name, value in settings.items() if value}
-        yield Operation(implied("name", action.name, at).value, made, at)
+        op_settings = {name: implied(name, value, at) for name, value in values.items() if value}
+        yield Operation(implied("name", action.name, at).value, op_settings, at)
 
 
 def _actions(cib: Cib, cls: str, provider: str, type_: str) -> Sequence[agents.Action]:
     if cls in _SERVICES:
-        # Pacemaker makes up the meta-data of a service.
+        # Pacemaker generates the metadata of a system service.
         unit = "s" if cib.targets.pacemaker.since("2.1.6") else ""
-        time, every = (f"{number}{unit}" for number in ((15, 15) if cls == "lsb" else (100, 60)))
+        timeout, interval = (
+            f"{number}{unit}" for number in ((15, 15) if cls == "lsb" else (100, 60))
+        )
         names = ("start", "stop", *(("restart", "force-reload") if cls == "lsb" else ()))
-        once = (agents.Action(name, time) for name in names)
-        return [*once, agents.Action("monitor", time, every)]
-    found = agents.releases(cls, provider, type_)
-    return found[0].actions if found else ()
+        one_off = (agents.Action(name, timeout) for name in names)
+        return [*one_off, agents.Action("monitor", timeout, interval)]
+    releases = agents.releases(cls, provider, type_)
+    return releases[0].actions if releases else ()
 
 
 def add(cib: Cib, primitive: Element, operation: Operation, index: int | None = None) -> Element:
-    """Without its check level, whose ids depend on the command."""
+    """Adds an operation to a primitive and returns its element. The caller adds OCF_CHECK_LEVEL, because
+    the ids for that depend on the command."""
     name, settings, at = operation
     attributes: dict[str, Word | str] = {
         "id": cib.new_id(f"{primitive.id}-{name.text}-interval-{operation.interval}"),
@@ -363,14 +395,14 @@ def add(cib: Cib, primitive: Element, operation: Operation, index: int | None = 
             attributes[key] = stored_role(cib, value)
         elif value.text and key != CHECK_LEVEL:
             attributes[key] = value
-    whole = at._replace(end=at.start) if name.name_start == MADE_UP else at
-    around = primitive.first("operations") or cib.add(primitive, "operations", whole)
-    return cib.add(around, "op", whole, attributes, head_end=at.end, index=index)
+    span = at._replace(end=at.start) if name.name_start == MADE_UP else at
+    parent = primitive.first("operations") or cib.add(primitive, "operations", span)
+    return cib.add(parent, "op", span, attributes, head_end=at.end, index=index)
 
 
 def of(primitive: Element, name: str) -> list[Element]:
-    every = (op for around in primitive.all("operations") for op in around.children)
-    return [op for op in every if op.get("name") == name]
+    operations = (op for parent in primitive.all("operations") for op in parent.children)
+    return [op for op in operations if op.get("name") == name]
 
 
 # What pcs removes along with a resource.
@@ -379,13 +411,13 @@ _MEMBERS = ("obj_ref", "resource_ref")
 
 
 def delete(cib: Cib, resource: Element) -> None:
-    """With the group or clone that would be empty, and with all references."""
-    gone = outermost(cib, resource)
-    for one in inside(gone):
-        remove_references(cib, one.id)
-        if cib.targets.pcs.before("0.12") and (node := _remote_node(one)):
+    """Deletes a resource, the group or clone that it leaves empty, and all references to them."""
+    removed = outermost(cib, resource)
+    for nested in inside(removed):
+        remove_references(cib, nested.id)
+        if cib.targets.pcs.before("0.12") and (node := _remote_node(nested)):
             remove_locations(cib, node)
-    cib.remove(gone)
+    cib.remove(removed)
 
 
 def _remote_node(resource: Element) -> str | None:
@@ -395,28 +427,31 @@ def _remote_node(resource: Element) -> str | None:
 
 
 def remove_locations(cib: Cib, node: str) -> None:
-    for one in cib.mentions(node):
-        if one.tag == "rsc_location" and one.get("node") == node:
-            cib.remove(one)
+    for referrer in cib.mentions(node):
+        if referrer.tag == "rsc_location" and referrer.get("node") == node:
+            cib.remove(referrer)
 
 
 def remove_references(cib: Cib, id_: str) -> None:
-    """In constraints, tags, fencing levels and permissions."""
-    for one in cib.mentions(id_):
-        if one.tag == "fencing-level":
-            left = [name for name in (one.get("devices") or "").split(",") if name != id_]
-            if left:
-                cib.update(one, {"devices": Word(",".join(left), one.place("devices"))})
+    """Removes the references to an id from constraints, tags, fencing levels and permissions."""
+    for referrer in cib.mentions(id_):
+        if referrer.tag == "fencing-level":
+            remaining = [name for name in (referrer.get("devices") or "").split(",") if name != id_]
+            if remaining:
+                cib.update(
+                    referrer, {"devices": Word(",".join(remaining), referrer.place("devices"))}
+                )
             else:
-                cib.remove(one)
-        elif one.tag in _MEMBERS:
-            _remove_from_list(cib, one)
-        elif id_ in map(one.get, ("rsc", "with-rsc", "first", "then", "reference")):
-            cib.remove(one)
+                cib.remove(referrer)
+        elif referrer.tag in _MEMBERS:
+            _remove_from_list(cib, referrer)
+        elif id_ in map(referrer.get, ("rsc", "with-rsc", "first", "then", "reference")):
+            cib.remove(referrer)
 
 
 def _remove_from_list(cib: Cib, member: Element) -> None:
-    """A tag, a set or a constraint goes with its last member."""
+    """Removes a member from a tag or resource set. A tag, set or constraint that loses its last member is
+    removed too."""
     parent = cib.parent(member)
     cib.remove(member)
     if parent.first(member.tag) is not None:

@@ -1,11 +1,19 @@
-"""The output of `crm configure show` for a configuration."""
+"""Prints a configuration as `crm configure show` does.
+
+The shell prints an object in the crm language only if that text parses back to the same XML. Otherwise it
+prints an `xml` block. This module does that round trip.
+
+* `tree` holds the CIB as the shell sees it, and quotes values.
+* `resources` formats nodes, resources and rules.
+* `objects` formats all other objects, and puts the objects in order.
+* `plain` recognises ordinary objects, which can skip the round trip."""
 
 from __future__ import annotations
 
 import re
 from collections import deque
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from hadoctor.model.crm.dump.objects import Object, defaults, ordered_objects, properties
 from hadoctor.model.crm.dump.plain import certain
@@ -28,39 +36,41 @@ from hadoctor.syntax.element import Element
 from hadoctor.target import Target
 
 COLOURS = re.compile(r"\$\{\w+\}")
-"""The shell mistakes this for the name of a colour and prints nothing in its place, wherever it is."""
+"""`${NAME}`. The shell mistakes this pattern for the name of a colour and removes it from all output."""
 
 BREAK = " \\\n\t"
 
 
 def dump(configuration: Element, crmsh: Target, *, schema: str = "3.9") -> str:
-    """The output of `crm -D plain configure show`, ending in a newline; empty for an empty
+    """Returns the output of `crm -D plain configure show`. It ends in a newline, or is empty for an empty
     configuration.
 
-    `schema` is the version in the CIB's validate-with, which determines the known roles. An object
-    on which the shell crashes is printed as an XML block.
-    """
-    found, look = _objects(configuration, crmsh)
-    trusted, references = in_words(found, look, schema)
-    look = look._replace(references=references, masked=True)
-    order = sorted(range(len(found)), key=lambda i: (found[i].rank, found[i].identity))
+    `schema` is the version in the CIB's validate-with, which determines the known roles. An object on which
+    the shell crashes is printed as an XML block."""
+    objects, context = _objects(configuration, crmsh)
+    printable, references = in_words(objects, context, schema)
+    context = context._replace(references=references, masked=True)
+    order = sorted(range(len(objects)), key=lambda i: (objects[i].rank, objects[i].identity))
     text = "\n".join(
-        _printed(found[i], look) if trusted[i] else block(found[i].node) for i in order
+        _printed(objects[i], context) if printable[i] else block(objects[i].node) for i in order
     )
     return COLOURS.sub("", text) + "\n" if text else ""
 
 
 def _objects(configuration: Element, crmsh: Target) -> tuple[list[Object], Look]:
-    found = ordered_objects(sanitised(configuration, crmsh))
-    for item in found:
+    """Returns the objects of a configuration in reading order, and the context for printing them."""
+    objects = ordered_objects(sanitised(configuration, crmsh))
+    for item in objects:
         gather_comments(item.node)
-    names = sorted(item.node.get("uname") or "" for item in found if item.node.tag == "node")
-    return found, Look(crmsh, tuple(names))
+    names = sorted(item.node.get("uname") or "" for item in objects if item.node.tag == "node")
+    return objects, Look(crmsh, tuple(names))
 
 
-def _printed(item: Object, look: Look) -> str:
+def _printed(item: Object, context: Look) -> str:
+    """Returns an object in the crm language with its comments, or as XML if the language cannot express
+    it."""
     try:
-        lines = item.write(item.node, look)
+        lines = item.write(item.node, context)
     except UnprintableError:
         return block(item.node)
     text = BREAK.join(lines)
@@ -70,58 +80,60 @@ def _printed(item: Object, look: Look) -> str:
     return text
 
 
-# Which objects are printed in the crm language, and the references found while testing that.
+# Decides which objects are printed in the crm language, and collects their references on the way.
 
 
-def in_words(found: list[Object], look: Look, schema: str) -> tuple[list[bool], Mapping[str, str]]:
-    """Whether each object is printed in the crm language, not as XML; and `Look.references`.
+def in_words(
+    objects: list[Object], context: Look, schema: str
+) -> tuple[list[bool], Mapping[str, str]]:
+    """Returns for each object whether it is printed in the crm language rather than as XML, and the value
+    for `PrintContext.references`.
 
-    Only objects that read back unchanged are. The shell processes objects by kind,
-    and knows only the references in earlier ones.
-    """
+    Only objects that read back unchanged are printed in the crm language. The shell processes objects by
+    kind, and knows only the references in earlier objects."""
     resources: dict[str, Node] = {}
-    for item in found:
+    for item in objects:
         if item.node.tag != "node":
             resources.setdefault(item.identity, item.node)
-    good: list[bool] = []
-    world: World | None = None
-    for item in found:
-        if certain(item.node, look, resources):
-            good.append(True)
+    printable: list[bool] = []
+    state: World | None = None
+    for item in objects:
+        if certain(item.node, context, resources):
+            printable.append(True)
             continue
-        if world is None:
-            world = _world(found, resources, look, schema)
-        good.append(_tried(item, world))
-    return good, {} if world is None else world.references
+        if state is None:
+            state = _world(objects, resources, context, schema)
+        printable.append(_tried(item, state))
+    return printable, {} if state is None else state.references
 
 
-def _tried(item: Object, world: World) -> bool:
-
+def _tried(item: Object, state: World) -> bool:
+    """Prints an object and returns whether the text reads back unchanged."""
     try:
-        lines = item.write(item.node, world.look._replace(references=world.references))
-        return reads_back(item, lines, world)
+        lines = item.write(item.node, state.look._replace(references=state.references))
+        return reads_back(item, lines, state)
     except UnprintableError:
         return False
 
 
-def _world(found: list[Object], resources: dict[str, Node], look: Look, schema: str) -> World:
+def _world(objects: list[Object], resources: dict[str, Node], context: Look, schema: str) -> World:
     from hadoctor.model.crm.objects import lists_of
 
-    dialect = Dialect(look.crmsh, look.nodes, lists=lists_of(schema), keeps_roles=True)
-    nodes = {item.identity: item.node for item in found if item.node.tag == "node"}
-    return World(look, dialect, resources, nodes, set(), {}, {})
+    dialect = Dialect(context.crmsh, context.nodes, lists=lists_of(schema), keeps_roles=True)
+    nodes = {item.identity: item.node for item in objects if item.node.tag == "node"}
+    return World(context, dialect, resources, nodes, set(), {}, {})
 
 
 # Prints an object and reads it back, as the shell does before it uses the crm language for it.
 
 VALID_ID = re.compile(r"[A-Za-z_][\w._-]*$")
 REFERABLE = frozenset({"utilization", "rule", "operations"})
-"""Lists whose id is shown if it is referenced. References to other lists are stored under a name
-that the shell never looks up."""
+"""The tags of the lists whose id is printed if it is referenced. The shell stores references to other lists
+under a name that it never looks up."""
 
 
 class World(NamedTuple):
-    """What the objects of a configuration need to know about each other."""
+    """The state that the round trips of all objects of a configuration share."""
 
     look: Look
     dialect: Dialect
@@ -131,51 +143,55 @@ class World(NamedTuple):
     used: set[str]
     """Ids that were assigned while reading back."""
     references: dict[str, str]
-    """The references found, see `Look.references`."""
+    """The referenced ids found so far; see `PrintContext.references`."""
     firsts: dict[tuple[int, str], str | None]
-    """A cache of the first list of each kind in an object."""
+    """A cache of the id of an object's first list of each kind. The key is the `id()` of the object and the
+    tag of the list."""
 
 
-def reads_back(item: Object, lines: list[str], world: World) -> bool:
-    """True if the lines, joined to one, read back to the same element."""
+def reads_back(item: Object, lines: list[str], state: World) -> bool:
+    """Returns whether the lines, joined into one statement, parse back to the object's element."""
     statement = " ".join(lines)
-    remarks = [remark.text for remark in item.node.remarks or ()]
-    if "\n" in statement.replace("\\\n\t\t", "") or any("\n" in text for text in remarks):
+    comments = [comment.text for comment in item.node.remarks or ()]
+    if "\n" in statement.replace("\\\n\t\t", "") or any("\n" in text for text in comments):
         return False
-    node = _read("\n".join([*remarks, statement]), world)
+    node = _read("\n".join([*comments, statement]), state)
     if node is None:
         return False
     if node.tag not in ("fencing-topology", "node") and not VALID_ID.match(node.get("id") or ""):
         return False
-    Ids(world.look.crmsh, world.used).give(node, _counterpart(item))
-    _resolve(node, world)
+    Ids(state.look.crmsh, state.used).give(node, _counterpart(item))
+    _resolve(node, state)
     return equal(item.node, node)
 
 
 def _counterpart(item: Object) -> Node:
-    """The element to take ids from. Settings are looked up as a whole in their parent, all other
-    objects by their parts."""
+    """Returns the original element from which the parsed copy takes its ids.
+
+    The shell looks up a set of properties or defaults as a whole in its parent, and all other objects by
+    their parts."""
     if item.write not in (properties, defaults):
         return item.node
-    top = Node("", {})
-    top.children = [item.node]
-    return top
+    parent = Node("", {})
+    parent.children = [item.node]
+    return parent
 
 
-def _read(text: str, world: World) -> Node | None:
+def _read(text: str, state: World) -> Node | None:
+    """Parses one printed statement and records its references. Returns None if the shell rejects it."""
     script = parse(Source("dump", text.encode("utf-8", "surrogateescape")))
     if not script.statements or script.lost:
         return None
     statement = script.statements[-1]
     if statement.fault is not None:
         return None
-    element = read(statement, world.dialect)
+    element = read(statement, state.dialect)
     if isinstance(element, Refusal):
         return None
     node = from_element(element)
     for part in node.walk():
         if (reference := part.get("id-ref")) is not None and part.tag != "nvpair":
-            world.references[reference] = part.tag if part.tag in REFERABLE else ""
+            state.references[reference] = part.tag if part.tag in REFERABLE else ""
     if node.tag in ("rsc_defaults", "op_defaults"):
         inner = node.children[0]
         inner.remarks = node.remarks or inner.remarks
@@ -183,62 +199,66 @@ def _read(text: str, world: World) -> Node | None:
     return node
 
 
-def _resolve(node: Node, world: World) -> None:
-    """Resolves references to an object to its first list of the same kind, and inserts members."""
+def _resolve(node: Node, state: World) -> None:
+    """Replaces each reference to an object by a reference to its first list of the same kind, and each
+    member name by the member itself."""
     for part in node.walk():
         reference = part.get("id-ref")
         if reference is not None:
-            target = world.resources.get(reference) or world.nodes.get(reference)
-            if target is not None and (identity := _first_id(target, part.tag, world)):
+            target = state.resources.get(reference) or state.nodes.get(reference)
+            if target is not None and (identity := _first_id(target, part.tag, state)):
                 part.attributes["id-ref"] = identity
     children = []
     for child in node.children:
         if child.tag != "crmsh-ref":
             children.append(child)
-        elif (member := world.resources.get(child.get("id") or "")) is not None:
+        elif (member := state.resources.get(child.get("id") or "")) is not None:
             children.append(member)
     node.children = children
 
 
-def _first_id(target: Node, tag: str, world: World) -> str | None:
-    """The id of the first element of a kind inside an object."""
+def _first_id(target: Node, tag: str, state: World) -> str | None:
+    """Returns the id of the first element with this tag inside an object."""
     key = (id(target), tag)
-    if key not in world.firsts:
-        inside = (node for node in target.walk() if node is not target and node.tag == tag)
-        first = next(inside, None)
-        world.firsts[key] = None if first is None else first.get("id")
-    return world.firsts[key]
+    if key not in state.firsts:
+        descendants = (node for node in target.walk() if node is not target and node.tag == tag)
+        first = next(descendants, None)
+        state.firsts[key] = None if first is None else first.get("id")
+    return state.firsts[key]
 
 
-# Whether the shell considers two trees equal: order matters only in resource sets.
+# Compares trees as the shell does: order matters only in resource sets and among primitives.
 
 
-def equal(one: Node, other: Node) -> bool:
-    todo = [(one, other)]
+def equal(left: Node, right: Node) -> bool:
+    todo = [(left, right)]
     while todo:
-        one, other = todo.pop()
-        if one is other:
+        left, right = todo.pop()
+        if left is right:
             continue
-        if one.tag != other.tag or one.attributes != other.attributes:
+        if left.tag != right.tag or left.attributes != right.attributes:
             return False
-        if len(one.children) != len(other.children) or _remarks(one) != _remarks(other):
+        if len(left.children) != len(right.children) or _remarks(left) != _remarks(right):
             return False
-        ones, others = one.children, other.children
-        if one.tag != "resource_set" and len(ones) > 1:
-            ones, others = sorted(ones, key=_key), sorted(others, key=_key)
-        todo.extend(zip(ones, others, strict=True))
+        left_children, right_children = left.children, right.children
+        if left.tag != "resource_set" and len(left_children) > 1:
+            left_children, right_children = (
+                sorted(left_children, key=_key),
+                sorted(right_children, key=_key),
+            )
+        todo.extend(zip(left_children, right_children, strict=True))
     return True
 
 
 def _key(node: Node) -> str:
-    """Primitives keep their order."""
+    """Returns the key for sorting children. All primitives have the same key, so they keep their order."""
     if node.tag == "primitive":
         return node.tag
     return node.tag + "".join(sorted([*node.attributes, *node.attributes.values()]))
 
 
 def _remarks(node: Node) -> list[str]:
-    return sorted(remark.text.strip() for remark in node.remarks or ())
+    return sorted(comment.text.strip() for comment in node.remarks or ())
 
 
 # The ids of elements that were read back: taken over from the original object, or generated.
@@ -256,18 +276,20 @@ ALIKE = {
     "alert": ("path",),
     "recipient": ("value",),
 }
-"""The attributes that must be equal for two elements to be similar. For other tags, the tag is
-enough."""
+"""For each tag, the attributes that must be equal for two elements to be similar. For other tags, an equal
+tag is enough."""
 
 _WITHOUT = WITHOUT | {"podman", "rkt"}
-"""Elements that need no id."""
+"""The tags of the elements that need no id."""
 
 Looks = tuple[str | None, ...]
 """The tag of an element and the values that determine similarity."""
 
 
 class Ids:
-    """Gives ids to what was read back. `used` are the ids of earlier objects; new ones are added."""
+    """Assigns ids to the elements that were read back.
+
+    `used` holds the ids of earlier objects. New ids are added to it."""
 
     def __init__(self, crmsh: Target, used: set[str]) -> None:
         self._crmsh = crmsh
@@ -276,43 +298,45 @@ class Ids:
         self._indexes: dict[int, dict[Looks, deque[Node]]] = {}
 
     def give(self, node: Node, old: Node) -> None:
-        """Takes ids for `node` and its content from the similar elements in `old`."""
+        """Assigns ids to `node` and its descendants, taking them from the similar elements in `old`."""
         todo = [(node, old, "")]
         while todo:
             node, old, prefix = todo.pop()
-            found = self._alike(node, old)
+            similar = self._alike(node, old)
             if node.tag not in _WITHOUT and "id-ref" not in node.attributes:
-                self._identify(node, found, prefix)
+                self._identify(node, similar, prefix)
             if node.tag == "node" and "uname" in node.attributes:
                 prefix = node.attributes["uname"]
             elif "id" in node.attributes:
                 prefix = node.attributes["id"]
-            below = old if found is None else found
-            todo.extend((child, below, prefix) for child in reversed(node.children))
+            old_parent = old if similar is None else similar
+            todo.extend((child, old_parent, prefix) for child in reversed(node.children))
 
     def _alike(self, node: Node, old: Node) -> Node | None:
-        """The first similar child of `old`; if the node has an id, the one with the same id."""
+        """Returns the first similar child of `old` whose id is not taken yet. If `node` has an id, the
+        child must have the same id."""
         if not old.children:
             return None
         index = self._indexes.get(id(old))
         if index is None:
             index = self._indexes[id(old)] = _index(old)
-        looks = _looks(node)
+        key = _looks(node)
         identity = node.attributes.get("id")
-        alike = index.get((*looks, identity) if identity else looks)
-        while alike and id(alike[0]) in self._taken:
-            alike.popleft()
-        return alike[0] if alike else None
+        candidates = index.get((*key, identity) if identity else key)
+        while candidates and id(candidates[0]) in self._taken:
+            candidates.popleft()
+        return candidates[0] if candidates else None
 
-    def _identify(self, node: Node, found: Node | None, prefix: str) -> None:
-        old_id = found.get("id") if found is not None else None
+    def _identify(self, node: Node, similar: Node | None, prefix: str) -> None:
+        old_id = similar.get("id") if similar is not None else None
         identity = node.get("id") or old_id or node.get("uname") or self._make(node, prefix)
         self._used.add(identity)
         node.attributes["id"] = identity
-        if found is not None and identity == old_id:
-            self._taken.add(id(found))
+        if similar is not None and identity == old_id:
+            self._taken.add(id(similar))
 
     def _make(self, node: Node, prefix: str) -> str:
+        """Generates an unused id. After 99 attempts it returns a used one, as the shell does."""
         identity = proposal(node, prefix)
         if self._crmsh.since("4.6.2"):
             identity = identity.replace("#", ".")
@@ -327,11 +351,12 @@ def _looks(node: Node) -> Looks:
 
 
 def _index(old: Node) -> dict[Looks, deque[Node]]:
-    """The children by similarity, and by similarity and id. The keys differ in length."""
+    """Returns the children of `old` by their similarity key, and also by that key plus their id. The two
+    kinds of keys differ in length, so they cannot collide."""
     index: dict[Looks, deque[Node]] = {}
     for child in old.children:
-        looks = _looks(child)
-        index.setdefault(looks, deque()).append(child)
+        key = _looks(child)
+        index.setdefault(key, deque()).append(child)
         if identity := child.attributes.get("id"):
-            index.setdefault((*looks, identity), deque()).append(child)
+            index.setdefault((*key, identity), deque()).append(child)
     return index

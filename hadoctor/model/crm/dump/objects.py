@@ -1,4 +1,7 @@
-"""Prints the objects of a configuration in the order of the crm shell."""
+"""Formats constraints, properties, tags, fencing levels, alerts and ACLs in the crm language.
+
+Each `format_` function for an object returns the lines of its statement. This module also lists the objects
+of a configuration in the order of the crm shell."""
 
 from __future__ import annotations
 
@@ -33,7 +36,7 @@ from hadoctor.model.crm.objects import KINDS
 TRUE = frozenset({"yes", "true", "on", "1"})
 
 
-def location(node: Node, look: Look) -> list[str]:
+def location(node: Node, context: Look) -> list[str]:
     words = ["location", need(node.get("id"))]
     resource, pattern = node.get("rsc"), node.get("rsc-pattern")
     if resource is not None:
@@ -50,11 +53,11 @@ def location(node: Node, look: Look) -> list[str]:
     if (preferred := node.get("node")) is not None:
         words.append(f"{score(node)}: {preferred}")
     lines = [" ".join(words), *described(node)]
-    lines.extend(f"rule {rule(child, look)}" for child in node.all("rule"))
+    lines.extend(f"rule {rule(child, context)}" for child in node.all("rule"))
     return lines
 
 
-def colocation(node: Node, look: Look) -> list[str]:
+def colocation(node: Node, context: Look) -> list[str]:
     if node.has("resource_set"):
         words = sets(node, "colocation")
     else:
@@ -64,7 +67,7 @@ def colocation(node: Node, look: Look) -> list[str]:
     return _scored("colocation", node, words)
 
 
-def order(node: Node, look: Look) -> list[str]:
+def order(node: Node, context: Look) -> list[str]:
     if node.has("resource_set"):
         words = sets(node, "order")
     else:
@@ -74,18 +77,20 @@ def order(node: Node, look: Look) -> list[str]:
     return _scored("order", node, words)
 
 
-def _scored(word: str, node: Node, words: list[str]) -> list[str]:
+def _scored(keyword: str, node: Node, words: list[str]) -> list[str]:
+    """Returns the lines of a colocation or order constraint: keyword, id, score or kind, and then
+    `words`."""
     value = score(node) or node.get("kind")
-    begin = [word, need(node.get("id")), *([f"{value}:"] if value else [])]
-    return [" ".join(begin + words), *described(node)]
+    head = [keyword, need(node.get("id")), *([f"{value}:"] if value else [])]
+    return [" ".join(head + words), *described(node)]
 
 
-def ticket(node: Node, look: Look) -> list[str]:
+def ticket(node: Node, context: Look) -> list[str]:
     words = sets(node, "rsc_ticket") if node.has("resource_set") else [_role(node, "rsc")]
     if policy := node.get("loss-policy"):
         words.append(f"loss-policy={policy}")
-    begin = ["rsc_ticket", need(node.get("id")), f"{node.get('ticket')}:"]
-    return [" ".join(begin + words), *described(node)]
+    head = ["rsc_ticket", need(node.get("id")), f"{node.get('ticket')}:"]
+    return [" ".join(head + words), *described(node)]
 
 
 def _role(node: Node, name: str) -> str:
@@ -97,6 +102,8 @@ def _action(node: Node, name: str) -> str:
 
 
 def _qualified(node: Node, name: str, qualifier: str | None) -> str:
+    """Returns `RESOURCE[:QUALIFIER]` for the attribute `name`. The qualifier is a role, an action or an
+    instance number."""
     qualifier = qualifier or node.get(f"{name}-instance")
     resource = node.get(name)
     if qualifier:
@@ -105,22 +112,27 @@ def _qualified(node: Node, name: str, qualifier: str | None) -> str:
 
 
 def sets(node: Node, kind: str) -> list[str]:
-    """The resource sets of a constraint, in brackets if they are not sequential. `_rsc_set_` marks
-    what would otherwise be read as the form without sets."""
+    """Returns the words for the resource sets of a constraint. Sets that are not sequential are in
+    brackets.
+
+    The marker `_rsc_set_` comes first if the words would otherwise be read as the form without sets."""
     words: list[str] = []
     count = 0
     in_sequence = False
-    for part in node.all("resource_set"):
-        sequential, required = _truth(part, "sequential"), _truth(part, "require-all")
+    for resource_set in node.all("resource_set"):
+        sequential, required = (
+            _truth(resource_set, "sequential"),
+            _truth(resource_set, "require-all"),
+        )
         in_sequence = sequential and required
         if not required:
             words.append("[")
         elif not sequential:
             words.append("(")
-        qualifier = part.get("role")
+        qualifier = resource_set.get("role")
         if kind == "order":
-            qualifier = part.get("action") or qualifier
-        for member in part.all("resource_ref"):
+            qualifier = resource_set.get("action") or qualifier
+        for member in resource_set.all("resource_ref"):
             identity = need(member.get("id"))
             words.append(f"{identity}:{qualifier}" if qualifier else identity)
             count += 1
@@ -138,7 +150,8 @@ def sets(node: Node, kind: str) -> list[str]:
 
 
 def _truth(node: Node, name: str) -> bool:
-    """By default, sets are sequential and require all their members."""
+    """Returns a boolean attribute of a resource set. By default, sets are sequential and require all their
+    members."""
     value = node.get(name)
     return True if value is None else value.lower() in TRUE
 
@@ -149,29 +162,29 @@ DEFAULT_ID = "cib-bootstrap-options"
 """The id of a property set without one."""
 
 
-def settings(word: str, node: Node, look: Look) -> list[str]:
-    """A property set, or a set of defaults: one line per rule and per pair."""
+def settings(keyword: str, node: Node, context: Look) -> list[str]:
+    """Returns the lines of a property set or a set of defaults: one line per rule and per pair."""
     identity = node.get("id")
     if not identity and node.tag == "cluster_property_set":
         identity = DEFAULT_ID
-    lines = [f"{word} {head_id(need(identity))}", *described(node)]
+    lines = [f"{keyword} {head_id(need(identity))}", *described(node)]
     for child in node.children:
         if child.tag == "nvpair":
-            lines.append(nvpair(child, look))
+            lines.append(nvpair(child, context))
         elif child.tag == "rule":
-            lines.append(f"rule {rule(child, look)}")
+            lines.append(f"rule {rule(child, context)}")
     return lines
 
 
-def properties(node: Node, look: Look) -> list[str]:
-    return settings("property", node, look)
+def properties(node: Node, context: Look) -> list[str]:
+    return settings("property", node, context)
 
 
-def defaults(node: Node, look: Look) -> list[str]:
-    return settings(node.parent, node, look)
+def defaults(node: Node, context: Look) -> list[str]:
+    return settings(node.parent, node, context)
 
 
-def tag(node: Node, look: Look) -> list[str]:
+def tag(node: Node, context: Look) -> list[str]:
     members = [need(child.get("id")) for child in node.children]
     return [" ".join(["tag", need(node.get("id")), *members]), *described(node)]
 
@@ -179,20 +192,21 @@ def tag(node: Node, look: Look) -> list[str]:
 # The fencing topology.
 
 
-def topology(node: Node, look: Look) -> list[str]:
-    """The levels of each target, ordered by index. If all nodes have the same levels, the targets
-    are left out."""
+def topology(node: Node, context: Look) -> list[str]:
+    """Returns the lines of `fencing_topology`: the levels of each target, ordered by index. If all nodes
+    have the same levels, the targets are left out."""
     levels: dict[tuple[str | None, ...], dict[str, str]] = {}
     for level in node.all("fencing-level"):
         index, devices = need(level.get("index")), need(level.get("devices"))
         levels.setdefault(_target(level), {})[index] = devices
     lists = {target: _ordered(by_index) for target, by_index in levels.items()}
-    if len(set(lists.values())) == 1 and len(lists) == len(look.nodes):
+    if len(set(lists.values())) == 1 and len(lists) == len(context.nodes):
         return [f"fencing_topology {next(iter(lists.values()))}"]
     return ["fencing_topology", *(f"{_named(target)} {text}" for target, text in lists.items())]
 
 
 def _target(level: Node) -> tuple[str | None, ...]:
+    """Returns the kind of a fencing level's target, followed by the values that identify the target."""
     pattern = level.get("target-pattern")
     if pattern is not None:
         return ("pattern", pattern)
@@ -209,7 +223,9 @@ def _named(target: tuple[str | None, ...]) -> str:
 
 
 def _ordered(by_index: dict[str, str]) -> str:
-    """The shell looks up levels by the number as it would write it, so it loses `01`."""
+    """Returns the devices of one target's levels, ordered by index.
+
+    The shell converts each index to a number and back before it looks the level up, so it fails on `01`."""
     try:
         numbers = sorted(int(index) for index in by_index)
         return " ".join(by_index[str(number)] for number in numbers)
@@ -222,28 +238,28 @@ def _ordered(by_index: dict[str, str]) -> str:
 LISTS = {"instance_attributes": "attributes", "meta_attributes": "meta"}
 
 
-def alert(node: Node, look: Look) -> list[str]:
+def alert(node: Node, context: Look) -> list[str]:
     head = f"alert {need(node.get('id'))} {quote(need(node.get('path')))}"
     lines = [head, *described(node)]
     braces = _ambiguous(node)
     for child in node.children:
-        if word := LISTS.get(child.tag):
-            lines.append(attribute_list(word, child, look))
+        if keyword := LISTS.get(child.tag):
+            lines.append(attribute_list(keyword, child, context))
         elif child.tag == "select":
             lines.append(_select(child))
         elif child.tag == "recipient":
-            lines.append(_recipient(child, look, braces))
+            lines.append(_recipient(child, context, braces))
     return lines
 
 
 def _ambiguous(node: Node) -> bool:
-    """True if a list of the alert itself follows a recipient and could be mistaken for the
-    recipient's."""
-    seen = False
+    """Returns whether an attribute list of the alert follows a recipient, so that it could be mistaken for
+    a list of that recipient."""
+    after_recipient = False
     for child in node.children:
         if child.tag == "recipient":
-            seen = True
-        elif seen and child.tag in LISTS:
+            after_recipient = True
+        elif after_recipient and child.tag in LISTS:
             return True
     return False
 
@@ -262,11 +278,11 @@ def _select(node: Node) -> str:
     return " ".join(words)
 
 
-def _recipient(node: Node, look: Look, braces: bool) -> str:
+def _recipient(node: Node, context: Look, braces: bool) -> str:
     words = [quote(need(node.get("value")))]
     for child in node.children:
-        if word := LISTS.get(child.tag):
-            words.append(attribute_list(word, child, look))
+        if keyword := LISTS.get(child.tag):
+            words.append(attribute_list(keyword, child, context))
     return " ".join(["to", "{", *words, "}"] if braces else ["to", *words])
 
 
@@ -290,8 +306,8 @@ SHORTCUTS = {
     "status": ("/cib/status",),
     "cib": ("/cib",),
 }
-"""XPaths with a short form, in the order in which they are tried. The second part is optional; what
-a pattern captures follows the short form."""
+"""The XPaths that have a short form, in the order in which they are tried. The second pattern of an entry
+is optional. The captured names are printed after the short form."""
 
 PERMISSION = (
     ("xpath", "xpath"),
@@ -305,8 +321,8 @@ LEGACY = ("xpath", "ref", "tag", "attribute")
 """Attributes of `<read>`, `<write>` and `<deny>` in schemas before 2.0."""
 
 
-def holder(node: Node, look: Look) -> list[str]:
-    """A role, or a user or group that has roles."""
+def holder(node: Node, context: Look) -> list[str]:
+    """Returns the lines of an ACL role, or of a user or group that has roles."""
     lines = [f"{WORDS.get(node.tag, node.tag)} {need(node.get('id'))}", *described(node)]
     for child in node.children:
         tag = child.tag
@@ -326,31 +342,32 @@ def _permission(node: Node) -> str:
     words = [need(node.get("kind"))]
     if description := node.get("description"):
         words.append(pair("description", description))
-    for name, word in PERMISSION:
+    for name, keyword in PERMISSION:
         if (value := node.get(name)) is not None:
-            words.append(_spec(word, value))
+            words.append(_spec(keyword, value))
     return " ".join(words)
 
 
-def _spec(word: str, value: str | None) -> str:
+def _spec(keyword: str, value: str | None) -> str:
+    """Returns `KEYWORD:VALUE` for the scope of a permission, or the short form of its XPath."""
     value = need(value)
-    if word == "xpath":
+    if keyword == "xpath":
         short = shortcut(value)
         if short is not None:
             return short
         value = quote(value)
-    return f"{word}:{value}" if value else word
+    return f"{keyword}:{value}" if value else keyword
 
 
 def shortcut(xpath: str) -> str | None:
-    """The short form of an XPath, if there is one. If a location has the same name twice, the first
-    one counts."""
-    for word, parts in SHORTCUTS.items():
+    """Returns the short form of an XPath, or None if it has none. The XPath of a location contains the
+    resource twice; the first name is used."""
+    for keyword, parts in SHORTCUTS.items():
         for count in range(1, len(parts) + 1):
             match = re.match("".join(parts[:count]) + "$", xpath)
             if match:
-                caught = [part for part in match.groups()[:count] if part]
-                return ":".join([word, *caught])
+                captured = [part for part in match.groups()[:count] if part]
+                return ":".join([keyword, *captured])
     return None
 
 
@@ -383,10 +400,13 @@ WRITERS: dict[str, Writer] = {
     "acl_user": holder,
     "alert": alert,
 }
-"""By the element's tag, or for the `<meta_attributes>` of defaults by the tag of its parent."""
+"""The function that formats each kind of object, by the element's tag. For the `<meta_attributes>` of
+defaults, the key is the tag of the parent."""
 
 
 class Object(NamedTuple):
+    """An object to print, with its id and the function that formats it."""
+
     node: Node
     rank: int
     """Objects of equal rank are sorted together by id."""
@@ -395,24 +415,27 @@ class Object(NamedTuple):
 
 
 def ordered_objects(root: Node) -> list[Object]:
-    """In the order in which the shell reads them: by kind, otherwise as in the CIB."""
-    found: list[Object] = []
+    """Returns the objects in the order in which the shell reads them: by kind, and within a kind as in the
+    CIB."""
+    objects: list[Object] = []
     for node in root.walk():
         write = WRITERS.get(node.tag)
         if write is None:
             continue
         rank = KINDS[node.tag].rank
         if node.tag in ("rsc_defaults", "op_defaults"):
-            found.extend(
-                Object(s, rank, write, s.get("id") or "") for s in node.all("meta_attributes")
+            objects.extend(
+                Object(nvset, rank, write, nvset.get("id") or "")
+                for nvset in node.all("meta_attributes")
             )
         elif node is not root:
-            found.append(Object(node, rank, write, _identity(node)))
-    found.sort(key=lambda item: item.rank)
-    return found
+            objects.append(Object(node, rank, write, _identity(node)))
+    objects.sort(key=lambda item: item.rank)
+    return objects
 
 
 def _identity(node: Node) -> str:
+    """Returns the name under which the shell knows an object."""
     if node.tag == "fencing-topology":
         return "fencing_topology"
     identity = node.get("id") or node.get("uname")

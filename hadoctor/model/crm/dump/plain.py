@@ -1,10 +1,8 @@
-"""Quickly finds ordinary objects, which certainly read back unchanged.
+"""Quickly recognises plain objects, which are certain to read back unchanged.
 
-The shell prints an object in the crm language only if that reads back to the same XML. Reading
-everything back is slow. These checks find objects that cannot go wrong: known attributes and
-children, ids everywhere, only values that survive quoting. All others are read back (see
-`roundtrip`).
-"""
+The shell prints an object in the crm language only if that text reads back to the same XML. Reading
+everything back is slow. An object is plain if it has only known attributes and children, ids everywhere,
+and only values that survive quoting. All other objects go through the round trip in `__init__.py`."""
 
 from __future__ import annotations
 
@@ -32,24 +30,26 @@ OPERATION = frozenset(
 OPERATION_LISTS = frozenset({"instance_attributes", "meta_attributes"})
 KEYWORDS = frozenset({"params", "meta"})
 ROLES = frozenset({"Started", "Stopped", "Master", "Slave"})
-"""The roles of all schemas. The newer ones depend on the schema."""
+"""The roles that all schemas know. Support for the newer roles depends on the schema."""
 NEWER_ROLES = frozenset({"Promoted", "Unpromoted"})
 ACTIONS = frozenset({"start", "stop", "promote", "demote"})
 
 
-def certain(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
-    """True if the object certainly reads back; False means unknown. `resources` are the objects
-    among which members of groups and clones are looked up."""
+def certain(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+    """Returns True if the object is certain to read back unchanged, and False if that is unknown.
+
+    `resources` holds the objects among which the members of groups and clones are looked up."""
     if node.remarks is not None and not all(
-        REMARK.match(remark.text) and remark.text[-1] not in " \\" for remark in node.remarks
+        REMARK.match(comment.text) and comment.text[-1] not in " \\" for comment in node.remarks
     ):
         return False
     test = _TESTS.get(node.tag)
-    return test is not None and test(node, look, resources)
+    return test is not None and test(node, context, resources)
 
 
 def _named(node: Node, allowed: frozenset[str]) -> bool:
-    """Has an ordinary id and only these attributes."""
+    """Returns whether the element has an ordinary id, only the `allowed` attributes, and a plain
+    description if any."""
     attributes = node.attributes
     identity = attributes.get("id")
     if identity is None or not NAME.match(identity) or not attributes.keys() <= allowed:
@@ -59,7 +59,8 @@ def _named(node: Node, allowed: frozenset[str]) -> bool:
 
 
 def _value(value: str) -> bool:
-    """A value that survives quoting. One that ends in a colon can make a pair look like a score."""
+    """Returns whether a value survives quoting. A value that ends in a colon can make a pair look like a
+    score."""
     return VALUE.match(value) is not None and value[-1:] != ":"
 
 
@@ -77,7 +78,7 @@ def _pair(node: Node) -> bool:
 
 
 def _list(node: Node) -> bool:
-    """Only pairs; no rules, score or references."""
+    """Returns whether an attribute list has only plain pairs, and no rules, score or references."""
     if len(node.attributes) != 1 or node.remarks is not None:
         return False
     identity = node.attributes.get("id")
@@ -89,7 +90,7 @@ def _list(node: Node) -> bool:
 _NODE = frozenset({"id", "uname", "type", "description"})
 
 
-def _cluster_node(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
+def _cluster_node(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
     attributes = node.attributes
     identity, name = attributes.get("id"), attributes.get("uname")
     if not identity or not name or not attributes.keys() <= _NODE or not WORD.match(name):
@@ -97,7 +98,7 @@ def _cluster_node(node: Node, look: Look, resources: Mapping[str, Node]) -> bool
     if identity != name and not re.match(r"[A-Za-z0-9_-]+\Z", identity):
         return False
     kind = attributes.get("type")
-    if kind is not None and kind not in node_types(look.crmsh)[1:]:
+    if kind is not None and kind not in node_types(context.crmsh)[1:]:
         return False
     description = attributes.get("description")
     if description is not None and (not description or not _value(description)):
@@ -109,21 +110,21 @@ _AGENT = frozenset({"id", "class", "provider", "type", "description"})
 _BASED = frozenset({"id", "template", "description"})
 
 
-def _primitive(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
-    based = node.tag == "primitive" and "template" in node.attributes
-    if not _named(node, _BASED if based else _AGENT):
+def _primitive(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
+    has_template = node.tag == "primitive" and "template" in node.attributes
+    if not _named(node, _BASED if has_template else _AGENT):
         return False
-    if based:
+    if has_template:
         if not NAME.match(node.attributes["template"]):
             return False
     elif not _agent(node.attributes):
         return False
-    seen = False
+    has_operations = False
     for child in node.children:
         if child.tag == "operations":
-            if seen or not _operations(child):
+            if has_operations or not _operations(child):
                 return False
-            seen = True
+            has_operations = True
         elif child.tag not in PRIMITIVE_LISTS or not _list(child):
             return False
     return True
@@ -171,10 +172,10 @@ def _operations(node: Node) -> bool:
 _CONTAINER = frozenset({"id", "description"})
 
 
-def _container(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
+def _container(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
     if not _named(node, _CONTAINER):
         return False
-    count = 0
+    member_count = 0
     for child in node.children:
         if child.tag in MEMBERS:
             identity = child.attributes.get("id", "")
@@ -182,13 +183,13 @@ def _container(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
                 return False
             if node.tag == "group" and (child.tag != "primitive" or identity.lower() in KEYWORDS):
                 return False
-            count += 1
+            member_count += 1
         elif child.tag not in CONTAINER_LISTS or not _list(child):
             return False
-    return count == 1 or (node.tag == "group" and count > 0)
+    return member_count == 1 or (node.tag == "group" and member_count > 0)
 
 
-def _tag(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
+def _tag(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
     return (
         _named(node, frozenset({"id"}))
         and len(node.children) > 0
@@ -203,12 +204,13 @@ def _tag(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
     )
 
 
-def _constraint(node: Node, allowed: frozenset[str], needed: tuple[str, ...]) -> bool:
-    """A constraint without sets or rules; `needed` are its keywords."""
+def _constraint(node: Node, allowed: frozenset[str], required: tuple[str, ...]) -> bool:
+    """Returns whether a constraint has no sets or rules, and a plain name in each of the `required`
+    attributes."""
     if node.children or not _named(node, allowed):
         return False
     attributes = node.attributes
-    return all(NAME.match(attributes.get(name, "")) is not None for name in needed)
+    return all(NAME.match(attributes.get(name, "")) is not None for name in required)
 
 
 def _optional(node: Node, name: str, words: frozenset[str]) -> bool:
@@ -219,7 +221,7 @@ def _optional(node: Node, name: str, words: frozenset[str]) -> bool:
 _LOCATION = frozenset({"id", "rsc", "score", "node", "role", "resource-discovery"})
 
 
-def _location(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
+def _location(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
     return (
         _constraint(node, _LOCATION, ("rsc",))
         and WORD.match(node.attributes.get("node", "")) is not None
@@ -232,7 +234,7 @@ def _location(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
 _COLOCATION = frozenset({"id", "score", "rsc", "with-rsc", "rsc-role", "with-rsc-role"})
 
 
-def _colocation(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
+def _colocation(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
     return (
         _constraint(node, _COLOCATION, ("rsc", "with-rsc"))
         and SCORE.match(node.attributes.get("score", "")) is not None
@@ -244,7 +246,7 @@ def _colocation(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
 _ORDER = frozenset({"id", "first", "then", "first-action", "then-action", "kind", "symmetrical"})
 
 
-def _order(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
+def _order(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
     return (
         _constraint(node, _ORDER, ("first", "then"))
         and _optional(node, "first-action", ACTIONS)
@@ -254,7 +256,7 @@ def _order(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
     )
 
 
-def _settings(node: Node, look: Look, resources: Mapping[str, Node]) -> bool:
+def _settings(node: Node, context: Look, resources: Mapping[str, Node]) -> bool:
     attributes = node.attributes
     return (
         len(attributes) == 1

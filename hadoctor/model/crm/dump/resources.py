@@ -14,7 +14,8 @@ from hadoctor.model.crm.dump.tree import (
 )
 from hadoctor.model.crm.objects import MEMBERS, container_types, node_types
 
-# Nodes, primitives and templates, and the containers of primitives.
+# Nodes, primitives, templates, groups and clones. The `_LISTS` tables map the tag of an attribute list to
+# its keyword.
 
 NODE_LISTS = {"instance_attributes": "attributes", "utilization": "utilization"}
 PRIMITIVE_LISTS = {
@@ -24,52 +25,52 @@ PRIMITIVE_LISTS = {
 }
 CONTAINER_LISTS = {"instance_attributes": "params", "meta_attributes": "meta"}
 RESOURCES_WORDS = {"template": "rsc_template", "master": "ms"}
-"""The statements whose keyword differs from the element's name."""
+"""The keywords of the resource statements whose keyword differs from the element's tag."""
 
 
 def described(node: Node) -> list[str]:
-    """The description, on a line of its own."""
+    """Returns a line with the element's description, or no line if it has none."""
     description = node.get("description")
     return [pair("description", description)] if description else []
 
 
-def cluster_node(node: Node, look: Look) -> list[str]:
+def cluster_node(node: Node, context: Look) -> list[str]:
     name = node.get("uname")
     identity = need(node.get("id") or name)
     words = ["node"]
     if identity != name:
         words.append(f"{identity}:" if BARE.match(identity) else f'$id="{identity}"')
     kind = node.get("type")
-    normal = node_types(look.crmsh)[0]
-    words.append(f"{name}:{kind}" if kind and kind != normal else str(name))
+    default_type = node_types(context.crmsh)[0]
+    words.append(f"{name}:{kind}" if kind and kind != default_type else str(name))
     lines = [" ".join(words), *described(node)]
     for child in node.children:
-        if word := NODE_LISTS.get(child.tag):
-            lines.append(attribute_list(word, child, look))
+        if keyword := NODE_LISTS.get(child.tag):
+            lines.append(attribute_list(keyword, child, context))
     return lines
 
 
-def primitive(node: Node, look: Look) -> list[str]:
-    """A primitive or a template."""
+def primitive(node: Node, context: Look) -> list[str]:
+    """Returns the lines of a primitive or a template."""
     tag = node.tag
-    based_on = node.get("template") if tag == "primitive" else None
+    template = node.get("template") if tag == "primitive" else None
     words = (
         RESOURCES_WORDS.get(tag, tag),
         need(node.get("id")),
-        f"@{based_on}" if based_on else agent(node),
+        f"@{template}" if template else agent(node),
     )
     lines = [" ".join(words), *described(node)]
     for child in node.children:
-        if word := PRIMITIVE_LISTS.get(child.tag):
-            lines.append(attribute_list(word, child, look))
+        if keyword := PRIMITIVE_LISTS.get(child.tag):
+            lines.append(attribute_list(keyword, child, context))
         elif child.tag == "operations":
-            lines.extend(operations(child, look))
+            lines.extend(operations(child, context))
     return lines
 
 
 def agent(node: Node) -> str:
-    """The agent, shortened if the shell is sure to find it again. It only checks for the provider
-    heartbeat, whatever the class."""
+    """Returns the name of the agent, shortened to its type if the shell expects to find the agent by that.
+    The shell only checks for the provider heartbeat, whatever the class."""
     kind = need(node.get("type"))
     standard, provider = node.get("class"), node.get("provider")
     if provider == "heartbeat" or (provider is None and standard in (None, "ocf")):
@@ -78,41 +79,41 @@ def agent(node: Node) -> str:
     return ":".join([*words, kind])
 
 
-def container(node: Node, look: Look) -> list[str]:
-    """A group, a clone or a legacy master: the members by name."""
+def container(node: Node, context: Look) -> list[str]:
+    """Returns the lines of a group, a clone or a legacy master. Members appear by name only."""
     members = [need(child.get("id")) for child in node.children if child.tag in MEMBERS]
     head = f"{RESOURCES_WORDS.get(node.tag, node.tag)} {need(node.get('id'))} {' '.join(members)}"
     lines = [head, *described(node)]
     for child in node.children:
-        if word := CONTAINER_LISTS.get(child.tag):
-            lines.append(attribute_list(word, child, look))
+        if keyword := CONTAINER_LISTS.get(child.tag):
+            lines.append(attribute_list(keyword, child, context))
     return lines
 
 
 # Attribute lists: the keyword, the id if it is referenced, the rules and the pairs.
 
 
-def attribute_list(word: str, node: Node, look: Look, inside: str = "") -> str:
-    """`inside` is any other content of the list before its score."""
-    words = [word]
+def attribute_list(keyword: str, node: Node, context: Look, extra: str = "") -> str:
+    """Returns an attribute list as one line. `extra` is further text to print before the score."""
+    words = [keyword]
     attributes = node.attributes
     identity = attributes.get("id")
-    if look.references and look.referenced(node.tag, identity):
+    if context.references and context.referenced(node.tag, identity):
         words.append(pair("$id", identity))
     elif (reference := attributes.get("id-ref")) is not None:
         words.append(pair("$id-ref", reference))
-    if inside:
-        words.append(inside)
+    if extra:
+        words.append(extra)
     if score := attributes.get("score"):
         words.append(f"{score}:")
-    plain = []
+    pairs = []
     for child in node.children:
         if child.tag == "nvpair":
-            plain.append(nvpair(child, look))
+            pairs.append(nvpair(child, context))
         elif child.tag == "rule":
             words.append("rule")
-            words.append(rule(child, look))
-    return " ".join(words + plain)
+            words.append(rule(child, context))
+    return " ".join(words + pairs)
 
 
 # The operations of a primitive: one `op` line each, followed by the operation's lists.
@@ -120,8 +121,8 @@ def attribute_list(word: str, node: Node, look: Look, inside: str = "") -> str:
 LISTS = {"instance_attributes": "op_params", "meta_attributes": "op_meta"}
 
 
-def operations(node: Node, look: Look) -> list[str]:
-    """The lines of an `<operations>`; none for an empty one."""
+def operations(node: Node, context: Look) -> list[str]:
+    """Returns the lines of an `<operations>` element. An empty element has no lines."""
     if node.remarks:
         raise UnprintableError  # the shell treats each child as an operation, and crashes
     lines = []
@@ -135,11 +136,11 @@ def operations(node: Node, look: Look) -> list[str]:
     for child in node.children:
         if child.tag != "op":
             raise UnprintableError
-        lines.extend(_operation(child, look))
+        lines.extend(_operation(child, context))
     return lines
 
 
-def _operation(node: Node, look: Look) -> list[str]:
+def _operation(node: Node, context: Look) -> list[str]:
     name = node.get("name")
     if not name:
         raise UnprintableError
@@ -151,11 +152,11 @@ def _operation(node: Node, look: Look) -> list[str]:
     if description := node.get("description"):
         lines.append(pair("description", description))
     for child in node.children:
-        word = LISTS.get(child.tag)
-        if word is not None:
-            lines.append(attribute_list(word, child, look))
+        keyword = LISTS.get(child.tag)
+        if keyword is not None:
+            lines.append(attribute_list(keyword, child, context))
     if node.remarks:
-        lines[0] = "\n".join([*(remark.text for remark in node.remarks), lines[0]])
+        lines[0] = "\n".join([*(comment.text for comment in node.remarks), lines[0]])
     return lines
 
 
@@ -172,27 +173,29 @@ BUNDLES_WORDS = {
 }
 MAPPINGS = ("port-mapping", "storage-mapping")
 DEEPER = "\\\n\t\t"
-"""What newer shells print before each attribute and mapping, even where line breaks do not matter."""
+"""The line break that newer shells print before each attribute and mapping of a bundle, even when they
+print the rest of the statement on one line."""
 
 
-def bundle(node: Node, look: Look) -> list[str]:
+def bundle(node: Node, context: Look) -> list[str]:
     lines = [f"bundle {need(node.get('id'))}", *described(node)]
-    old = look.crmsh.before("4.6.1")
-    words = (
+    is_old_shell = context.crmsh.before("4.6.1")
+    keywords = (
         BUNDLES_WORDS
-        if old
-        else BUNDLES_WORDS | {name: name for name in container_types(look.crmsh)}
+        if is_old_shell
+        else BUNDLES_WORDS | {name: name for name in container_types(context.crmsh)}
     )
     for child in node.children:
-        word = words.get(child.tag)
-        if word is None:
+        keyword = keywords.get(child.tag)
+        if keyword is None:
             raise UnprintableError  # the shell crashes
-        inside = _on_one_line(child) if old else _on_several_lines(child)
-        lines.append(attribute_list(word, child, look, inside))
+        content = _on_one_line(child) if is_old_shell else _on_several_lines(child)
+        lines.append(attribute_list(keyword, child, context, content))
     return lines
 
 
 def _on_one_line(node: Node) -> str:
+    """Returns the content of one part of a bundle as crmsh before 4.6.1 prints it."""
     words: list[str] = []
     if node.tag in ("docker", "network"):
         words.extend(pair(name, value) for name, value in node.attributes.items())
@@ -206,11 +209,12 @@ def _on_one_line(node: Node) -> str:
 
 
 def _on_several_lines(node: Node) -> str:
+    """Returns the content of one part of a bundle as crmsh 4.6.1 and later print it."""
     if node.tag in ("docker", "podman", "rkt"):
         image = node.get("image")
         if image is None:
             return ""
-        others = (pair(n, v) for n, v in node.attributes.items() if n != "image")
+        others = (pair(key, value) for key, value in node.attributes.items() if key != "image")
         return " ".join([pair("image", image), *(DEEPER + other for other in others)])
     words: list[str] = []
     if node.tag in ("network", "storage"):
@@ -218,7 +222,9 @@ def _on_several_lines(node: Node) -> str:
         for tag in MAPPINGS:
             for mapping in node.all(tag):
                 words.append(DEEPER + tag)
-                words.extend(pair(n, v) for n, v in mapping.attributes.items() if n != "id")
+                words.extend(
+                    pair(key, value) for key, value in mapping.attributes.items() if key != "id"
+                )
     if node.tag == "primitive":
         words.append(need(node.get("id")))
     return " ".join(words)
@@ -227,22 +233,23 @@ def _on_several_lines(node: Node) -> str:
 # Rules: `rule` and its expressions.
 
 DATE_WORDS = {"in_range": "in", "date_spec": "spec"}
-"""Operations of date expressions that have another name in the CIB."""
+"""The crm keywords for those operations of date expressions that have a different name in the CIB."""
 
 
 def score(node: Node) -> str:
-    """The score of a constraint or a rule as written; empty if there is none."""
+    """Returns the score of a constraint or rule as the shell writes it, or an empty string if it has
+    none."""
     value = node.get("score")
     if value:
         return value.replace("INFINITY", "inf")
     return node.get("score-attribute") or ""
 
 
-def rule(node: Node, look: Look) -> str:
-    """Everything after the keyword `rule`. For a rule by reference, this is only the reference."""
+def rule(node: Node, context: Look) -> str:
+    """Returns the text after the keyword `rule`. For a rule with an id-ref, this is only the reference."""
     words = []
     identity = node.get("id")
-    if identity and look.referenced("rule", identity):
+    if identity and context.referenced("rule", identity):
         words.append(pair("$id", identity))
     elif reference := node.get("id-ref"):
         return pair("$id-ref", reference)
@@ -255,8 +262,9 @@ def rule(node: Node, look: Look) -> str:
 
 
 def _expressions(node: Node) -> str:
-    """Nested rules cannot be expressed and are left out. The caller notices when it compares the
-    result."""
+    """Returns the expressions of a rule, joined by its boolean operator.
+
+    The crm language cannot express nested rules, so they are left out. The round trip detects the loss."""
     operator = node.get("boolean-op") or "and"
     words = []
     for child in node.children:
@@ -284,8 +292,8 @@ def _date(node: Node) -> str:
     operation = need(node.get("operation"))
     words = ["date", DATE_WORDS.get(operation, operation)]
     if operation.lower() in ("lt", "gt"):
-        border = node.get("end" if operation.lower() == "lt" else "start")
-        words.append(quote(need(border)))
+        limit = node.get("end" if operation.lower() == "lt" else "start")
+        words.append(quote(need(limit)))
         return " ".join(words)
     if operation == "in_range":
         words.extend(

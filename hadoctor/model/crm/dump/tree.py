@@ -1,9 +1,9 @@
-"""The configuration after the shell has read a CIB, including what it drops and moves.
+"""The configuration as the crm shell sees it after reading a CIB, and the basics of printing it: quoting
+and XML blocks.
 
-The shell removes attributes with their default values, moves the members of a group or clone after
-its attribute lists, and collects comments. In most places it looks only at direct children, so a
-node keeps its elements in `children` and its comments separately.
-"""
+The shell removes attributes that have their default values, moves the members of a group or clone after its
+attribute lists, and collects comments. In most places it looks only at direct children, so a tree node
+keeps its elements in `children` and its comments separately."""
 
 from __future__ import annotations
 
@@ -39,7 +39,8 @@ class Remark(NamedTuple):
 
 
 class Node:
-    """An element of the sanitised tree. `parent` is the tag of the enclosing element."""
+    """An element of the sanitised tree. `parent` is the tag of the enclosing element, and `remarks` holds
+    the XML comments between its children."""
 
     __slots__ = ("attributes", "children", "parent", "remarks", "tag")
 
@@ -60,7 +61,7 @@ class Node:
         return any(child.tag == tag for child in self.children)
 
     def walk(self) -> Iterator[Node]:
-        """The node and its descendants, in text order."""
+        """Yields this node and its descendants in document order."""
         todo = [self]
         while todo:
             node = todo.pop()
@@ -69,9 +70,9 @@ class Node:
 
 
 def sanitised(configuration: Element, crmsh: Target) -> Node:
-    """The tree that the shell works with. The elements themselves are not changed."""
+    """Returns the tree that the shell works with. The elements of `configuration` are not changed."""
     defaults = {**DEFAULTS, "node": {"type": node_types(crmsh)[0]}}
-    old = crmsh.before("5")
+    is_old_shell = crmsh.before("5")
     root = Node(configuration.tag, {})
     todo: list[tuple[Element, Node, int]] = [(configuration, root, 1)]
     while todo:
@@ -86,41 +87,42 @@ def sanitised(configuration: Element, crmsh: Target) -> Node:
                 for key, value in defaults[name].items():
                     if attributes.get(key) == value:
                         del attributes[key]
-            if old:
+            if is_old_shell:
                 for key, value in attributes.items():
                     if not value.isprintable():
                         attributes[key] = handed_out(value)
-            made = Node(name, attributes, tag)
-            node.children.append(made)
+            child_node = Node(name, attributes, tag)
+            node.children.append(child_node)
             if child.children or child.comments:
-                todo.append((child, made, depth + 1))
+                todo.append((child, child_node, depth + 1))
         if tag in CONTAINERS:
             _members_last(node)
     return root
 
 
 def _remarks(element: Element, depth: int) -> list[Remark]:
-    """`depth` is that of the element itself: the CIB has 0."""
-    remarks = []
-    last = len(element.children)
+    """Returns the comments of an element. `depth` is the nesting level of the element, where `<cib>` has
+    0."""
+    converted = []
+    child_count = len(element.children)
     comments = element.comments
     for number, comment in enumerate(comments):
-        closing = comment.before >= last and number == len(comments) - 1
-        tail = "\n" + INDENT * (depth if closing else depth + 1)
-        remarks.append(Remark(comment.text, min(comment.before, last), tail))
-    return remarks
+        is_last = comment.before >= child_count and number == len(comments) - 1
+        tail = "\n" + INDENT * (depth if is_last else depth + 1)
+        converted.append(Remark(comment.text, min(comment.before, child_count), tail))
+    return converted
 
 
 def _members_last(node: Node) -> None:
-    """Moves the members of a container after its other children; comments keep their place among
-    those."""
+    """Moves the members of a container after its other children. Comments keep their position among the
+    other children."""
     children = node.children
     if node.remarks is not None:
         lists_before = [0]
         for child in children:
             lists_before.append(lists_before[-1] + (child.tag not in MEMBERS))
         node.remarks = [
-            remark._replace(place=lists_before[remark.place]) for remark in node.remarks
+            comment._replace(place=lists_before[comment.place]) for comment in node.remarks
         ]
     lists = [child for child in children if child.tag not in MEMBERS]
     node.children = [*lists, *(child for child in children if child.tag in MEMBERS)]
@@ -131,16 +133,17 @@ _ESCAPES = {"\t": "    ", "\n": "\\n", "\r": "\\r", "\x7f": "\\177"}
 
 
 def handed_out(value: str) -> str:
-    """A value as Pacemaker 2.1.5 prints it and clients read it. Up to the first character that is
-    not ASCII, control characters are escaped, and nothing reverses that. From there on they are
-    raw, so white space becomes blanks."""
-    border = next((i for i, char in enumerate(value) if char > "\x7f"), len(value))
-    head = _SPECIAL.sub(lambda match: _ESCAPES[match.group()], value[:border])
-    return head + re.sub(r"\r\n|[\t\n\r]", " ", value[border:])
+    """Returns a value as clients read it after Pacemaker 2.1.5 has printed it.
+
+    Up to the first non-ASCII character, Pacemaker escapes control characters, and nothing reverses that.
+    After it they are printed raw, so the XML parser turns tabs and line breaks into spaces."""
+    ascii_end = next((i for i, char in enumerate(value) if char > "\x7f"), len(value))
+    head = _SPECIAL.sub(lambda match: _ESCAPES[match.group()], value[:ascii_end])
+    return head + re.sub(r"\r\n|[\t\n\r]", " ", value[ascii_end:])
 
 
 def from_element(element: Element) -> Node:
-    """What the shell's parser made of a statement, unchanged."""
+    """Converts an element from the statement parser into a tree node, without sanitising it."""
     root = Node(element.tag, {key: value.text for key, value in element.attributes.items()})
     todo = [(element, root)]
     while todo:
@@ -149,36 +152,40 @@ def from_element(element: Element) -> Node:
             node.remarks = [Remark(comment.text, comment.before, "") for comment in source.comments]
         for child in source.children:
             attributes = {key: value.text for key, value in child.attributes.items()}
-            made = Node(child.tag, attributes, source.tag)
-            node.children.append(made)
+            child_node = Node(child.tag, attributes, source.tag)
+            node.children.append(child_node)
             if child.children or child.comments:
-                todo.append((child, made))
+                todo.append((child, child_node))
     return root
 
 
 def gather_comments(node: Node) -> None:
-    """What the shell does with the comments of an object: those after its first element move before
-    the elements, and all begin with `#`."""
-    remarks = node.remarks
-    if not remarks:
+    """Rearranges the comments of an object as the shell does: comments after its first child move before
+    the children, and every comment starts with `#`."""
+    comments = node.remarks
+    if not comments:
         return
-    node.remarks = [r._replace(text=_marked(r.text)) for r in _moved(node, remarks)]
+    node.remarks = [
+        comment._replace(text=_marked(comment.text)) for comment in _moved(node, comments)
+    ]
 
 
-def _moved(node: Node, remarks: list[Remark]) -> list[Remark]:
-    """The shell remembers the position of the first element, but treats position 0 as "none yet".
-    So if an element comes first, comments move before the second element."""
+def _moved(node: Node, comments: list[Remark]) -> list[Remark]:
+    """Returns the comments with their new positions.
+
+    The shell remembers the position of the first child element, but treats position 0 as "none yet". So if
+    an element comes first, the comments move before the second element."""
     if not node.children:
-        return remarks
-    stay, move = [], []
-    lead = [remark for remark in remarks if remark.place == 0]
-    border = 0 if lead else 1
-    for remark in remarks:
-        if remark.place <= border:
-            stay.append(remark)
+        return comments
+    kept, moved = [], []
+    leading = [comment for comment in comments if comment.place == 0]
+    position = 0 if leading else 1
+    for comment in comments:
+        if comment.place <= position:
+            kept.append(comment)
         else:
-            move.append(remark._replace(place=border))
-    return stay + move
+            moved.append(comment._replace(place=position))
+    return kept + moved
 
 
 def _marked(text: str) -> str:
@@ -186,28 +193,30 @@ def _marked(text: str) -> str:
     return text if text.startswith("#") else f"# {text}"
 
 
-# Everything besides the object itself that affects how it is printed.
+# The context for printing an object.
 
 
 class UnprintableError(Exception):
-    """The crm language cannot express it, or the shell crashes on it."""
+    """The crm language cannot express an object, or the shell crashes while printing it."""
 
 
 class Look(NamedTuple):
+    """Everything besides the object itself that affects how it is printed."""
+
     crmsh: Target
     nodes: tuple[str, ...] = ()
     """The names of the cluster's nodes, sorted."""
     references: Mapping[str, str] = {}
-    """The ids that the shell has seen referenced, each with the kind of list."""
+    """The ids that the shell has seen referenced, each with the tag of the referring list."""
     masked: bool = False
-    """True if the output is for people: secrets are replaced by stars."""
+    """Whether secrets are replaced by stars, as in output for people."""
 
     def referenced(self, kind: str, identity: str | None) -> bool:
         return identity is not None and self.references.get(identity) == kind
 
 
 def need(value: str | None) -> str:
-    """A value that the notation requires."""
+    """Returns a value that the crm syntax requires. Raises UnprintableError if it is missing."""
     if value is None:
         raise UnprintableError
     return value
@@ -216,7 +225,7 @@ def need(value: str | None) -> str:
 # Values in the shell's output: which ones are quoted, and how.
 
 BARE = re.compile(r"^[\w.-]+$")
-"""Characters that need no quotes. Letters of any alphabet are allowed."""
+"""A value that needs no quotes. Letters of any alphabet are allowed."""
 
 SECRET = "passw"
 """Values of names with this prefix are replaced by stars (the shell's default pattern is `passw*`)."""
@@ -225,14 +234,16 @@ STARS = "******"
 
 
 def quote(value: str) -> str:
-    """Only the double quote is escaped. A backslash is printed as it is, so it cannot be read back."""
+    """Returns the value, in double quotes if it needs them.
+
+    Only the double quote is escaped. A backslash is printed as it is, so it cannot be read back."""
     if BARE.match(value):
         return value
     return '"' + value.replace('"', '\\"') + '"'
 
 
 def pair(name: str, value: str | None) -> str:
-    """`name=value`, or only the name if there is no value."""
+    """Returns `name=value`, or only the name if there is no value."""
     if value is None:
         return name
     if BARE.match(value):
@@ -240,12 +251,12 @@ def pair(name: str, value: str | None) -> str:
     return f"{name}={quote(value)}"
 
 
-def nvpair(node: Node, look: Look) -> str:
-    """An `<nvpair>`: a pair, a pair with its id, or a reference to another pair."""
+def nvpair(node: Node, context: Look) -> str:
+    """Returns an `<nvpair>` as a pair, as a pair with its id, or as a reference to another pair."""
     attributes = node.attributes
     name = attributes.get("name")
     value = attributes.get("value")
-    if look.masked and name is not None and value is not None and name.startswith(SECRET):
+    if context.masked and name is not None and value is not None and name.startswith(SECRET):
         value = STARS
     reference = attributes.get("id-ref")
     if reference is not None:
@@ -253,18 +264,18 @@ def nvpair(node: Node, look: Look) -> str:
     if name is None:
         raise UnprintableError
     identity = attributes.get("id")
-    if look.references and look.referenced("nvpair", identity):
+    if context.references and context.referenced("nvpair", identity):
         return f"${identity}:{pair(name, value)}"
     return pair(name, value)
 
 
 def head_id(identity: str) -> str:
-    """The id of a property set at the head of its statement."""
+    """Returns the id of a property set as it is written at the start of its statement."""
     return f"{identity}:" if BARE.match(identity) else f'$id="{identity}"'
 
 
 def reference(node: Node, name: str) -> str:
-    """The id of a resource that a constraint names."""
+    """Returns the id of the resource that a constraint names in the attribute `name`."""
     return need(node.get(name))
 
 
@@ -272,52 +283,54 @@ def reference(node: Node, name: str) -> str:
 
 
 def block(node: Node) -> str:
-    """`xml <element ...>`; every line except the last ends in a backslash."""
+    """Returns the statement `xml <element ...>`. Every line except the last ends in a backslash."""
     lines = [line for line in text(node).split("\n") if line]
     return "xml " + " \\\n".join(lines)
 
 
-def text(top: Node) -> str:
-    """The element as libxml2 prints it with indentation. Comments keep the white space that
-    followed them in the CIB, and an element that contains such text is not indented any further.
+def text(root: Node) -> str:
+    """Returns the element as libxml2 prints it with indentation.
 
-    Characters beyond ASCII become references; hexadecimal ones in the attributes of the top
-    element.
-    """
-    out: list[str] = []
-    todo: list[tuple[Node, int, bool, bool] | str] = [(top, 0, True, True)]
+    Comments keep the white space that followed them in the CIB, and an element that contains such text is
+    not indented any further. Non-ASCII characters become character references, which are hexadecimal in the
+    attributes of the root element."""
+    output: list[str] = []
+    todo: list[tuple[Node, int, bool, bool] | str] = [(root, 0, True, True)]
     while todo:
         item = todo.pop()
         if isinstance(item, str):
-            out.append(item)
+            output.append(item)
             continue
-        node, level, pretty, first = item
-        out.append(f"<{node.tag}")
+        node, level, pretty, is_root = item
+        output.append(f"<{node.tag}")
         for name, value in node.attributes.items():
-            out.append(f' {name}="{_value(value, first)}"')
+            output.append(f' {name}="{_value(value, is_root)}"')
         if not node.children and not node.remarks:
-            out.append("/>")
+            output.append("/>")
             continue
-        out.append(">")
-        pretty = pretty and not (node.remarks and any(remark.tail for remark in node.remarks))
+        output.append(">")
+        pretty = pretty and not (node.remarks and any(comment.tail for comment in node.remarks))
         todo.append(f"</{node.tag}>")
-        inside = "\n" + INDENT * (level + 1) if pretty else ""
+        line_break = "\n" + INDENT * (level + 1) if pretty else ""
         parts: list[tuple[Node, int, bool, bool] | str] = []
-        remarks = list(node.remarks or ())
-        at = 0
+        comments = list(node.remarks or ())
+        next_comment = 0
         for number, child in enumerate(node.children):
-            while at < len(remarks) and remarks[at].place <= number:
-                parts.append(f"{inside}<!--{_ascii(remarks[at].text)}-->{remarks[at].tail}")
-                at += 1
-            parts.append(inside)
+            while next_comment < len(comments) and comments[next_comment].place <= number:
+                parts.append(
+                    f"{line_break}<!--{_ascii(comments[next_comment].text)}-->{comments[next_comment].tail}"
+                )
+                next_comment += 1
+            parts.append(line_break)
             parts.append((child, level + 1, pretty, False))
         parts.extend(
-            f"{inside}<!--{_ascii(remark.text)}-->{remark.tail}" for remark in remarks[at:]
+            f"{line_break}<!--{_ascii(comment.text)}-->{comment.tail}"
+            for comment in comments[next_comment:]
         )
         if pretty:
             parts.append("\n" + INDENT * level)
         todo.extend(reversed(parts))
-    return "".join(out)
+    return "".join(output)
 
 
 def _value(value: str, hexadecimal: bool) -> str:
@@ -325,7 +338,7 @@ def _value(value: str, hexadecimal: bool) -> str:
     if value.isascii():
         return value
     if hexadecimal:
-        return "".join(c if c < "\x80" else f"&#x{ord(c):X};" for c in value)
+        return "".join(char if char < "\x80" else f"&#x{ord(char):X};" for char in value)
     return _ascii(value)
 
 

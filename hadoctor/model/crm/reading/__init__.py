@@ -1,4 +1,12 @@
-"""Reads a statement of crm text into an element, like the shell's own parser."""
+"""Reads a statement of crm text into a CIB element, like the shell's own parser.
+
+This module chooses the reader for a statement's keyword, and reads `xml` statements.
+
+* `cursor` steps through the words of a statement, and reads name-value pairs.
+* `resources` reads primitives, groups, clones and bundles.
+* `constraints` reads constraints and the `monitor` statement.
+* `rules` reads rules and scores.
+* `cluster` reads nodes, properties, tags, fencing levels, alerts and ACLs."""
 
 from __future__ import annotations
 
@@ -41,7 +49,7 @@ from hadoctor.source import Span, suggest
 from hadoctor.syntax.crm import Script, Statement
 from hadoctor.syntax.element import Element
 
-# `xml <element ...>`: a part of the CIB as it is.
+# `xml <element ...>`: a part of the CIB, written as XML.
 
 ELEMENTS = tuple(tag for tag in KINDS if tag != "op")
 
@@ -70,25 +78,26 @@ def read_xml(cursor: Cursor) -> Element:
 
 
 def _check_prefixes(root: Element) -> None:
-    """A name with a colon needs a namespace, and nothing in a CIB has one."""
+    """Raises StatementError for a name with a colon whose prefix is not a declared namespace. A CIB
+    normally declares none."""
     declared = {"xml", "xmlns"}
     for element in root.walk():
         declared |= {name[6:] for name in element.attributes if name.startswith("xmlns:")}
         for name in (element.tag, *element.attributes):
-            prefix, colon, rest = name.partition(":")
-            if colon and (prefix not in declared or not rest or ":" in rest):
+            prefix, colon, local_name = name.partition(":")
+            if colon and (prefix not in declared or not local_name or ":" in local_name):
                 at = element.span if name == element.tag else element.place(name)
                 message = f"undeclared prefix in '{name}'"
                 raise StatementError(Refusal(Stage.SYNTAX, message, at))
 
 
-# Reads a statement of crm text into an element, like the shell's own parser.
-#
-# Each statement is read on its own: members are references, missing ids stay missing, and `$id-ref`
-# keeps the text as written. hadoctor/model/crm/load.py does the rest.
+# Reads any statement. Each statement is read on its own: members are references, missing ids stay missing,
+# and `$id-ref` keeps the text as written. hadoctor/model/crm/load.py does the rest.
 
 
 class _Kind(NamedTuple):
+    """The reader for one kind of statement. `form` is the syntax that error messages show."""
+
     read: Callable[[Cursor], Element]
     least: int
     """Minimum number of words after the keyword."""
@@ -133,76 +142,79 @@ _CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f]")
 
 
 def read(statement: Statement, dialect: Dialect) -> Element | Refusal:
-    """The element of one statement, or the reason why it is rejected."""
+    """Returns the element of one statement, or the reason why the shell rejects the statement."""
     if statement.fault:
         return Refusal(Stage.CRASH, *statement.fault)
     if dialect.session:
         statement = typed(statement, KEYWORDS)
     cursor = Cursor(statement, dialect)
     try:
-        made = _read(cursor)
-    except StatementError as stop:
-        return stop.refusal
-    return _uncrashed(statement, made)
+        element = _read(cursor)
+    except StatementError as error:
+        return error.refusal
+    return _uncrashed(statement, element)
 
 
 def faults(script: Script) -> tuple[Refusal, ...]:
-    """Faults of the text as a whole."""
+    """Returns the errors that concern the text as a whole rather than one statement."""
     return tuple(Refusal(Stage.CRASH, *problem) for problem in script.problems)
 
 
 def _read(cursor: Cursor) -> Element:
     keyword = cursor.texts[0].lower()
-    known = _KINDS.get(keyword)
+    syntax = _KINDS.get(keyword)
     dialect = cursor.dialect
     if dialect.session and dialect.five and keyword in ("ms", "master"):
         cursor.fail(f"crmsh 5 has no command '{keyword}'", "clone ID RSC meta promotable=true", 0)
-    if known is None:
+    if syntax is None:
         unknown(cursor, KEYWORDS)
-    if cursor.count <= known.least:
+    if cursor.count <= syntax.least:
         message = f"incomplete {keyword} statement"
-        cursor.fail(message, f"{keyword} {known.form}", cursor.count - 1)
+        cursor.fail(message, f"{keyword} {syntax.form}", cursor.count - 1)
     cursor.at = 1
-    made = known.read(cursor)
+    element = syntax.read(cursor)
     if cursor.more:
         word = cursor.text
         cursor.fail(f"unexpected '{word}'" if word else "unexpected empty word")
-    last = cursor.words[-1].end
-    made.end = max(made.end, last)
-    return made
+    end = cursor.words[-1].end
+    element.end = max(element.end, end)
+    return element
 
 
-def _uncrashed(statement: Statement, made: Element) -> Element | Refusal:
-    """The element with its comments, unless it contains characters that XML does not allow."""
+def _uncrashed(statement: Statement, root: Element) -> Element | Refusal:
+    """Returns the element with the statement's comments attached, or an error if a value or comment
+    contains characters that XML does not allow."""
     if _CONTROL.search(statement.source.text, statement.start, statement.end):
-        for element in made.walk():
+        for element in root.walk():
             for name, value in element.attributes.items():
-                if found := _CONTROL.search(value.text):
-                    message = f"control character 0x{ord(found[0]):02x}, which a CIB cannot contain"
+                if match := _CONTROL.search(value.text):
+                    message = f"control character 0x{ord(match[0]):02x}, which a CIB cannot contain"
                     return Refusal(Stage.CRASH, message, element.place(name))
-    holder = made.children[0] if made.tag in ("rsc_defaults", "op_defaults") else made
+    comment_owner = root.children[0] if root.tag in ("rsc_defaults", "op_defaults") else root
     for comment in statement.comments:
         at = Span(statement.source, comment.start, comment.end)
         if "--" in comment.text or comment.text.endswith("-"):
             message = "the crm shell crashes on comments that contain '--' or end with '-'"
             return Refusal(Stage.CRASH, message, at, "other characters, such as '# ====='")
-        if found := _CONTROL.search(comment.text):
-            message = f"control character 0x{ord(found[0]):02x} in a comment"
+        if match := _CONTROL.search(comment.text):
+            message = f"control character 0x{ord(match[0]):02x} in a comment"
             return Refusal(Stage.CRASH, message, at)
     if statement.comments:
-        holder.comments = [*statement.comments, *holder.comments]
-    return made
+        comment_owner.comments = [*statement.comments, *comment_owner.comments]
+    return root
 
 
-# A first word that the shell does not know, and what its writer may have meant.
+# A first word that the shell does not know, and what the author may have meant.
 
 _PARTS = TERMINATORS | {"to", "select", "docker", "podman", "network", "storage"}
 _LEVELS = frozenset({"warning:", "error:", "info:", "debug:", "notice:"})
-"""How a message begins that was caught together with a dump."""
+"""The first words of log messages that may have been captured along with the output of `crm configure
+show`."""
 _COMMANDS = COMMANDS | {"configure", "crm"}
 
 
 def unknown(cursor: Cursor, keywords: tuple[str, ...]) -> NoReturn:
+    """Raises StatementError for a statement with an unknown first word, naming the likely cause."""
     text = cursor.texts[0]
     lower = text.lower()
     if lower in _LEVELS:

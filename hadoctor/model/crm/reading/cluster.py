@@ -19,12 +19,12 @@ def read_node(cursor: Cursor) -> Element:
     id = cursor.head_id()
     types = "|".join(node_types(cursor.dialect.crmsh))
     uname = re.compile(rf"([^:]+)(?::({types}))?", re.IGNORECASE)
-    found = cursor.need(uname, "the name of a node", f"UNAME[:{types}]")
+    match = cursor.need(uname, "the name of a node", f"UNAME[:{types}]")
     node = cursor.begin("node", 0)
     if id is not None and id.text:
         node.attributes["id"] = id
-    node.attributes["uname"] = cursor.part(found)
-    if type := cursor.part_if(found, 2):
+    node.attributes["uname"] = cursor.part(match)
+    if type := cursor.part_if(match, 2):
         node.attributes["type"] = type
     cursor.describe(node)
     read_sections(cursor, node, NODE, "attributes")
@@ -41,25 +41,25 @@ def read_properties(cursor: Cursor) -> Element:
 
 
 def read_defaults(cursor: Cursor) -> Element:
-    """The shell's keyword is the element's name; the set is its child."""
-    made = cursor.begin(cursor.texts[0].lower(), 0)
-    inside = _read_set(cursor, cursor.begin("meta_attributes", 0))
-    made.children.append(inside)
-    return made
+    """Reads `rsc_defaults` or `op_defaults`. The keyword is the element's tag, and the set is its child."""
+    section = cursor.begin(cursor.texts[0].lower(), 0)
+    nvset = _read_set(cursor, cursor.begin("meta_attributes", 0))
+    section.children.append(nvset)
+    return section
 
 
-def _read_set(cursor: Cursor, made: Element) -> Element:
+def _read_set(cursor: Cursor, nvset: Element) -> Element:
     if id := cursor.head_id():
-        made.attributes["id"] = id
-    elif found := cursor.id_or_reference():
-        made.attributes[found[0]] = found[1]
-    made.head_end = max(made.head_end, cursor.words[cursor.at - 1].end)
-    made.children.extend(read_rules(cursor))
+        nvset.attributes["id"] = id
+    elif id_attribute := cursor.id_or_reference():
+        nvset.attributes[id_attribute[0]] = id_attribute[1]
+    nvset.head_end = max(nvset.head_end, cursor.words[cursor.at - 1].end)
+    nvset.children.extend(read_rules(cursor))
     if cursor.dialect.session:
-        made.children.extend(read_pairs(cursor, _NOTHING, bare=False, empty=False))
+        nvset.children.extend(read_pairs(cursor, _NOTHING, bare=False, empty=False))
     else:
-        made.children.extend(read_pairs(cursor))
-    return cursor.end(made)
+        nvset.children.extend(read_pairs(cursor))
+    return cursor.end(nvset)
 
 
 # `tag ID[:] REFERENCE {REFERENCE}`.
@@ -68,16 +68,16 @@ _TAG = re.compile(r"([a-zA-Z_][^\s:]*):?")
 
 
 def read_tag(cursor: Cursor) -> Element:
-    made = cursor.begin("tag", 0)
-    found = cursor.need(_TAG, "the id of a tag")
-    made.attributes["id"] = cursor.part(found)
-    cursor.end_head(made)
+    tag = cursor.begin("tag", 0)
+    match = cursor.need(_TAG, "the id of a tag")
+    tag.attributes["id"] = cursor.part(match)
+    cursor.end_head(tag)
     while cursor.more:
         value = cursor.resource()
         reference = cursor.begin("obj_ref", cursor.at - 1)
         reference.attributes["id"] = value
-        made.children.append(reference)
-    return made
+        tag.children.append(reference)
+    return tag
 
 
 # `fencing_topology [TARGET] DEVICES ...`.
@@ -86,40 +86,42 @@ _ATTRIBUTE = re.compile(r"attr:([\w-]+)=([\w-]+)", re.IGNORECASE)
 _PATTERN = re.compile(r"pattern:(.+)", re.IGNORECASE)
 _NODE = re.compile(r"([^:]+):")
 _NO_TARGET = "@@"
-"""Replaces an omitted target. Writing it out has the same effect."""
+"""The placeholder for an omitted target. Writing `@@` as the target has the same effect as omitting it."""
 
 
 class _Target(NamedTuple):
-    """The attributes that name a target, and the text under which its levels are counted: of a node
-    attribute that is only its name."""
+    """The target of a fencing level. `attributes` name it in the CIB.
+
+    The shell numbers the levels separately for each value of `counted`: the node, the pattern, or the name
+    of the node attribute without its value."""
 
     attributes: dict[str, Value]
     counted: str
 
 
 def read_topology(cursor: Cursor) -> Element:
-    made = cursor.begin("fencing-topology", 0)
+    topology = cursor.begin("fencing-topology", 0)
     target = _Target({}, _NO_TARGET)
     levels: list[tuple[_Target, int]] = []
     while cursor.more:
-        if found := cursor.match(_ATTRIBUTE):
-            name, value = cursor.part(found), cursor.part(found, 2)
-            target = _Target({"target-attribute": name, "target-value": value}, found[1])
-        elif found := cursor.match(_PATTERN):
-            target = _Target({"target-pattern": cursor.part(found)}, found[1])
-        elif found := cursor.match(_NODE):
-            target = _Target({"target": cursor.part(found)}, found[1])
+        if match := cursor.match(_ATTRIBUTE):
+            name, value = cursor.part(match), cursor.part(match, 2)
+            target = _Target({"target-attribute": name, "target-value": value}, match[1])
+        elif match := cursor.match(_PATTERN):
+            target = _Target({"target-pattern": cursor.part(match)}, match[1])
+        elif match := cursor.match(_NODE):
+            target = _Target({"target": cursor.part(match)}, match[1])
         else:
             levels.append((target, cursor.take("devices")))
     if levels and _untargeted(levels[0][0]):
-        # All levels hold for every node that the CIB has by now, whatever targets follow.
+        # The levels apply to every node that the CIB has so far, whatever targets follow.
         nodes = [_Target({"target": Value(node)}, node) for node in cursor.dialect.nodes]
         levels = [(node, number) for node in nodes for _, number in levels]
     counts: dict[str, int] = {}
     for target, number in levels:
         index = counts[target.counted] = counts.get(target.counted, 0) + 1
-        made.children.append(_level(cursor, target, index, number))
-    return made
+        topology.children.append(_level(cursor, target, index, number))
+    return topology
 
 
 def _untargeted(target: _Target) -> bool:
@@ -127,6 +129,7 @@ def _untargeted(target: _Target) -> bool:
 
 
 def _level(cursor: Cursor, target: _Target, index: int, number: int) -> Element:
+    """Returns a `<fencing-level>` whose devices are the word with the index `number`."""
     word = cursor.words[number]
     level = Element("fencing-level", cursor.source, word.start, word.end)
     if "target" in target.attributes:
@@ -147,25 +150,25 @@ _FORM = "attributes ... | meta ... | select ... | to RECIPIENT"
 
 
 def read_alert(cursor: Cursor) -> Element:
-    made = cursor.begin("alert", 0)
-    made.attributes["id"] = cursor.identifier()
+    alert = cursor.begin("alert", 0)
+    alert.attributes["id"] = cursor.identifier()
     cursor.need(_ANY, "the path of the agent")
-    made.attributes["path"] = cursor.whole()
-    cursor.end_head(made)
-    cursor.describe(made)
+    alert.attributes["path"] = cursor.whole()
+    cursor.end_head(alert)
+    cursor.describe(alert)
     recipients = 0
     while cursor.more:
         text = cursor.text
         if text in ATTRIBUTES:
-            read_sections(cursor, made, ATTRIBUTES, ends=_ENDS)
+            read_sections(cursor, alert, ATTRIBUTES, ends=_ENDS)
         elif text == "select":
-            _read_selection(cursor, made)
+            _read_selection(cursor, alert)
         elif cursor.keyword("to"):
             recipients += 1
-            made.children.append(_read_recipient(cursor, made.id, recipients))
+            alert.children.append(_read_recipient(cursor, alert.id, recipients))
         else:
             cursor.missing("a part of an alert", _FORM)
-    return made
+    return alert
 
 
 def _read_selection(cursor: Cursor, alert: Element) -> None:
@@ -177,7 +180,7 @@ def _read_selection(cursor: Cursor, alert: Element) -> None:
         name = cursor.text
         cursor.at += 1
         if name == "attributes" and not cursor.keyword("{"):
-            # Without braces it is taken for a list of attributes of the alert.
+            # Without braces, the shell reads the word as the start of the alert's own attribute list.
             cursor.at = at
             break
         if select is None:
@@ -195,24 +198,24 @@ def _read_selection(cursor: Cursor, alert: Element) -> None:
 
 def _attribute(cursor: Cursor) -> Element:
     value = cursor.identifier("the name of an attribute, or '}',")
-    made = cursor.begin("attribute", cursor.at - 1)
-    made.attributes["name"] = value
-    return made
+    attribute = cursor.begin("attribute", cursor.at - 1)
+    attribute.attributes["name"] = value
+    return attribute
 
 
-def _read_recipient(cursor: Cursor, alert: str, number: int) -> Element:
+def _read_recipient(cursor: Cursor, alert_id: str, number: int) -> Element:
     first = cursor.at - 1
     braced = cursor.keyword("{")
-    made = cursor.begin("recipient", first)
-    made.attributes["id"] = Value(f"{alert}-recipient-{number}")
-    made.attributes["value"] = cursor.whole(cursor.take("a recipient", "to RECIPIENT"))
-    made.head_end = made.end = cursor.words[cursor.at - 1].end
-    cursor.describe(made)
+    recipient = cursor.begin("recipient", first)
+    recipient.attributes["id"] = Value(f"{alert_id}-recipient-{number}")
+    recipient.attributes["value"] = cursor.whole(cursor.take("a recipient", "to RECIPIENT"))
+    recipient.head_end = recipient.end = cursor.words[cursor.at - 1].end
+    cursor.describe(recipient)
     ends = _RECIPIENT_ENDS | {"}"} if braced else _RECIPIENT_ENDS
-    read_sections(cursor, made, ATTRIBUTES, ends=ends)
+    read_sections(cursor, recipient, ATTRIBUTES, ends=ends)
     if braced and not cursor.keyword("}"):
         cursor.missing("the closing '}'", "to { RECIPIENT ... }")
-    return cursor.end(made)
+    return cursor.end(recipient)
 
 
 # Access rights: `role`, `acl_target`, `acl_group`, and the older `user`.
@@ -242,72 +245,78 @@ def read_acl_group(cursor: Cursor) -> Element:
 
 
 def _read_assigned(cursor: Cursor, tag: str) -> Element:
-    made = cursor.begin_object(tag)
+    """Reads an ACL user or group with the roles that are assigned to it."""
+    element = cursor.begin_object(tag)
     while cursor.more:
-        made.children.append(_named(cursor, "role", cursor.identifier("the id of a role")))
-    return made
+        element.children.append(_named(cursor, "role", cursor.identifier("the id of a role")))
+    return element
 
 
 def read_user(cursor: Cursor) -> Element:
-    made = cursor.begin_object("acl_user")
+    user = cursor.begin_object("acl_user")
     while cursor.more:
-        if found := cursor.match(_ROLE):
-            made.children.append(_named(cursor, "role_ref", cursor.part(found)))
+        if match := cursor.match(_ROLE):
+            user.children.append(_named(cursor, "role_ref", cursor.part(match)))
         else:
-            made.children.append(_read_old_right(cursor))
-    return made
+            user.children.append(_read_old_right(cursor))
+    return user
 
 
 def read_role(cursor: Cursor) -> Element:
-    made = cursor.begin_object("acl_role")
+    role = cursor.begin_object("acl_role")
     if not cursor.dialect.lists.permissions:
         while cursor.more:
-            made.children.append(_read_old_right(cursor))
-        return made
-    cursor.describe(made)
+            role.children.append(_read_old_right(cursor))
+        return role
+    cursor.describe(role)
     while cursor.more:
-        made.children.extend(_read_permission(cursor))
-    return made
+        role.children.extend(_read_permission(cursor))
+    return role
 
 
 def _named(cursor: Cursor, tag: str, id: Value) -> Element:
-    made = cursor.begin(tag, cursor.at - 1)
-    made.attributes["id"] = id
-    return made
+    """Returns an element with the given id, located at the word that was taken last."""
+    element = cursor.begin(tag, cursor.at - 1)
+    element.attributes["id"] = id
+    return element
 
 
 def _read_permission(cursor: Cursor) -> list[Element]:
-    """One right and its specifications: an element for each kind of object, none without one."""
+    """Reads one right and its specifications. Returns an `<acl_permission>` for each xpath, reference or
+    object type, and none if there is no such specification."""
     first = cursor.at
     right = cursor.need(_RIGHT, "a right", one_of(_RIGHTS))
-    head: dict[str, Value] = {}
+    common: dict[str, Value] = {}
     kind = cursor.whole()
-    head["kind"] = kind.with_text(right[0].lower())
+    common["kind"] = kind.with_text(right[0].lower())
     if id := cursor.head_id():
-        head["id"] = id
-    model = cursor.begin("acl_permission", first)
-    cursor.describe(model)
-    head.update(model.attributes)
+        common["id"] = id
+    prototype = cursor.begin("acl_permission", first)
+    cursor.describe(prototype)
+    common.update(prototype.attributes)
     specified = _read_specifications(cursor)
-    cursor.end(model)
-    made: list[Element] = []
+    cursor.end(prototype)
+    permissions: list[Element] = []
     for name in ("xpath", "reference", "object-type"):
         if name in specified:
-            element = Element(model.tag, model.source, model.start, model.end, model.head_end)
-            element.attributes.update(head)
+            element = Element(
+                prototype.tag, prototype.source, prototype.start, prototype.end, prototype.head_end
+            )
+            element.attributes.update(common)
             element.attributes[name] = specified[name]
-            made.append(element)
+            permissions.append(element)
     if "attribute" in specified:
         if "object-type" not in specified:
             message = "an attribute requires the type of its element"
             cursor.fail(message, "type:TAG attr:NAME", cursor.at - 1)
-        made[-1].attributes["attribute"] = specified["attribute"]
-    return made
+        permissions[-1].attributes["attribute"] = specified["attribute"]
+    return permissions
 
 
 def _read_specifications(cursor: Cursor) -> dict[str, Value]:
-    """The last one of each kind counts."""
-    found: dict[str, Value] = {}
+    """Reads the specifications of a right, such as `xpath:...`, by attribute name. The last one of each
+    kind wins."""
+    specified: dict[str, Value] = {}
     while cursor.more:
         kind = cursor.text.partition(":")[0]
         if kind not in _KINDS and kind not in SHORTCUTS:
@@ -319,15 +328,16 @@ def _read_specifications(cursor: Cursor) -> dict[str, Value]:
             if xpath is None:
                 _no_shortcut(cursor, kind, value)
             value = (value or cursor.whole()).with_text(xpath)
-            found["xpath"] = value
+            specified["xpath"] = value
         elif value is None:
             cursor.fail(f"'{kind}' has no value", f"{kind}:...", cursor.at - 1)
         else:
-            found[_KINDS[kind]] = value
-    return found
+            specified[_KINDS[kind]] = value
+    return specified
 
 
 def _no_shortcut(cursor: Cursor, kind: str, value: Value | None) -> NoReturn:
+    """Raises StatementError for a shortcut that has too few or too many arguments."""
     number = cursor.at - 1
     if value is None:
         cursor.fail(f"'{kind}' has no value", f"{kind}:NAME", number)
@@ -335,32 +345,33 @@ def _no_shortcut(cursor: Cursor, kind: str, value: Value | None) -> NoReturn:
 
 
 def _read_old_right(cursor: Cursor) -> Element:
-    """A right as CIBs before 2.0 have it: the right is the element."""
+    """Reads a right in the form of schemas before 2.0, where `read`, `write` or `deny` is the element's
+    tag."""
     right = cursor.need(_RIGHT, "a right", one_of(_RIGHTS))
-    made = cursor.begin(right[0].lower(), cursor.at - 1)
+    element = cursor.begin(right[0].lower(), cursor.at - 1)
     allowed = list(_OLD)
     while cursor.more:
-        kind, colon, rest = cursor.text.partition(":")
-        text = rest
+        kind, colon, argument = cursor.text.partition(":")
+        text = argument
         if kind in SHORTCUTS:
-            expanded = expand(kind, rest if colon else None)
+            expanded = expand(kind, argument if colon else None)
             kind, colon, text = "xpath", ":" if expanded is not None else "", expanded or ""
         if not colon or kind not in allowed:
             break
         at = cursor.at
-        value = cursor.piece(at, len(cursor.text) - len(rest), len(cursor.text))
+        value = cursor.piece(at, len(cursor.text) - len(argument), len(cursor.text))
         cursor.at += 1
-        made.attributes[kind] = value.with_text(text)
+        element.attributes[kind] = value.with_text(text)
         allowed.remove(kind)
         if kind == "attribute":
             break
         for other in ("ref", "tag") if kind == "xpath" else ("xpath",):
             if other in allowed:
                 allowed.remove(other)
-    return cursor.end(made)
+    return cursor.end(element)
 
 
-# Shortcuts for XPaths in access rights: `meta:RSC:NAME` and their kin.
+# Shortcuts for XPaths in access rights, such as `meta:RSC:NAME`.
 
 _RESOURCE = "//primitive[@id='{}']"
 _NAME = "/nvpair[@name='{}']"
@@ -376,21 +387,22 @@ SHORTCUTS: dict[str, tuple[str, ...]] = {
     "status": ("/cib/status",),
     "cib": ("/cib",),
 }
-"""The steps of the path; each `{}` takes the next part behind the shortcut's colon."""
+"""The steps of the XPath for each shortcut. Each `{}` is replaced by the next argument after the shortcut's
+colon."""
 
 
 def expand(name: str, argument: str | None) -> str | None:
-    """The XPath, or None if the shortcut needs an argument or has no place for all of them."""
+    """Returns the XPath for a shortcut, or None if the shortcut has too few or too many arguments."""
     steps = SHORTCUTS[name]
     if argument is None:
         return None if "{}" in steps[0] else steps[0]
     path = ""
-    left = list(steps)
+    remaining = list(steps)
     for part in argument.split(":"):
-        while left and "{}" not in left[0]:
-            path += left.pop(0)
-        if not left:
+        while remaining and "{}" not in remaining[0]:
+            path += remaining.pop(0)
+        if not remaining:
             return None
-        path += left.pop(0).replace("{}", part)
-    # The shell takes the backslashes out of its templates, and of the arguments with them.
+        path += remaining.pop(0).replace("{}", part)
+    # The shell removes the backslashes from its templates, and with them those in the arguments.
     return path.replace("\\", "")

@@ -11,7 +11,7 @@ from hadoctor.model.crm.reading.rules import ROLE, no_score, read_rules, set_kin
 from hadoctor.phrase import either, must_be
 from hadoctor.syntax.element import Element, Value
 
-# `colocation`, `order` and `rsc_ticket`: a simple form, and one of resource sets.
+# `colocation`, `order` and `rsc_ticket`. Each has a simple form and a form with resource sets.
 
 _NODE_ATTRIBUTE = re.compile(r"node-attribute=(.+)", re.IGNORECASE)
 _SYMMETRICAL = re.compile(r"symmetrical=(true|false|yes|no|on|off)", re.IGNORECASE)
@@ -19,87 +19,91 @@ _LOSS_POLICY = re.compile(r"loss-policy=(stop|demote|fence|freeze)", re.IGNORECA
 
 
 def read_colocation(cursor: Cursor) -> Element:
-    made = cursor.begin_object("rsc_colocation")
+    constraint = cursor.begin_object("rsc_colocation")
     score = cursor.match(SCORE) or no_score(cursor, "a score with ':'", "SCORE: RSC RSC")
-    set_score(made, cursor.part(score))
-    if found := _last(cursor, _NODE_ATTRIBUTE):
-        made.attributes["node-attribute"] = found.with_text(found.text.lower())
-    _read_resources(cursor, made, ("rsc", "with-rsc"), "role", "node-attribute=NAME")
-    return made
+    set_score(constraint, cursor.part(score))
+    if attribute := _last(cursor, _NODE_ATTRIBUTE):
+        constraint.attributes["node-attribute"] = attribute.with_text(attribute.text.lower())
+    _read_resources(cursor, constraint, ("rsc", "with-rsc"), "role", "node-attribute=NAME")
+    return constraint
 
 
 def read_order(cursor: Cursor) -> Element:
-    made = cursor.begin_object("rsc_order")
-    if found := cursor.match(SCORE):
-        set_kind(cursor, made, cursor.part(found))
-    if last := _last(cursor, _SYMMETRICAL):
-        true = last.text.lower() in TRUE
-        made.attributes["symmetrical"] = last.with_text("true" if true else "false")
-    _read_resources(cursor, made, ("first", "then"), "action", "symmetrical=true|false")
-    return made
+    constraint = cursor.begin_object("rsc_order")
+    if match := cursor.match(SCORE):
+        set_kind(cursor, constraint, cursor.part(match))
+    if symmetrical := _last(cursor, _SYMMETRICAL):
+        is_true = symmetrical.text.lower() in TRUE
+        constraint.attributes["symmetrical"] = symmetrical.with_text("true" if is_true else "false")
+    _read_resources(cursor, constraint, ("first", "then"), "action", "symmetrical=true|false")
+    return constraint
 
 
 def read_ticket(cursor: Cursor) -> Element:
-    made = cursor.begin_object("rsc_ticket")
+    constraint = cursor.begin_object("rsc_ticket")
     ticket = cursor.need(SCORE, "a ticket with ':'", "TICKET: RSC")
-    made.attributes["ticket"] = cursor.part(ticket)
-    if last := _last(cursor, _LOSS_POLICY):
-        made.attributes["loss-policy"] = last
-    _read_resources(cursor, made, ("rsc",), "role", "loss-policy=stop|demote|fence|freeze")
-    return made
+    constraint.attributes["ticket"] = cursor.part(ticket)
+    if policy := _last(cursor, _LOSS_POLICY):
+        constraint.attributes["loss-policy"] = policy
+    _read_resources(cursor, constraint, ("rsc",), "role", "loss-policy=stop|demote|fence|freeze")
+    return constraint
 
 
 def _last(cursor: Cursor, pattern: re.Pattern[str]) -> Value | None:
-    """The value of an option that may only be the last word: it is taken off."""
+    """Removes the last word of the statement if it matches the option `pattern`, and returns the option's
+    value."""
     number = cursor.count - 1
-    found = pattern.fullmatch(cursor.texts[number])
-    if not found or cursor.at > number:
+    match = pattern.fullmatch(cursor.texts[number])
+    if not match or cursor.at > number:
         return None
     cursor.count = number
     word = cursor.words[number]
-    return Value(found[1], *word.place(*found.span(1)), word.place(0, 0)[0])
+    return Value(match[1], *word.place(*match.span(1)), word.place(0, 0)[0])
 
 
 def _read_resources(
-    cursor: Cursor, made: Element, names: Sequence[str], qualifier: str, last: str
+    cursor: Cursor, constraint: Element, names: Sequence[str], qualifier: str, final_option: str
 ) -> None:
-    """The simple form has exactly one word for each name. `last` is the option that may stand at
-    the end, and its values."""
+    """Reads the resources of a constraint, in the simple form or as resource sets.
+
+    The simple form has exactly one word for each attribute in `names`. `qualifier` is `role` or `action`.
+    `final_option` is the syntax of the option that may end the statement."""
     form = " ".join(f"RSC[:{qualifier.upper()}]" for _ in names)
     if cursor.count - cursor.at == len(names):
         for name in names:
-            _read_simple(cursor, made, name, qualifier)
+            _read_simple(cursor, constraint, name, qualifier)
         return
     empty = cursor.at >= cursor.count
-    sets = read_sets(cursor, qualifier, cursor.count, last)
+    sets = read_sets(cursor, qualifier, cursor.count, final_option)
     if not sets:
         if empty:
             cursor.missing("a resource", form)
         cursor.fail("no resource in the resource sets", form, cursor.count - 1)
-    made.children.extend(sets)
+    constraint.children.extend(sets)
 
 
-def _read_simple(cursor: Cursor, made: Element, name: str, qualifier: str) -> None:
-    """`RSC[:ROLE]` or `RSC[:ACTION]`. A number is an instance, which the schema refuses."""
+def _read_simple(cursor: Cursor, constraint: Element, name: str, qualifier: str) -> None:
+    """Reads `RSC[:ROLE]` or `RSC[:ACTION]`. A number after the colon is a clone instance, which the schema
+    rejects."""
     resource, word = split(cursor)
-    made.attributes[name] = resource
+    constraint.attributes[name] = resource
     if word is None or not word.text:
         return
-    lists = cursor.dialect.lists
-    known = lists.roles if qualifier == "role" else lists.actions
+    schema = cursor.dialect.lists
+    known = schema.roles if qualifier == "role" else schema.actions
     wanted = cursor.dialect.role(word.text, qualifier)
     stored = canonical(wanted, known)
     if stored:
-        made.attributes[f"{name}-{qualifier}"] = word.with_text(stored)
+        constraint.attributes[f"{name}-{qualifier}"] = word.with_text(stored)
     elif wanted.isdigit():
-        made.attributes[f"{name}-instance"] = word
+        constraint.attributes[f"{name}-instance"] = word
     else:
         message = f"unknown {qualifier} '{word.text}' in '{cursor.texts[cursor.at - 1]}'"
         cursor.unknown(message, word.text, known, cursor.at - 1)
 
 
 def split(cursor: Cursor) -> tuple[Value, Value | None]:
-    """`VALUE[:VALUE]`."""
+    """Takes a word of the form `VALUE[:VALUE]` and returns its two parts."""
     text = cursor.text
     if not text:
         cursor.missing("a resource")
@@ -120,30 +124,31 @@ _FORM = "SCORE: NODE | rule ..."
 
 
 def read_location(cursor: Cursor) -> Element:
-    made = cursor.begin_object("rsc_location")
-    _read_target(cursor, made)
-    cursor.end_head(made)
-    while found := cursor.match(_ATTRIBUTE):
-        value = cursor.part(found, 2, named=True)
-        role = cursor.dialect.role(value.text, found[1])
-        cursor.set(made, found[1], value.with_text(role))
+    constraint = cursor.begin_object("rsc_location")
+    _read_target(cursor, constraint)
+    cursor.end_head(constraint)
+    while match := cursor.match(_ATTRIBUTE):
+        value = cursor.part(match, 2, named=True)
+        role = cursor.dialect.role(value.text, match[1])
+        cursor.set(constraint, match[1], value.with_text(role))
     if score := cursor.match(SCORE):
-        set_score(made, cursor.part(score))
-        made.attributes["node"] = cursor.identifier("the name of a node")
-        if role_found := cursor.match(ROLE):
-            value = cursor.part(role_found, named=True)
-            made.attributes["role"] = value.with_text(cursor.dialect.role(value.text))
-        return made
+        set_score(constraint, cursor.part(score))
+        constraint.attributes["node"] = cursor.identifier("the name of a node")
+        if role_match := cursor.match(ROLE):
+            value = cursor.part(role_match, named=True)
+            constraint.attributes["role"] = value.with_text(cursor.dialect.role(value.text))
+        return constraint
     rules = read_rules(cursor)
     if not rules:
         no_score(cursor, "a score with ':' or a rule", _FORM)
-    made.children.extend(rules)
-    return made
+    constraint.children.extend(rules)
+    return constraint
 
 
-def _read_target(cursor: Cursor, made: Element) -> None:
+def _read_target(cursor: Cursor, constraint: Element) -> None:
+    """Reads the resources of a location constraint: a `/pattern/`, sets in braces, or one name."""
     if pattern := cursor.match(_PATTERN):
-        made.attributes["rsc-pattern"] = cursor.part(pattern)
+        constraint.attributes["rsc-pattern"] = cursor.part(pattern)
     elif cursor.keyword("{"):
         first = cursor.at
         until = next((i for i in range(first, cursor.count) if cursor.texts[i] == "}"), None)
@@ -151,26 +156,27 @@ def _read_target(cursor: Cursor, made: Element) -> None:
             cursor.fail("unclosed '{'", "{ RSC [RSC ...] }", first - 1)
         if until == first:
             cursor.fail("empty set of resources", "{ RSC [RSC ...] }")
-        made.children.extend(read_sets(cursor, "role", until))
+        constraint.children.extend(read_sets(cursor, "role", until))
         cursor.at = until + 1
     else:
         if cursor.text.startswith("/"):
             cursor.fail(f"the pattern '{cursor.text}' does not end with '/'", '"/A PATTERN/"')
-        made.attributes["rsc"] = cursor.resource()
+        constraint.attributes["rsc"] = cursor.resource()
 
 
 # Resource sets of constraints: `a b ( c d:Master ) [ e f ] sequential=false`.
 
 _CLOSING = {"(": ")", "[": "]"}
 _FORCED = "_rsc_set_"
-"""Makes a set of what would be the simple form; it is no member."""
+"""The marker that turns the simple form into a resource set. It is not a member of the set."""
 _OPTIONS = ("sequential", "require-all")
 TRUE = ("yes", "true", "on", "1")
 FALSE = ("no", "false", "off", "0")
 
 
 class _Part(NamedTuple):
-    """A word, or a bracket that sticks to one: `text[i:j]` of word `number`."""
+    """A word, or a bracket that is attached to a word. It starts at offset `i` of the word with the index
+    `number`."""
 
     text: str
     number: int
@@ -178,192 +184,213 @@ class _Part(NamedTuple):
 
 
 class _Sets:
-    """`qualifier` is what a member may have behind its colon: `role` or `action`."""
+    """Builds the resource sets of a constraint from its tokens.
+
+    `qualifier` is what a member may have after its colon: `role` or `action`. `last` is the syntax of the
+    option that may end the statement."""
 
     def __init__(self, cursor: Cursor, qualifier: str, last: str) -> None:
         self.cursor = cursor
         self.last = last
         self.qualifier = qualifier
         self.made: list[Element] = []
+        """The finished `<resource_set>` elements."""
         self.members: list[Element] = []
+        """The members of the current set."""
         self.ordered = True
+        """Whether the current set is sequential."""
         self.all = True
+        """Whether the current set requires all its members."""
         self.options: dict[str, Value] = {}
         self.bracket: _Part | None = None
+        """The opening bracket that is not closed yet."""
         self.begin: _Part | None = None
+        """The bracket at which the current set starts, if any."""
         self.value: Value | None = None
         """The role or action that the members of the set have."""
 
-    def open(self, part: _Part) -> None:
+    def open(self, token: _Part) -> None:
+        """Handles an opening bracket."""
         self.close_set()
         if self.bracket:
-            self.fail(f"'{part.text}' inside '{self.bracket.text}'", part)
-        self.bracket = self.begin = part
+            self.fail(f"'{token.text}' inside '{self.bracket.text}'", token)
+        self.bracket = self.begin = token
         self.ordered = False
         self.options.pop("sequential", None)
-        if part.text == "[":
+        if token.text == "[":
             self.all = False
             self.options.pop("require-all", None)
 
-    def close(self, part: _Part) -> None:
+    def close(self, token: _Part) -> None:
+        """Handles a closing bracket."""
         if not self.members:
-            self.fail(f"empty set before '{part.text}'", part)
-        self.close_set(part)
+            self.fail(f"empty set before '{token.text}'", token)
+        self.close_set(token)
         if not self.bracket:
-            self.fail(f"unmatched '{part.text}'", part)
+            self.fail(f"unmatched '{token.text}'", token)
         closing = _CLOSING[self.bracket.text]
-        if part.text != closing:
-            self.fail(f"'{self.bracket.text}' is closed by '{part.text}'", part, closing)
+        if token.text != closing:
+            self.fail(f"'{self.bracket.text}' is closed by '{token.text}'", token, closing)
         self.ordered = self.all = True
         self.options = {}
         self.bracket = None
 
-    def option(self, part: _Part) -> None:
-        name, _, value = part.text.partition("=")
+    def option(self, token: _Part) -> None:
+        """Handles `sequential=...` or `require-all=...`."""
+        name, _, value = token.text.partition("=")
         if "=" in value:
-            self.fail(f"'{part.text}' has more than one '='", part)
+            self.fail(f"'{token.text}' has more than one '='", token)
         if not name:
-            self.fail(f"unexpected '{part.text}'", part)
+            self.fail(f"unexpected '{token.text}'", token)
         if name not in _OPTIONS:
-            self.no_option(part, name, value)
+            self.no_option(token, name, value)
         if value.lower() not in TRUE + FALSE:
-            self.fail(must_be(name, "true or false", value), part)
-        true = value.lower() in TRUE
+            self.fail(must_be(name, "true or false", value), token)
+        is_true = value.lower() in TRUE
         if name == "sequential":
-            self.ordered = true
+            self.ordered = is_true
         else:
-            self.all = true
-        at = part.i + len(name) + 1
-        written = self.cursor.piece(part.number, at, at + len(value))
-        start = self.cursor.piece(part.number, part.i, part.i).start
+            self.all = is_true
+        at = token.i + len(name) + 1
+        written = self.cursor.piece(token.number, at, at + len(value))
+        start = self.cursor.piece(token.number, token.i, token.i).start
         self.options[name] = Value(written.text, written.start, written.end, start)
 
-    def no_option(self, part: _Part, name: str, value: str) -> NoReturn:
-        last = self.last.partition("=")[0]
-        if last and name.lower() == last:
-            if part.number + 1 < len(self.cursor.words):
-                self.fail(f"'{part.text}' must be the last word", part)
+    def no_option(self, token: _Part, name: str, value: str) -> NoReturn:
+        """Raises StatementError for an option that resource sets do not have."""
+        final_name = self.last.partition("=")[0]
+        if final_name and name.lower() == final_name:
+            if token.number + 1 < len(self.cursor.words):
+                self.fail(f"'{token.text}' must be the last word", token)
             known = self.last.partition("=")[2].split("|")
-            self.fail(must_be(name, either(known), value), part)
-        names = (*_OPTIONS, last) if last else _OPTIONS
+            self.fail(must_be(name, either(known), value), token)
+        names = (*_OPTIONS, final_name) if final_name else _OPTIONS
         self.cursor.unknown(
-            f"unknown attribute '{name}' of a resource set", name, names, part.number
+            f"unknown attribute '{name}' of a resource set", name, names, token.number
         )
 
-    def member(self, part: _Part) -> None:
-        name, value = self.split(part)
-        now = self.value.text if self.value and self.members else ""
-        if (value.text if value else "") != now:
+    def member(self, token: _Part) -> None:
+        """Adds a resource to the current set. A change of role or action starts a new set."""
+        name, value = self.split(token)
+        current = self.value.text if self.value and self.members else ""
+        if (value.text if value else "") != current:
             self.close_set()
         if not self.members:
             self.value = value
-        ref = Element("resource_ref", self.cursor.source, *self.span(part))
+        ref = Element("resource_ref", self.cursor.source, *self.span(token))
         ref.attributes["id"] = name
         self.members.append(ref)
 
-    def split(self, part: _Part) -> tuple[Value, Value | None]:
-        """`RSC[:ROLE]` or `RSC[:ACTION]`."""
-        cursor, text, i = self.cursor, part.text, part.i
+    def split(self, token: _Part) -> tuple[Value, Value | None]:
+        """Returns the resource and the role or action in `RSC[:ROLE]` or `RSC[:ACTION]`."""
+        cursor, text, i = self.cursor, token.text, token.i
         name, colon, word = text.partition(":")
         if ":" in word:
-            cursor.crash(f"'{text}' has more than one ':'", part.number)
-        value = cursor.piece(part.number, i, i + len(name))
+            cursor.crash(f"'{text}' has more than one ':'", token.number)
+        value = cursor.piece(token.number, i, i + len(name))
         if not colon:
             return value, None
-        lists = cursor.dialect.lists
-        known = lists.actions if self.qualifier == "action" else lists.roles
+        schema = cursor.dialect.lists
+        known = schema.actions if self.qualifier == "action" else schema.roles
         wanted = word if self.qualifier == "action" else cursor.dialect.role(word)
         stored = canonical(wanted, known)
         if not stored:
             if not word:
-                self.fail(f"nothing after the ':' in '{text}'", part)
+                self.fail(f"nothing after the ':' in '{text}'", token)
             message = f"unknown {self.qualifier} '{word}' in '{text}'"
-            cursor.unknown(message, word, known, part.number)
-        second = cursor.piece(part.number, i + len(name) + 1, i + len(text))
+            cursor.unknown(message, word, known, token.number)
+        second = cursor.piece(token.number, i + len(name) + 1, i + len(text))
         return value, second.with_text(stored)
 
     def close_set(self, closing: _Part | None = None) -> None:
+        """Turns the members read so far into a `<resource_set>`, if there are any."""
         if not self.members:
             return
         start = self.span(self.begin)[0] if self.begin else self.members[0].start
         end = self.span(closing)[1] if closing else self.members[-1].end
-        made = Element("resource_set", self.cursor.source, start, end)
+        resource_set = Element("resource_set", self.cursor.source, start, end)
         if not self.all:
-            made.attributes["require-all"] = self.written("require-all", "[")
+            resource_set.attributes["require-all"] = self.written("require-all", "[")
         if not self.ordered:
-            made.attributes["sequential"] = self.written("sequential", "([")
+            resource_set.attributes["sequential"] = self.written("sequential", "([")
         if self.value:
-            made.attributes[self.qualifier] = self.value
-        made.end = made.head_end = max(end, *(v.end for v in made.attributes.values()), end)
-        made.children.extend(self.members)
-        self.made.append(made)
+            resource_set.attributes[self.qualifier] = self.value
+        resource_set.end = resource_set.head_end = max(
+            end, *(value.end for value in resource_set.attributes.values()), end
+        )
+        resource_set.children.extend(self.members)
+        self.made.append(resource_set)
         self.members = []
         self.value = self.begin = None
 
     def written(self, name: str, brackets: str) -> Value:
-        """`false`, and where it is said: by the option, or by the bracket."""
+        """Returns the value `false`, located at the option or bracket that turns `name` off."""
         if option := self.options.get(name):
             return option.with_text("false")
         if self.bracket and self.bracket.text in brackets:
             return Value("false", *self.span(self.bracket))
         return Value("false")
 
-    def span(self, part: _Part) -> tuple[int, int]:
-        word = self.cursor.words[part.number]
-        return word.place(part.i, part.i + len(part.text))
+    def span(self, token: _Part) -> tuple[int, int]:
+        word = self.cursor.words[token.number]
+        return word.place(token.i, token.i + len(token.text))
 
-    def fail(self, message: str, part: _Part, form: str = "") -> NoReturn:
-        self.cursor.fail(message, form, part.number)
+    def fail(self, message: str, token: _Part, form: str = "") -> NoReturn:
+        self.cursor.fail(message, form, token.number)
 
 
-def read_sets(cursor: Cursor, qualifier: str, until: int, last: str = "") -> list[Element]:
-    """The sets that the words up to number `until` make. `last` is an option that the statement
-    takes only at its end, with its values: none of it is left here."""
-    sets = _Sets(cursor, qualifier, last)
-    for part in _parts(cursor, until):
-        text = part.text
+def read_sets(cursor: Cursor, qualifier: str, until: int, final_option: str = "") -> list[Element]:
+    """Reads resource sets from the words before the index `until`.
+
+    `final_option` is the syntax of an option that the statement accepts only as its last word. The caller
+    has already removed a valid one, so it is needed only for error messages."""
+    builder = _Sets(cursor, qualifier, final_option)
+    for token in _parts(cursor, until):
+        text = token.text
         if text == _FORCED:
             continue
         if text in _CLOSING:
-            sets.open(part)
+            builder.open(token)
         elif text in _CLOSING.values():
-            sets.close(part)
+            builder.close(token)
         elif "=" in text:
-            sets.option(part)
+            builder.option(token)
         else:
-            sets.member(part)
-    if sets.bracket:
-        closing = _CLOSING[sets.bracket.text]
-        sets.fail(f"unclosed '{sets.bracket.text}'", sets.bracket, closing)
-    sets.close_set()
-    return sets.made
+            builder.member(token)
+    if builder.bracket:
+        closing = _CLOSING[builder.bracket.text]
+        builder.fail(f"unclosed '{builder.bracket.text}'", builder.bracket, closing)
+    builder.close_set()
+    return builder.made
 
 
 def _parts(cursor: Cursor, until: int) -> list[_Part]:
-    """The words, brackets apart. One bracket may stick to a word, in front or else behind."""
-    parts: list[_Part] = []
+    """Takes the words before the index `until` and splits off their brackets. A word may have one bracket
+    attached, at its start or otherwise at its end."""
+    tokens: list[_Part] = []
     for number in range(cursor.at, until):
         text = cursor.texts[number]
         if not text:
             cursor.crash("empty word in a resource set", number)
         if len(text) > 1 and text[0] in _CLOSING:
-            parts += (_Part(text[0], number, 0), _Part(text[1:], number, 1))
+            tokens += (_Part(text[0], number, 0), _Part(text[1:], number, 1))
         elif len(text) > 1 and text[-1] in _CLOSING.values():
             last = len(text) - 1
-            parts += (_Part(text[:-1], number, 0), _Part(text[-1], number, last))
+            tokens += (_Part(text[:-1], number, 0), _Part(text[-1], number, last))
         else:
-            parts.append(_Part(text, number, 0))
+            tokens.append(_Part(text, number, 0))
     cursor.at = until
-    return parts
+    return tokens
 
 
 # `monitor RSC[:ROLE] INTERVAL[:TIMEOUT]`: an operation for a resource of another statement.
 
 
 def read_monitor(cursor: Cursor) -> Element:
-    """An `op` with the attribute `rsc`, which the CIB has not."""
-    made = cursor.begin("op", 0)
-    made.attributes["name"] = Value("monitor")
+    """Returns an `<op>` with the extra attribute `rsc`, which names its primitive and is not stored in the
+    CIB."""
+    op = cursor.begin("op", 0)
+    op.attributes["name"] = Value("monitor")
     resource, role = split(cursor)
     if role is not None and role.text:
         roles = cursor.dialect.lists.roles
@@ -371,11 +398,11 @@ def read_monitor(cursor: Cursor) -> Element:
         if not stored and not role.text.isdigit():
             message = f"unknown role '{role.text}' in '{cursor.texts[cursor.at - 1]}'"
             cursor.unknown(message, role.text, roles, cursor.at - 1)
-        made.attributes["role" if stored else "instance"] = role.with_text(stored or role.text)
-    made.attributes["rsc"] = resource
+        op.attributes["role" if stored else "instance"] = role.with_text(stored or role.text)
+    op.attributes["rsc"] = resource
     interval, timeout = split(cursor)
     if interval.text:
-        made.attributes["interval"] = interval
+        op.attributes["interval"] = interval
     if timeout is not None and timeout.text:
-        made.attributes["timeout"] = timeout
-    return made
+        op.attributes["timeout"] = timeout
+    return op

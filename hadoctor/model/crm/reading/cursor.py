@@ -1,4 +1,5 @@
-"""A statement's words, taken from left to right."""
+"""Steps through the words of a crm statement, reads name-value pairs, and normalises statements that were
+typed in a session."""
 
 from __future__ import annotations
 
@@ -24,14 +25,18 @@ _ATTRIBUTE_NAME = re.compile(r"(?:\{[^{}]*\})?[A-Za-z_][\w.-]*", re.ASCII)
 
 
 class StatementError(Exception):
-    """Ends the reading of a statement."""
+    """The shell rejects the statement that is being read."""
 
     def __init__(self, refusal: Refusal) -> None:
         self.refusal = refusal
 
 
 class Cursor:
-    """Patterns must match a word as a whole; the empty word matches none, as in the shell."""
+    """Takes the words of a statement from left to right.
+
+    `at` is the index of the current word, and a parameter called `number` is the index of a word. In error
+    messages, `what` describes the expected word and `form` shows the valid syntax. A pattern must match a
+    whole word. As in the shell, the empty word matches no pattern."""
 
     __slots__ = ("at", "count", "dialect", "source", "statement", "texts", "words")
 
@@ -44,38 +49,41 @@ class Cursor:
         self.count = len(self.words)
         self.at = 0
 
-    # What stands here.
+    # Reading words.
 
     @property
     def more(self) -> bool:
+        """Returns whether any words are left."""
         return self.at < self.count
 
     @property
     def text(self) -> str:
-        """The current word; empty at the end."""
+        """Returns the current word, or an empty string at the end."""
         return self.texts[self.at] if self.at < self.count else ""
 
     def take(self, what: str, form: str = "") -> int:
-        """Take any word, even the empty one: its number."""
+        """Takes any word, even an empty one, and returns its index."""
         if self.at >= self.count:
             self.missing(what, form)
         self.at += 1
         return self.at - 1
 
     def match(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
-        """Take the word if it matches."""
+        """Takes the current word if it matches the pattern, and returns the match."""
         if self.at < self.count:
             text = self.texts[self.at]
-            if text and (found := pattern.fullmatch(text)):
+            if text and (match := pattern.fullmatch(text)):
                 self.at += 1
-                return found
+                return match
         return None
 
     def need(self, pattern: re.Pattern[str], what: str, form: str = "") -> re.Match[str]:
+        """Takes the current word and returns the match. Raises StatementError if the word does not
+        match."""
         return self.match(pattern) or self.missing(what, form)
 
     def keyword(self, word: str) -> bool:
-        """Take the word if it is this one, in any case."""
+        """Takes the current word if it is `word`, ignoring case. Returns whether it did."""
         if self.text.lower() == word:
             self.at += 1
             return True
@@ -90,75 +98,81 @@ class Cursor:
         return self.whole()
 
     def head_id(self) -> Value | None:
-        """`$id=ID` or `ID:`, as some statements have it in front."""
-        found = self.match(_ID)
-        return self.part(found, named=True) if found else self.part_if(self.match(_HEAD_ID))
+        """Takes `$id=ID` or `ID:`, with which some statements begin, and returns the id."""
+        match = self.match(_ID)
+        return self.part(match, named=True) if match else self.part_if(self.match(_HEAD_ID))
 
     def id_or_reference(self) -> tuple[str, Value] | None:
-        """`$id=ID` or `$id-ref=ID`: the name as it is written, without the dollar."""
-        found = self.match(_ID_OR_REF)
-        return (found[1][1:], self.part(found, 2, named=True)) if found else None
+        """Takes `$id=ID` or `$id-ref=ID`. Returns the name as written but without the dollar sign, and the
+        id."""
+        match = self.match(_ID_OR_REF)
+        return (match[1][1:], self.part(match, 2, named=True)) if match else None
 
     def describe(self, element: Element) -> None:
-        """`description=TEXT`, if it stands here."""
-        if found := self.match(_DESCRIPTION):
-            element.attributes["description"] = self.part(found, named=True)
+        """Takes `description=TEXT` if that is the current word, and sets it on the element."""
+        if match := self.match(_DESCRIPTION):
+            element.attributes["description"] = self.part(match, named=True)
 
-    # Values with their places.
+    # Values and elements, with their positions in the text.
 
     def whole(self, number: int | None = None) -> Value:
-        """A word that was taken, by default the last one, as a value."""
+        """Returns a whole word as a value. The default is the word that was taken last."""
         word = self.words[self.at - 1 if number is None else number]
         if word.offsets is None:
             return Value(word.text, word.start, word.end)
         return Value(word.text, *word.place(0, len(word.text)))
 
-    def part(self, found: re.Match[str], group: int = 1, *, named: bool = False) -> Value:
-        """A group of the match of the word that was taken last."""
+    def part(self, match: re.Match[str], group: int = 1, *, named: bool = False) -> Value:
+        """Returns a group of the match for the word that was taken last. `named` says that the word is
+        `name=value`, so the value also records where its name starts."""
         word = self.words[self.at - 1]
-        place = word.place(*found.span(group))
-        return Value(found[group], *place, word.place(0, 0)[0] if named else NOWHERE)
+        place = word.place(*match.span(group))
+        return Value(match[group], *place, word.place(0, 0)[0] if named else NOWHERE)
 
-    def part_if(self, found: re.Match[str] | None, group: int = 1) -> Value | None:
-        return self.part(found, group) if found and found[group] is not None else None
+    def part_if(self, match: re.Match[str] | None, group: int = 1) -> Value | None:
+        """Returns a group of the match as `part` does, or None if the group did not match."""
+        return self.part(match, group) if match and match[group] is not None else None
 
     def piece(self, number: int, i: int, j: int) -> Value:
-        """`text[i:j]` of a word."""
+        """Returns the slice `[i:j]` of a word as a value."""
         word = self.words[number]
         return Value(word.text[i:j], *word.place(i, j))
 
     def begin(self, tag: str, first: int) -> Element:
-        """An element that begins with the word `first` and has the words up to here."""
+        """Returns a new element that extends from the word with the index `first` to the word that was
+        taken last."""
         last = self.words[max(self.at - 1, first)].end
         return Element(tag, self.source, self.words[first].start, last)
 
     def begin_object(self, tag: str) -> Element:
-        """The element of the statement, with the id that stands here."""
-        made = self.begin(tag, 0)
-        made.attributes["id"] = self.identifier()
-        self.end_head(made)
-        return made
+        """Takes an id and returns a new element with that id for the whole statement."""
+        element = self.begin(tag, 0)
+        element.attributes["id"] = self.identifier()
+        self.end_head(element)
+        return element
 
     def end_head(self, element: Element) -> None:
-        """Let the head of the element have the words up to here."""
+        """Extends the head of the element, which is the part that findings show, to the word that was taken
+        last."""
         element.head_end = self.words[self.at - 1].end
 
     def end(self, element: Element) -> Element:
-        """Let the element have the words up to here."""
+        """Extends the element to the word that was taken last, and returns it."""
         element.end = max(element.head_end, self.words[self.at - 1].end)
         return element
 
     def set(self, element: Element, name: str, value: Value, number: int | None = None) -> None:
-        """Set an attribute whose name the text gives: the shell dies of names that XML has not."""
+        """Sets an attribute whose name comes from the text. The shell crashes on a name that is not valid
+        in XML."""
         if not _ATTRIBUTE_NAME.fullmatch(name):
             at = self.at - 1 if number is None else number
             self.crash(f"'{name}' is not a valid attribute name", at)
         element.attributes[name.removeprefix("{}")] = value
 
-    # What is wrong.
+    # Errors. The methods that return NoReturn raise StatementError.
 
     def missing(self, what: str, form: str = "") -> NoReturn:
-        """The current word is not `what`, or there is none."""
+        """Reports that the current word is missing or is not the expected `what`."""
         if self.at >= self.count:
             after = f" after '{self.texts[-1]}'" if self.count else ""
             self.fail(f"{what} is missing{after}", form, self.count - 1)
@@ -169,19 +183,22 @@ class Cursor:
     def fail(
         self, message: str, form: str = "", number: int | None = None, near: str = ""
     ) -> NoReturn:
+        """Reports a syntax error at a word. `near` is a suggested spelling."""
         raise StatementError(Refusal(Stage.SYNTAX, message, self.place(number), form, near=near))
 
     def unknown(
         self, message: str, text: str, known: tuple[str, ...], number: int | None = None
     ) -> NoReturn:
-        """`text` is none of the `known` words."""
+        """Reports that `text` is not one of the `known` words, and suggests a similar one."""
         near = suggest(text, known) or ""
         self.fail(message, "" if near else one_of(known), number, near)
 
     def crash(self, message: str, number: int | None = None, form: str = "") -> NoReturn:
+        """Reports that the shell crashes on a word."""
         raise StatementError(Refusal(Stage.CRASH, message, self.place(number), form))
 
     def place(self, number: int | None = None) -> Span:
+        """Returns the position of a word, by default the current one."""
         if not self.count:
             return self.statement.span
         word = self.words[min(self.at if number is None else number, self.count - 1)]
@@ -189,7 +206,7 @@ class Cursor:
 
 
 def canonical(text: str, known: tuple[str, ...]) -> str | None:
-    """The known word that this is, whatever its case."""
+    """Returns the known word that equals `text` when case is ignored, or None."""
     lower = text.lower()
     return next((word for word in known if word.lower() == lower), None)
 
@@ -213,7 +230,7 @@ TERMINATORS = frozenset(
         "attributes",
     )
 )
-"""Words that end a list, in any case, unless the place has its own."""
+"""The words that end a list by default. Case is ignored."""
 _WITH_ID = re.compile(r"\$([^:=]+)(?::(.+))?=(.*)")
 _REFERENCE = re.compile(r"@([^:]+)(?::(.+))?")
 
@@ -225,9 +242,11 @@ def read_pairs(
     bare: bool = True,
     empty: bool = True,
 ) -> list[Element]:
-    """The `nvpair` elements of the words up to one that is none. `bare`: a word without `=` is a
-    name without a value; `empty`: a value may be empty."""
-    found: list[Element] = []
+    """Reads `<nvpair>` elements until a word is in `ends` or is not a pair.
+
+    If `bare` is true, a word without `=` is a name without a value. If `empty` is true, a value may be
+    empty."""
+    pairs: list[Element] = []
     texts, count = cursor.texts, cursor.count
     at = cursor.at
     while at < count:
@@ -249,14 +268,14 @@ def read_pairs(
                 break
         if pair is None:
             break
-        found.append(pair)
+        pairs.append(pair)
         at += 1
     cursor.at = at
-    return found
+    return pairs
 
 
 def _plain(cursor: Cursor, at: int, equals: int) -> Element:
-    """`name=value`."""
+    """Returns the `<nvpair>` for the word `name=value`."""
     word = cursor.words[at]
     pair = Element("nvpair", cursor.source, word.start, word.end)
     pair.children = NO_CHILDREN
@@ -271,7 +290,8 @@ def _plain(cursor: Cursor, at: int, equals: int) -> Element:
 
 
 def named_value(cursor: Cursor, at: int, equals: int) -> tuple[str, Value]:
-    """The name and the value of the word `name=value`; `equals` is the index of its equals sign."""
+    """Returns the name and the value of the word `name=value`. `equals` is the offset of its equals
+    sign."""
     word = cursor.words[at]
     text = word.text
     name, value = text[:equals], text[equals + 1 :]
@@ -291,66 +311,69 @@ def _bare(cursor: Cursor, at: int) -> Element:
 
 
 def _special(cursor: Cursor, at: int, text: str, bare: bool) -> Element | None:
-    """`$id:name=value` and `@id:name`."""
-    found = (_WITH_ID if text[0] == "$" else _REFERENCE).fullmatch(text)
-    if not found:
+    """Returns the `<nvpair>` for a word that starts with `$` or `@`, such as `$id:name=value` or
+    `@id:name`. Returns None if the word is not a pair."""
+    match = (_WITH_ID if text[0] == "$" else _REFERENCE).fullmatch(text)
+    if not match:
         return _bare(cursor, at) if bare and "=" not in text and ":" not in text else None
     word = cursor.words[at]
     pair = Element("nvpair", cursor.source, word.start, word.end)
 
     def part(group: int, *, named: bool = False) -> Value:
         start = word.place(0, 0)[0] if named else -1
-        return Value(found[group], *word.place(*found.span(group)), start)
+        return Value(match[group], *word.place(*match.span(group)), start)
 
     if text[0] == "@":
         pair.attributes["id-ref"] = part(1)
-        if found[2] is not None:
+        if match[2] is not None:
             pair.attributes["name"] = part(2)
         return pair
     pair.attributes["id"] = part(1)
-    pair.attributes["name"] = part(1 if found[2] is None else 2)
+    pair.attributes["name"] = part(1 if match[2] is None else 2)
     pair.attributes["value"] = part(3, named=True)
     return pair
 
 
-# Typed statements: what a session of the shell takes that a file may not have.
+# Statements typed in a session, where the shell accepts forms that a file may not contain.
 
 _ALIASES = {"resource": "primitive"}
 _UNIT = re.compile(r"[0-9]+[a-z]+")
 
 
 def typed(statement: Statement, keywords: tuple[str, ...]) -> Statement:
-    """The statement as a file would have it: its first word in full, its id without `id=`."""
+    """Returns a typed statement as it would be written in a file: with its keyword in full, and its id
+    without `id=`."""
     words = list(statement.words)
     first = words[0].text.lower()
     if first not in keywords:
         known = {*keywords, *COMMANDS, *_ALIASES}
-        meant = {_ALIASES.get(word, word) for word in known if word.startswith(first)}
+        candidates = {_ALIASES.get(word, word) for word in known if word.startswith(first)}
         if first in _ALIASES:
-            meant = {_ALIASES[first]}
-        if len(meant) == 1 and meant <= {*keywords} and first:
-            words[0] = _shown(words[0], meant.pop())
+            candidates = {_ALIASES[first]}
+        if len(candidates) == 1 and candidates <= {*keywords} and first:
+            words[0] = _shown(words[0], candidates.pop())
     if len(words) > 1 and words[1].text.startswith("id="):
         words[1] = _from(words[1], 3)
     return statement._replace(words=tuple(words))
 
 
 def with_unit(text: str, dialect: Dialect) -> str:
-    """A time of an operation: since 4.6.1 crmsh adds seconds to what has no unit."""
+    """Returns the interval or timeout of an operation as the shell stores it. Since 4.6.1, crmsh appends
+    `s` to a typed value without a unit."""
     if dialect.crmsh.since("4.6.1") and dialect.session and not _UNIT.fullmatch(text):
         return f"{text}s"
     return text
 
 
 def _shown(word: Word, text: str) -> Word:
-    """Another text that stands where the word does."""
+    """Returns a word with a different text at the same position."""
     return Word(
         text, word.start, word.end, (*(word.start,) * (len(text) - 1), word.end - 1, word.end)
     )
 
 
 def _from(word: Word, index: int) -> Word:
-    """The word without what is before the index."""
+    """Returns the word without its first `index` characters."""
     if word.offsets is None:
         return Word(word.text[index:], word.start + index, word.end)
     return Word(word.text[index:], word.start, word.end, word.offsets[index:])

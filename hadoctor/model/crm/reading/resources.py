@@ -17,9 +17,8 @@ from hadoctor.model.crm.reading.cursor import (
 from hadoctor.model.crm.reading.rules import read_rules
 from hadoctor.syntax.element import Element, Value
 
-# Resources: `primitive`, `rsc_template`, `group`, `clone`, and `ms` or `master`.
-#
-# Members are references, `<crmsh-ref id>`: the resources stand in their own statements.
+# Resources: `primitive`, `rsc_template`, `group`, `clone`, and `ms` or `master`. Each member has its own
+# statement, so a container holds only references: `<crmsh-ref id=...>`.
 
 REFERENCE = "crmsh-ref"
 _TEMPLATE = re.compile(r"@(.+)")
@@ -34,31 +33,31 @@ def read_template(cursor: Cursor) -> Element:
 
 
 def _basic(cursor: Cursor, tag: str) -> Element:
-    made = cursor.begin_object(tag)
-    if tag == "primitive" and (found := cursor.match(_TEMPLATE)):
-        made.attributes["template"] = cursor.part(found)
+    resource = cursor.begin_object(tag)
+    if tag == "primitive" and (match := cursor.match(_TEMPLATE)):
+        resource.attributes["template"] = cursor.part(match)
     else:
-        read_agent(cursor, made)
-    cursor.end_head(made)
-    cursor.describe(made)
-    read_sections(cursor, made, RESOURCE, "params", operations=True)
-    return made
+        read_agent(cursor, resource)
+    cursor.end_head(resource)
+    cursor.describe(resource)
+    read_sections(cursor, resource, RESOURCE, "params", operations=True)
+    return resource
 
 
 def read_group(cursor: Cursor) -> Element:
-    made = cursor.begin_object("group")
+    group = cursor.begin_object("group")
     members: dict[str, Element] = {}
     while (text := cursor.text) and "=" not in text and text.lower() not in PARAMS:
         if text in members:
-            group = made.id
-            cursor.fail(f"duplicate member '{text}' in group '{group}'")
+            group_id = group.id
+            cursor.fail(f"duplicate member '{text}' in group '{group_id}'")
         cursor.at += 1
         members[text] = reference(cursor, cursor.whole())
-    cursor.end_head(made)
-    cursor.describe(made)
-    read_sections(cursor, made, PARAMS, "params")
-    made.children.extend(members.values())
-    return made
+    cursor.end_head(group)
+    cursor.describe(group)
+    read_sections(cursor, group, PARAMS, "params")
+    group.children.extend(members.values())
+    return group
 
 
 def read_clone(cursor: Cursor) -> Element:
@@ -70,19 +69,20 @@ def read_master(cursor: Cursor) -> Element:
 
 
 def _container(cursor: Cursor, tag: str) -> Element:
-    made = cursor.begin_object(tag)
+    clone = cursor.begin_object(tag)
     child = reference(cursor, cursor.resource())
-    cursor.end_head(made)
-    cursor.describe(made)
-    read_sections(cursor, made, PARAMS, "params")
-    made.children.append(child)
-    return made
+    cursor.end_head(clone)
+    cursor.describe(clone)
+    read_sections(cursor, clone, PARAMS, "params")
+    clone.children.append(child)
+    return clone
 
 
 def reference(cursor: Cursor, value: Value) -> Element:
-    made = Element(REFERENCE, cursor.source, value.start, value.end)
-    made.attributes["id"] = value
-    return made
+    """Returns the placeholder element for the member whose id is `value`."""
+    element = Element(REFERENCE, cursor.source, value.start, value.end)
+    element.attributes["id"] = value
+    return element
 
 
 # The agent of a resource: `[CLASS:[PROVIDER:]]TYPE`.
@@ -91,7 +91,8 @@ _FORM = "[CLASS:[PROVIDER:]]TYPE"
 
 
 def read_agent(cursor: Cursor, resource: Element) -> None:
-    """Sets class, provider and type; those that are not written are made up for ocf."""
+    """Reads the agent and sets class, provider and type. A missing class or OCF provider gets the shell's
+    default."""
     if not cursor.text:
         cursor.missing("an agent", _FORM)
     text = cursor.text
@@ -107,8 +108,8 @@ def read_agent(cursor: Cursor, resource: Element) -> None:
     if not parts[-1].text:
         cursor.fail(f"the agent '{text}' has no type", _FORM, at)
     if len(parts) == 1:
-        fences = cursor.dialect.crmsh.since("4.6.1") and text.startswith("fence_")
-        parts.insert(0, Value("stonith" if fences else "ocf"))
+        is_fence_agent = cursor.dialect.crmsh.since("4.6.1") and text.startswith("fence_")
+        parts.insert(0, Value("stonith" if is_fence_agent else "ocf"))
     if len(parts) == 2:
         parts.insert(1, Value(provider(parts[1].text) if parts[0].text == "ocf" else ""))
     if parts[0].text == "ocf" and not parts[1].text:
@@ -118,7 +119,8 @@ def read_agent(cursor: Cursor, resource: Element) -> None:
             resource.attributes[name] = value
 
 
-# Attribute lists: `params`, `meta`, `utilization`, `attributes` and their kin.
+# Attribute lists such as `params`, `meta` and `utilization`. Each table maps the keywords that are allowed
+# in one place to their tags.
 
 PARAMS = {"params": "instance_attributes", "meta": "meta_attributes"}
 ATTRIBUTES = {"attributes": "instance_attributes", "meta": "meta_attributes"}
@@ -134,29 +136,32 @@ def read_lists(
     implicit: str = "",
     ends: frozenset[str] = TERMINATORS,
 ) -> None:
-    """Append the lists that stand here, keyword after keyword. `names` are the keywords and the
-    elements that they make; `implicit` is the keyword that the first list may lack."""
+    """Reads consecutive attribute lists and appends them to `parent`.
+
+    `names` maps the keywords to their tags. `implicit` is the keyword that the first list may omit."""
     add = parent.children.append
     if implicit and cursor.more and _may_be_inside(cursor.text, names, ends):
         first = cursor.at
-        made = _read_list(cursor, names[implicit], first, ends)
+        nvset = _read_list(cursor, names[implicit], first, ends)
         if cursor.at > first:
-            add(made)
+            add(nvset)
     while cursor.more and (keyword := _keyword(cursor.text, names)):
         cursor.at += 1
         add(_read_list(cursor, names[keyword], cursor.at - 1, ends))
 
 
 def _may_be_inside(text: str, names: Mapping[str, str], ends: frozenset[str]) -> bool:
-    """Returns whether a list without its keyword can begin with a word. Most often the next operation is
-    there."""
+    """Returns whether a list that omits its keyword can begin with this word. Usually it cannot, because
+    the word starts the next operation."""
     lower = text.lower()
     return (lower not in ends or lower == "rule") and not _keyword(text, names)
 
 
 def _keyword(text: str, names: Mapping[str, str]) -> str | None:
-    """The keyword that the word is. The shell only looks at how the word begins, but for the last
-    of them: `metadata=x`, where a keyword may stand, is `meta`, and the rest of it is lost."""
+    """Returns the keyword that the shell reads a word as, or None.
+
+    For every keyword in `names` except the last, the shell only checks how the word begins. So it can read
+    `metadata=x` as `meta` and lose the rest of the word."""
     lower = text.lower()
     if lower in names:
         return lower
@@ -169,60 +174,60 @@ def _keyword(text: str, names: Mapping[str, str]) -> str | None:
 
 
 def _read_list(cursor: Cursor, tag: str, first: int, ends: frozenset[str]) -> Element:
-    made = cursor.begin(tag, first)
-    if cursor.text.startswith("$") and (found := cursor.id_or_reference()):
-        name, value = found
+    nvset = cursor.begin(tag, first)
+    if cursor.text.startswith("$") and (id_attribute := cursor.id_or_reference()):
+        name, value = id_attribute
         if name == "id-ref":
-            made.attributes[name] = value
-            return cursor.end(made)
+            nvset.attributes[name] = value
+            return cursor.end(nvset)
         if value.text:
-            made.attributes["id"] = value
+            nvset.attributes["id"] = value
     if cursor.text.endswith(":") and (score := cursor.match(SCORE)):
-        made.attributes["score"] = cursor.part(score)
-    made.children.extend(read_rules(cursor))
-    made.children.extend(read_pairs(cursor, ends))
-    return cursor.end(made)
+        nvset.attributes["score"] = cursor.part(score)
+    nvset.children.extend(read_rules(cursor))
+    nvset.children.extend(read_pairs(cursor, ends))
+    return cursor.end(nvset)
 
 
 # Operations: `op NAME interval=10s timeout=20s`, and `operations $id=ID` before them.
 
 
 def read_operations(cursor: Cursor) -> Element:
-    """The operations that stand here; the current word is `operations` or `op`."""
+    """Reads consecutive operations. The current word must be `operations` or `op`."""
     first = cursor.at
     if cursor.keyword("operations"):
         form = "operations $id=ID | operations $id-ref=ID"
-        found = cursor.id_or_reference() or cursor.missing("'$id=' or '$id-ref='", form)
-        made = cursor.begin("operations", first)
-        made.attributes[found[0].lower()] = found[1]
+        id_attribute = cursor.id_or_reference() or cursor.missing("'$id=' or '$id-ref='", form)
+        operations = cursor.begin("operations", first)
+        operations.attributes[id_attribute[0].lower()] = id_attribute[1]
     else:
-        made = Element("operations", cursor.source, *cursor.place(first)[1:])
+        operations = Element("operations", cursor.source, *cursor.place(first)[1:])
     while cursor.more and cursor.keyword("op"):
-        made.children.append(_read_operation(cursor))
-    return cursor.end(made)
+        operations.children.append(_read_operation(cursor))
+    return cursor.end(operations)
 
 
 def _read_operation(cursor: Cursor) -> Element:
     first = cursor.at - 1
     name = cursor.identifier("the name of an operation")
-    made = cursor.begin("op", first)
-    made.attributes["name"] = name
+    op = cursor.begin("op", first)
+    op.attributes["name"] = name
     known = cursor.dialect.lists.operation
-    # A primitive that comes from a template gets no units.
-    units = cursor.dialect.session and not cursor.texts[2].startswith("@")
-    if not units:
-        _read_attributes(cursor, made, known)
+    # The shell adds no time units to a primitive that is based on a template.
+    adds_units = cursor.dialect.session and not cursor.texts[2].startswith("@")
+    if not adds_units:
+        _read_attributes(cursor, op, known)
     parameters: Element | None = None
     begin = cursor.at
     for number, pair in enumerate(read_pairs(cursor), begin):
-        named = pair.attributes.get("name")
-        if named is None:
+        pair_name = pair.attributes.get("name")
+        if pair_name is None:
             cursor.crash("an operation cannot have a reference", number)
-        text = named.text
+        text = pair_name.text
         if text.lower() not in known:
             if parameters is None:
                 parameters = cursor.begin("instance_attributes", number)
-                made.children.append(parameters)
+                op.children.append(parameters)
             parameters.children.append(pair)
             parameters.end = pair.end
             continue
@@ -231,41 +236,42 @@ def _read_operation(cursor: Cursor) -> Element:
         value = pair.attributes.get("value")
         if value is None:
             cursor.crash(f"'{text}' of an operation has no value", number, f"{text}=VALUE")
-        if units and text in ("interval", "timeout"):
+        if adds_units and text in ("interval", "timeout"):
             value = value.with_text(with_unit(value.text, cursor.dialect))
-        made.attributes[text] = value
-    _default_interval(cursor, made, name.text, parameters, first)
-    read_lists(cursor, made, OPERATION, "op_params")
-    return cursor.end(made)
+        op.attributes[text] = value
+    _default_interval(cursor, op, name.text, parameters, first)
+    read_lists(cursor, op, OPERATION, "op_params")
+    return cursor.end(op)
 
 
-def _read_attributes(cursor: Cursor, made: Element, known: Container[str]) -> None:
-    """The plain `name=value` words at the beginning that are attributes of an operation: most have no
-    others."""
+def _read_attributes(cursor: Cursor, op: Element, known: Container[str]) -> None:
+    """Reads the leading `name=value` words that are attributes of an operation. This is a fast path,
+    because most operations have no other words."""
     while (equals := cursor.text.find("=")) > 0 and cursor.text[:equals].lower() in known:
         name, value = named_value(cursor, cursor.at, equals)
-        made.attributes[name] = value
+        op.attributes[name] = value
         cursor.at += 1
 
 
 def _default_interval(
     cursor: Cursor,
-    made: Element,
+    op: Element,
     name: str,
     parameters: Element | None,
     first: int,
 ) -> None:
-    """The shell writes an interval where none is, and takes offence at its own when it comes behind
-    a parameter."""
+    """Adds the default interval to an operation that has none, as the shell does. If the operation has a
+    parameter, the shell then rejects the added interval for coming after it."""
     newer = cursor.dialect.crmsh.since("4.4.2")
-    if "interval" in made.attributes or (newer and name == "monitor"):
+    if "interval" in op.attributes or (newer and name == "monitor"):
         return
     if parameters is not None:
         _too_late(cursor, "interval", parameters, first)
-    made.attributes["interval"] = Value("0s" if newer else "0")
+    op.attributes["interval"] = Value("0s" if newer else "0")
 
 
 def _too_late(cursor: Cursor, name: str, parameters: Element, number: int) -> None:
+    """Raises StatementError for an attribute of an operation that follows a parameter."""
     other = parameters.children[0].get("name") or ""
     cursor.fail(
         f"'{name}' must come before the parameter '{other}' of the operation",
@@ -286,9 +292,11 @@ def read_sections(
     *,
     operations: bool = False,
 ) -> None:
-    """Read lists (`names`: keyword to element) and operations until a word is neither. The first
-    list may lack its keyword if it stands before everything else."""
-    first = True
+    """Reads attribute lists and operations until a word starts neither.
+
+    `names` maps the keywords to their tags. A list that comes before everything else may omit the keyword
+    `implicit`."""
+    is_first = True
     while cursor.more:
         keyword = cursor.text.lower()
         if operations and keyword in ("op", "operations"):
@@ -296,11 +304,11 @@ def read_sections(
             read_lists(cursor, parent, names, ends=ends)
         elif keyword in names:
             read_lists(cursor, parent, names, ends=ends)
-        elif first:
+        elif is_first:
             read_lists(cursor, parent, names, implicit, ends)
         else:
             break
-        first = False
+        is_first = False
 
 
 # `bundle ID docker image=... network ... storage ... meta ... primitive RSC`.
@@ -314,22 +322,22 @@ _META_ENDS = frozenset(("network", "storage", "primitive"))
 
 
 def read_bundle(cursor: Cursor) -> Element:
-    made = cursor.begin_object("bundle")
-    cursor.describe(made)
+    bundle = cursor.begin_object("bundle")
+    cursor.describe(bundle)
     parts = container_types(cursor.dialect.crmsh) + _PARTS
     while cursor.more:
         keyword = cursor.text.lower()
         if keyword in parts:
-            _read_part(cursor, made, keyword)
+            _read_part(cursor, bundle, keyword)
         elif keyword == "meta":
-            read_lists(cursor, made, _META, ends=_META_ENDS)
+            read_lists(cursor, bundle, _META, ends=_META_ENDS)
         else:
             if keyword in _CONTAINERS:
                 version = cursor.dialect.crmsh.words
                 message = f"crmsh {version} does not support bundles with '{keyword}'"
                 cursor.fail(message, "xml <bundle ...>")
             break
-    return made
+    return bundle
 
 
 def _read_part(cursor: Cursor, bundle: Element, keyword: str) -> None:
@@ -339,7 +347,7 @@ def _read_part(cursor: Cursor, bundle: Element, keyword: str) -> None:
     if keyword == "primitive":
         _read_primitive(cursor, bundle, pairs)
         return
-    # A part that is named again goes on, and stands behind the others.
+    # If a part is named again, the shell extends it and moves it after the other parts.
     part = bundle.first(keyword)
     if part is None:
         part = Element(keyword, cursor.source, *cursor.place(begin)[1:])

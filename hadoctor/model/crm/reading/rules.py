@@ -1,4 +1,6 @@
-"""Rules: `rule [$id=ID] [role=ROLE] [SCORE:] EXPRESSION`."""
+"""Reads rules in crm statements, with their date expressions and scores.
+
+The syntax is `rule [$id=ID] [role=ROLE] [SCORE:] EXPRESSION`."""
 
 from __future__ import annotations
 
@@ -27,8 +29,8 @@ def read_rules(cursor: Cursor) -> list[Element]:
 def _read_rule(cursor: Cursor) -> Element:
     rule = cursor.begin("rule", cursor.at - 1)
     referenced = False
-    if found := cursor.id_or_reference():
-        name, value = found
+    if id_attribute := cursor.id_or_reference():
+        name, value = id_attribute
         rule.attributes[name] = value
         referenced = name == "id-ref"
     if role := cursor.match(ROLE):
@@ -47,12 +49,12 @@ def _read_rule(cursor: Cursor) -> Element:
 def _read_expressions(cursor: Cursor, rule: Element) -> None:
     rule.children.append(_read_expression(cursor))
     operator = ""
-    while found := cursor.match(_AND_OR):
-        if operator and found[1] != operator:
-            cursor.fail(f"a rule cannot combine '{operator}' and '{found[1]}'", "", cursor.at - 1)
-        if not operator and found[1].lower() != "and":
-            rule.attributes["boolean-op"] = cursor.part(found)
-        operator = found[1]
+    while match := cursor.match(_AND_OR):
+        if operator and match[1] != operator:
+            cursor.fail(f"a rule cannot combine '{operator}' and '{match[1]}'", "", cursor.at - 1)
+        if not operator and match[1].lower() != "and":
+            rule.attributes["boolean-op"] = cursor.part(match)
+        operator = match[1]
         rule.children.append(_read_expression(cursor))
 
 
@@ -63,20 +65,20 @@ def _read_expression(cursor: Cursor) -> Element:
     if unary := cursor.match(_UNARY):
         operation = cursor.part(unary)
         attribute = _attribute(cursor)
-        made = cursor.begin("expression", first)
-        made.attributes["operation"] = operation
-        made.attributes["attribute"] = attribute
-        return made
+        expression = cursor.begin("expression", first)
+        expression.attributes["operation"] = operation
+        expression.attributes["attribute"] = attribute
+        return expression
     attribute = _attribute(cursor)
     type, operation = _operator(cursor)
-    number = cursor.take("a value")
-    made = cursor.begin("expression", first)
-    made.attributes["operation"] = operation
-    made.attributes["attribute"] = attribute
+    index = cursor.take("a value")
+    expression = cursor.begin("expression", first)
+    expression.attributes["operation"] = operation
+    expression.attributes["attribute"] = attribute
     if type is not None:
-        made.attributes["type"] = type
-    _set_value(cursor, made, number)
-    return made
+        expression.attributes["type"] = type
+    _set_value(cursor, expression, index)
+    return expression
 
 
 def _attribute(cursor: Cursor) -> Value:
@@ -85,7 +87,7 @@ def _attribute(cursor: Cursor) -> Value:
 
 
 def _operator(cursor: Cursor) -> tuple[Value | None, Value]:
-    """`[TYPE:]OPERATOR`: the type, if written, and the operation."""
+    """Reads `[TYPE:]OPERATOR`. Returns the type, or None if it is not written, and the operator."""
     types = cursor.dialect.lists.expression_types
     text = cursor.text
     before, colon, after = text.rpartition(":")
@@ -95,25 +97,25 @@ def _operator(cursor: Cursor) -> tuple[Value | None, Value]:
         cursor.missing("an operator", f"[{'|'.join(types)}:]{'|'.join(OPERATORS)}")
     at = cursor.at
     cursor.at += 1
-    split = len(before) + len(colon)
+    operator_start = len(before) + len(colon)
     type = cursor.piece(at, 0, len(before)) if colon else None
-    return type, cursor.piece(at, split, len(text))
+    return type, cursor.piece(at, operator_start, len(text))
 
 
-def _set_value(cursor: Cursor, made: Element, number: int) -> None:
-    """`VALUE` or `SOURCE{VALUE}`."""
-    found = _VALUE.fullmatch(cursor.texts[number])
-    if not found:
+def _set_value(cursor: Cursor, expression: Element, index: int) -> None:
+    """Sets the value of an expression from the word `VALUE` or `SOURCE{VALUE}`."""
+    match = _VALUE.fullmatch(cursor.texts[index])
+    if not match:
         cursor.crash(
-            f"invalid value '{cursor.texts[number]}' in a rule: it is empty or has spaces or braces",
-            number,
+            f"invalid value '{cursor.texts[index]}' in a rule: it is empty or has spaces or braces",
+            index,
             one_of(("VALUE", "literal{VALUE}", "param{NAME}", "meta{NAME}")),
         )
-    if found[2] is None:
-        made.attributes["value"] = cursor.part(found)
+    if match[2] is None:
+        expression.attributes["value"] = cursor.part(match)
     else:
-        made.attributes["value"] = cursor.part(found, 2)
-        made.attributes["value-source"] = cursor.part(found)
+        expression.attributes["value"] = cursor.part(match, 2)
+        expression.attributes["value-source"] = cursor.part(match)
 
 
 # Dates in rules: `date lt TIME`, `date in start=TIME end=TIME`, `date spec hours=9-16`.
@@ -134,55 +136,60 @@ _FIELDS = (
 
 
 def fields(cursor: Cursor) -> tuple[str, ...]:
-    """What a duration or a date specification may name."""
+    """Returns the fields that a duration or a date specification may have."""
     return _FIELDS if cursor.dialect.five else (*_FIELDS, "moon")
 
 
 def read_date(cursor: Cursor) -> Element:
-    """The rest of a date expression; `date` was taken."""
+    """Reads a date expression whose keyword `date` was already taken."""
     first = cursor.at - 1
     text = cursor.text
     if text.lower() not in OPERATIONS:
         cursor.missing("a date operation", one_of(OPERATIONS))
     cursor.at += 1
-    made = cursor.begin("date_expression", first)
+    expression = cursor.begin("date_expression", first)
     value = cursor.whole()
-    made.attributes["operation"] = value.with_text(_SHORT.get(text, text))
+    expression.attributes["operation"] = value.with_text(_SHORT.get(text, text))
     if text.lower() in ("lt", "gt"):
-        number = cursor.take("a time")
-        made.attributes["end" if text.lower() == "lt" else "start"] = cursor.whole(number)
+        index = cursor.take("a time")
+        expression.attributes["end" if text.lower() == "lt" else "start"] = cursor.whole(index)
     elif text in ("in", "in_range"):
-        _set(cursor, made, "duration", (*_ENDS, *fields(cursor)), 2)
+        _set(cursor, expression, "duration", (*_ENDS, *fields(cursor)), 2)
     elif text in ("spec", "date_spec"):
-        _set(cursor, made, "date_spec", fields(cursor), 1)
+        _set(cursor, expression, "date_spec", fields(cursor), 1)
     else:
         cursor.fail(f"'{text}' must be in lower case", "", cursor.at - 1)
-    return cursor.end(made)
+    return cursor.end(expression)
 
 
-def _set(cursor: Cursor, made: Element, tag: str, names: tuple[str, ...], least: int) -> None:
-    """Reads the pairs with these names. Other names than `start` and `end` are attributes of a
-    child, which only a range from start to end has not."""
+def _set(
+    cursor: Cursor, expression: Element, tag: str, names: tuple[str, ...], minimum: int
+) -> None:
+    """Reads at least `minimum` date fields whose names are in `names`.
+
+    `start` and `end` become attributes of the expression, and all other fields become attributes of a child
+    with the given tag. A range with exactly `start` and `end` has no such child."""
     begin = cursor.at
     pairs: list[tuple[str, Value]] = []
     while cursor.more and (pair := _pair(cursor, names)):
         pairs.append(pair)
-    if len(pairs) < least:
-        form = "start=TIME end=TIME" if least == 2 else f"{names[0]}=RANGE"
+    if len(pairs) < minimum:
+        form = "start=TIME end=TIME" if minimum == 2 else f"{names[0]}=RANGE"
         name = cursor.text.partition("=")[0]
         if "=" in cursor.text and name not in names:
             cursor.unknown(f"unknown date field '{name}'", name, names)
         cursor.missing("a date field", form)
-    target = made
+    target = expression
     if {name for name, _ in pairs} != set(_ENDS):
         target = cursor.begin(tag, begin)
-        made.children.append(target)
+        expression.children.append(target)
     for name, value in pairs:
-        (made if name in _ENDS else target).attributes[name] = value
+        (expression if name in _ENDS else target).attributes[name] = value
 
 
 def _pair(cursor: Cursor, names: tuple[str, ...]) -> tuple[str, Value] | None:
-    """`name=value`, or the name alone, which means an empty value."""
+    """Takes `name=value`, or a name alone, which means an empty value. Returns None if the current word is
+    not such a field."""
     name, equals, value = cursor.text.partition("=")
     if name not in names or (equals and not value):
         return None
@@ -201,26 +208,27 @@ _INFINITY = re.compile(r"inf(?:inity)?|INF(?:INITY)?")
 
 
 def number(text: str) -> str | None:
-    """The score as the CIB has it, or None for a word that is none."""
+    """Returns a score as the CIB stores it, or None if the text is not a score."""
     return _INFINITY.sub("INFINITY", text) if _NUMBER.fullmatch(text) else None
 
 
 def no_score(cursor: Cursor, what: str, form: str) -> NoReturn:
-    """Fails where a score and its colon should stand. The colon must stick to the score, and a blank
-    must follow it."""
+    """Raises StatementError for a word that should be a score with a colon. The colon must follow the score
+    directly, and a space must follow the colon."""
     text = cursor.text
     if cursor.more and cursor.at + 1 < cursor.count and cursor.texts[cursor.at + 1] == ":":
         cursor.fail(f"space between '{text}' and ':'", f"{text}: ...")
-    score, colon, rest = text.partition(":")
-    if colon and rest and (number(score) or score.lower() in _NAMED):
-        cursor.fail(f"no space after the ':' in '{text}'", f"{score}: {rest}")
+    score, colon, after = text.partition(":")
+    if colon and after and (number(score) or score.lower() in _NAMED):
+        cursor.fail(f"no space after the ':' in '{text}'", f"{score}: {after}")
     if number(text) or text.lower() in _NAMED:
         cursor.fail(f"no ':' after the score '{text}'", f"{text}: ...")
     cursor.missing(what, form)
 
 
 def set_score(element: Element, value: Value) -> None:
-    """A word that is no score names a node attribute that has it; only rules may do that."""
+    """Sets `score`, or `score-attribute` if the word is not a score and so names a node attribute. Only
+    rules may have the latter."""
     score = _NAMED.get(value.text.lower()) or number(value.text)
     if score is None:
         element.attributes["score-attribute"] = value
@@ -229,7 +237,8 @@ def set_score(element: Element, value: Value) -> None:
 
 
 def set_kind(cursor: Cursor, element: Element, value: Value) -> None:
-    """The kind of an order. A score implies one: 0 is Optional, any other is Mandatory."""
+    """Sets the kind of an order constraint. A score implies a kind: 0 is Optional, and any other is
+    Mandatory."""
     score = number(value.text)
     if score is not None:
         kind: str | None = "Optional" if score == "0" else "Mandatory"

@@ -1,5 +1,10 @@
-"""The commands of pcs that change the configuration: a module for each topic, a function for each
-command."""
+"""The handlers for the pcs commands that change the configuration, one function for each command.
+
+* `cluster` handles properties, node attributes, defaults, fencing levels, tags, alerts and ACLs.
+* `constraints` handles constraints.
+* `corosync` handles the commands that change corosync.conf.
+* `groups` handles groups, clones, bundles, remote nodes and guest nodes.
+* `resources` handles primitives and fence devices."""
 
 from __future__ import annotations
 
@@ -9,12 +14,13 @@ from hadoctor.model.pcs.cib import Cib
 from hadoctor.syntax.pcs import Invocation
 
 Handler = Callable[[Cib, Invocation], None]
-"""Gets the command without the words of its name."""
+"""A function that applies a command to the CIB. It receives the command without the words of its name."""
 HANDLERS: dict[tuple[str, ...], Handler] = {}
 
 
 def command(*names: str) -> Callable[[Handler], Handler]:
-    """Declares what a command does, as in `@command("resource create")`. The longest name wins."""
+    """Registers a handler under these names, as in `@command("resource create")`. If several registered
+    names match a command, the longest wins."""
 
     def register(handler: Handler) -> Handler:
         HANDLERS.update({tuple(name.split()): handler for name in names})

@@ -30,7 +30,7 @@ from hadoctor.syntax.pcs import Invocation, Pair, Word
 MOST_CLUSTERS = 20
 _PREFIXES = {"totem": "", "transport": "", "compression": "knet_compression_", "crypto": "crypto_"}
 _KNET = "link_priority ping_interval ping_precision ping_timeout pong_count transport".split()
-"""The options of a link that begin with `knet_` in the file."""
+"""The options of a link that get the prefix `knet_` in corosync.conf."""
 _OLD_TOTEM = (
     "token token_coefficient join consensus miss_count_const fail_recv_const netmtu".split()
 )
@@ -40,45 +40,51 @@ _OLD = frozenset(f"--{name}" for name in (*_OLD_TOTEM, *_OLD_QUORUM, *_OLD_OTHER
 
 
 @command("host auth")
-def note_addresses(cib: Cib, given: Invocation) -> None:
-    for name, options in _hosts(given.words):
+def note_addresses(cib: Cib, invocation: Invocation) -> None:
+    """Records the address of each host, which later commands use as its default address."""
+    for name, options in _hosts(invocation.words):
         for address in _addresses(options):
-            # A port is that of pcsd.
+            # A port in the address belongs to pcsd, so it is dropped.
             host = address.text.lstrip("[").partition("]")[0]
             host = host.partition(":")[0] if address.text.count(":") == 1 else host
             cib.confs.addresses[name.text] = address.with_text(host)
 
 
 @command("cluster setup")
-def setup(cib: Cib, given: Invocation) -> None:
+def setup(cib: Cib, invocation: Invocation) -> None:
     if len(cib.confs.written) >= MOST_CLUSTERS:
-        raise NotUnderstoodError(f"only {MOST_CLUSTERS} clusters are checked", given.at)
-    conf = _setup_0_9(cib, given) if "--name" in given.options else _setup(cib, given)
+        raise NotUnderstoodError(f"only {MOST_CLUSTERS} clusters are checked", invocation.at)
+    conf = (
+        _setup_0_9(cib, invocation) if "--name" in invocation.options else _setup(cib, invocation)
+    )
     if not conf.nodelist.sections:
-        raise NotUnderstoodError("the nodes are missing", given.at)
+        raise NotUnderstoodError("the nodes are missing", invocation.at)
     conf.update_two_node()
     cib.confs.written.append(conf)
 
 
-def _setup(cib: Cib, given: Invocation) -> Conf:
-    if _OLD.intersection(given.options):
-        raise NotUnderstoodError("it has options of pcs 0.9, but no --name", given.at)
-    at = head(given)
-    conf = Conf(at, needed(given, 0, "the name of the cluster"), corosync_2=False)
-    parts = by_keyword(given.words[1:], "transport", "totem", "quorum")
+def _setup(cib: Cib, invocation: Invocation) -> Conf:
+    """Returns the corosync.conf for `cluster setup` in the syntax of pcs 0.10 and later."""
+    if _OLD.intersection(invocation.options):
+        raise NotUnderstoodError("it has options of pcs 0.9, but no --name", invocation.at)
+    at = head(invocation)
+    conf = Conf(at, needed(invocation, 0, "the name of the cluster"), corosync_2=False)
+    parts = by_keyword(invocation.words[1:], "transport", "totem", "quorum")
     for name, options in _hosts(parts[""]):
         _add_node(cib, conf, name, options)
-    kind, *rest = parts["transport"] or [Word("knet", at)]
-    conf.totem.set(named("transport", kind))
+    transport, *transport_words = parts["transport"] or [Word("knet", at)]
+    conf.totem.set(named("transport", transport))
     conf.totem.update(pairs(parts["totem"]))
     conf.quorum.update(pairs(parts["quorum"]))
     links = []
-    for keyword, words in sections(rest, "link", "compression", "crypto"):
+    for keyword, words in sections(transport_words, "link", "compression", "crypto"):
         if keyword and keyword.text == "link":
             links.append((keyword.at, pairs(words)))
         else:
             conf.totem.update(pairs(words), _PREFIXES[keyword.text] if keyword else "")
-    if kind.text == "knet" and not any(name.startswith("crypto_") for name in conf.totem.settings):
+    if transport.text == "knet" and not any(
+        name.startswith("crypto_") for name in conf.totem.settings
+    ):
         conf.totem.update((made("cipher", "aes256", at), made("hash", "sha256", at)), "crypto_")
     taken = {number.text for _, options in links if (number := _number(options))}
     free = (str(number) for number in LINKS if str(number) not in taken)
@@ -86,21 +92,21 @@ def _setup(cib: Cib, given: Invocation) -> Conf:
         _set_link(
             conf, _number(options) or Word(next(free, str(len(LINKS))), place), options, place
         )
-    conf.totem.sections.sort(key=lambda one: one.get("linknumber"))
+    conf.totem.sections.sort(key=lambda section: section.get("linknumber"))
     return conf
 
 
 def _hosts(words: Iterable[Word]) -> Iterator[tuple[Word, list[Pair]]]:
-    """Each name with the options after it."""
-    found: list[tuple[Word, list[Pair]]] = []
+    """Returns each host name with the options that follow it."""
+    hosts: list[tuple[Word, list[Pair]]] = []
     for word in words:
         if (pair := word.pair()) is None:
-            found.append((word, []))
-        elif found:
-            found[-1][1].append(pair)
+            hosts.append((word, []))
+        elif hosts:
+            hosts[-1][1].append(pair)
         else:
             raise NotUnderstoodError("expected the name of a node", word.at)
-    return iter(found)
+    return iter(hosts)
 
 
 def _addresses(options: Iterable[Pair]) -> list[Word]:
@@ -121,129 +127,135 @@ def _add_node(cib: Cib, conf: Conf, name: Word, options: Sequence[Pair]) -> None
 
 
 def _split(word: Word) -> Iterator[Word]:
-    """The addresses in `node,altaddr`."""
+    """Yields the addresses in `node,altaddr`."""
     source, start = word.at.source, word.value.start
-    plain = source.data[start : word.value.end] == word.text.encode()
+    is_verbatim = source.data[start : word.value.end] == word.text.encode()
     for text in word.text.split(","):
         end = start + len(text.encode())
-        yield Word(text, Span(source, start, end) if plain else word.at)
+        yield Word(text, Span(source, start, end) if is_verbatim else word.at)
         start = end + 1
 
 
-def _setup_0_9(cib: Cib, given: Invocation) -> Conf:
-    at, option = head(given), given.options["--name"]
-    if option.value is None:
-        raise NotUnderstoodError("the name of the cluster is missing", option.at)
-    conf = Conf(at, option.value, corosync_2=True)
-    for name, options in _hosts(given.words):
+def _setup_0_9(cib: Cib, invocation: Invocation) -> Conf:
+    """Returns the corosync.conf for `cluster setup --name`, the syntax of pcs 0.9."""
+    at, name_option = head(invocation), invocation.options["--name"]
+    if name_option.value is None:
+        raise NotUnderstoodError("the name of the cluster is missing", name_option.at)
+    conf = Conf(at, name_option.value, corosync_2=True)
+    for name, options in _hosts(invocation.words):
         _add_node(cib, conf, name, options)
-    old = {
-        name[2:]: Pair(one.name.with_text(name[2:]), one.value or Word("", one.at), one.at)
-        for name, one in given.options.items()
+    old_options = {
+        name[2:]: Pair(flag.name.with_text(name[2:]), flag.value or Word("", flag.at), flag.at)
+        for name, flag in invocation.options.items()
     }
 
     def setting(name: str, option: str, default: str = "") -> Pair:
-        one = old.get(option)
-        return one._replace(name=one.name.with_text(name)) if one else made(name, default, at)
+        """Returns the setting `name` with the value of the command's `--option`, or with the default."""
+        pair = old_options.get(option)
+        return pair._replace(name=pair.name.with_text(name)) if pair else made(name, default, at)
 
     totem = conf.totem
     totem.set(made("secauth", "" if setting("", "encryption").value.text == "1" else "off", at))
     totem.set(setting("transport", "transport", "udpu"))
     totem.set(
-        setting("rrp_mode", "rrpmode", "passive" if "addr0" in old or 1 in conf.links else "")
+        setting(
+            "rrp_mode", "rrpmode", "passive" if "addr0" in old_options or 1 in conf.links else ""
+        )
     )
-    if "ipv6" in old:
-        totem.set(made("ip_version", "ipv6", old["ipv6"].at))
-    totem.update(old[name] for name in _OLD_TOTEM if name in old)
-    conf.quorum.update(old[name] for name in _OLD_QUORUM if name in old)
+    if "ipv6" in old_options:
+        totem.set(made("ip_version", "ipv6", old_options["ipv6"].at))
+    totem.update(old_options[name] for name in _OLD_TOTEM if name in old_options)
+    conf.quorum.update(old_options[name] for name in _OLD_QUORUM if name in old_options)
     for ring in (0, 1):
-        if totem.get("transport") != "udp" or f"addr{ring}" not in old:
+        if totem.get("transport") != "udp" or f"addr{ring}" not in old_options:
             break
         address = setting("bindnetaddr", f"addr{ring}")
         interface = Section("interface", address.at, (made("ringnumber", str(ring), at), address))
-        if broadcast := old.get(f"broadcast{ring}"):
+        if broadcast := old_options.get(f"broadcast{ring}"):
             interface.set(made("broadcast", "yes", broadcast.at))
         else:
             interface.set(setting("mcastaddr", f"mcast{ring}", f"239.255.{ring + 1}.1"))
             interface.set(setting("mcastport", f"mcastport{ring}", "5405"))
             interface.set(setting("ttl", f"ttl{ring}"))
         totem.sections.append(interface)
-    simple = _OLD.isdisjoint(given.options) and all(
-        word.at.start > option.at.start and "," not in word.text for word in given.words
+    is_fixable = _OLD.isdisjoint(invocation.options) and all(
+        word.at.start > name_option.at.start and "," not in word.text for word in invocation.words
     )
     cib.notices.old_forms.append(
         OldForm(
-            option.at,
+            name_option.at,
             "cluster setup --name",
             "0.10",
             "cluster setup NAME NODE [addr=ADDRESS]... [transport ...] [totem ...] [quorum ...]",
-            option.value.at.text if simple else "",
+            name_option.value.at.text if is_fixable else "",
         )
     )
     return conf
 
 
 @command("cluster config update")
-def update_config(cib: Cib, given: Invocation) -> None:
-    parts = by_keyword(given.words, *_PREFIXES)
-    conf = cib.confs.for_options(given)
+def update_config(cib: Cib, invocation: Invocation) -> None:
+    parts = by_keyword(invocation.words, *_PREFIXES)
+    conf = cib.confs.for_options(invocation)
     for keyword, prefix in _PREFIXES.items():
         conf.totem.update(pairs(parts[keyword]), prefix)
 
 
 @command("cluster node add")
-def add_node(cib: Cib, given: Invocation) -> None:
-    for conf in cib.confs.last(given):
-        for name, options in _hosts(given.words):
+def add_node(cib: Cib, invocation: Invocation) -> None:
+    for conf in cib.confs.last(invocation):
+        for name, options in _hosts(invocation.words):
             if not conf.node(name.text.partition(",")[0]):
                 _add_node(cib, conf, name, options)
-        conf.update_votes(head(given))
+        conf.update_votes(head(invocation))
 
 
 @command("cluster node remove", "cluster node delete")
-def remove_nodes(cib: Cib, given: Invocation) -> None:
-    for conf in cib.confs.last(given):
-        gone = {conf.node(word.text) for word in given.words}
+def remove_nodes(cib: Cib, invocation: Invocation) -> None:
+    for conf in cib.confs.last(invocation):
+        removed = {conf.node(word.text) for word in invocation.words}
         # pcs does not remove the last node.
-        if left := [section for section in conf.nodelist.sections if section not in gone]:
-            conf.nodelist.sections = left
-            conf.update_votes(head(given))
+        if remaining := [section for section in conf.nodelist.sections if section not in removed]:
+            conf.nodelist.sections = remaining
+            conf.update_votes(head(invocation))
 
 
 @command("cluster link add")
-def add_link(cib: Cib, given: Invocation) -> None:
-    conf = cib.confs.for_options(given)
+def add_link(cib: Cib, invocation: Invocation) -> None:
+    conf = cib.confs.for_options(invocation)
     free = next((number for number in LINKS if number not in conf.links), len(LINKS))
-    number = _number(pairs(by_keyword(given.words, "options")["options"]))
-    _change_link(conf, number or Word(str(free), head(given)), given.words, head(given))
+    number = _number(pairs(by_keyword(invocation.words, "options")["options"]))
+    _change_link(
+        conf, number or Word(str(free), head(invocation)), invocation.words, head(invocation)
+    )
 
 
 @command("cluster link update")
-def update_link(cib: Cib, given: Invocation) -> None:
-    number = needed(given, 0, "the number of the link")
-    conf = cib.confs.for_options(given)
+def update_link(cib: Cib, invocation: Invocation) -> None:
+    number = needed(invocation, 0, "the number of the link")
+    conf = cib.confs.for_options(invocation)
     if conf is cib.confs.excerpt or number.text in map(str, conf.links):
-        _change_link(conf, number, given.words[1:], head(given))
+        _change_link(conf, number, invocation.words[1:], head(invocation))
 
 
 @command("cluster link remove", "cluster link delete")
-def remove_links(cib: Cib, given: Invocation) -> None:
-    gone = {word.text for word in given.words}
-    for conf in cib.confs.last(given):
+def remove_links(cib: Cib, invocation: Invocation) -> None:
+    removed = {word.text for word in invocation.words}
+    for conf in cib.confs.last(invocation):
         # pcs does not remove the last link.
-        if not gone.issuperset(map(str, conf.links)):
+        if not removed.issuperset(map(str, conf.links)):
             totem = conf.totem
             totem.sections = [
-                section for section in totem.sections if section.get("linknumber") not in gone
+                section for section in totem.sections if section.get("linknumber") not in removed
             ]
             for node in conf.nodelist.sections:
-                node.remove(*(f"ring{number}_addr" for number in LINKS if str(number) in gone))
+                node.remove(*(f"ring{number}_addr" for number in LINKS if str(number) in removed))
 
 
 def _change_link(conf: Conf, number: Word, words: Sequence[Word], at: Span) -> None:
     parts = by_keyword(words, "options")
     options = pairs(parts["options"])
-    nodes = [(conf.node(one.name.text), one) for one in pairs(parts[""])]
+    nodes = [(conf.node(pair.name.text), pair) for pair in pairs(parts[""])]
     if number.text not in map(str, LINKS):
         raise NotUnderstoodError(f"links have the numbers 0 to {LINKS[-1]}", number.at)
     for node, address in nodes:
@@ -270,41 +282,41 @@ def _set_link(conf: Conf, number: Word, options: Iterable[Pair], at: Span) -> No
             link.update([option], "knet_" if option.name.text in _KNET else "")
 
 
-# The quorum options and the quorum device in corosync.conf, and what SBD changes there.
+# The quorum options and the quorum device in corosync.conf, and the effect of SBD on them.
 
 
 @command("quorum update")
-def update_quorum(cib: Cib, given: Invocation) -> None:
-    new = pairs(given.words)
-    conf = cib.confs.for_options(given)
-    conf.quorum.update(new)
+def update_quorum(cib: Cib, invocation: Invocation) -> None:
+    settings = pairs(invocation.words)
+    conf = cib.confs.for_options(invocation)
+    conf.quorum.update(settings)
     conf.update_two_node()
 
 
 @command("quorum device add")
-def add_device(cib: Cib, given: Invocation) -> None:
-    parts, at = by_keyword(given.words, "model", "heuristics"), head(given)
+def add_device(cib: Cib, invocation: Invocation) -> None:
+    parts, at = by_keyword(invocation.words, "model", "heuristics"), head(invocation)
     if not parts["model"] or parts["model"][0].pair():
-        raise NotUnderstoodError("the model of the device is missing", given.at)
+        raise NotUnderstoodError("the model of the device is missing", invocation.at)
     device = Section("device", at, [named("model", parts["model"].pop(0))])
     _change_device(device, parts, at)
-    conf = cib.confs.for_options(given)
-    # pcs rejects a second device, so it is an alternative to the first.
+    conf = cib.confs.for_options(invocation)
+    # pcs rejects a second device, so the text must be showing an alternative to the first.
     conf.quorum.sections = [device]
     conf.quorum.remove("auto_tie_breaker", "last_man_standing", "last_man_standing_window")
     conf.update_two_node()
 
 
 @command("quorum device update")
-def update_device(cib: Cib, given: Invocation) -> None:
-    conf, at = cib.confs.for_options(given), head(given)
+def update_device(cib: Cib, invocation: Invocation) -> None:
+    conf, at = cib.confs.for_options(invocation), head(invocation)
     if conf is cib.confs.excerpt and not conf.has_device:
-        # There is no other model.
+        # `net` is the only model of quorum device.
         device = conf.quorum.section("device", at)
         device.set(made("model", "net", at))
         device.section("net", at).set(made("host", UNKNOWN, at))
     for device in conf.quorum.sections:
-        _change_device(device, by_keyword(given.words, "model", "heuristics"), at)
+        _change_device(device, by_keyword(invocation.words, "model", "heuristics"), at)
 
 
 def _change_device(device: Section, parts: Mapping[str, Sequence[Word]], at: Span) -> None:
@@ -320,32 +332,32 @@ def _change_device(device: Section, parts: Mapping[str, Sequence[Word]], at: Spa
 
 
 @command("quorum device remove", "quorum device delete")
-def remove_device(cib: Cib, given: Invocation) -> None:
-    for conf in cib.confs.last(given):
+def remove_device(cib: Cib, invocation: Invocation) -> None:
+    for conf in cib.confs.last(invocation):
         conf.quorum.sections.clear()
-        conf.update_votes(head(given))
+        conf.update_votes(head(invocation))
 
 
 @command("quorum device heuristics remove", "quorum device heuristics delete")
-def remove_heuristics(cib: Cib, given: Invocation) -> None:
-    for conf in cib.confs.last(given):
+def remove_heuristics(cib: Cib, invocation: Invocation) -> None:
+    for conf in cib.confs.last(invocation):
         for device in conf.quorum.sections:
-            device.section("heuristics", given.at).settings.clear()
+            device.section("heuristics", invocation.at).settings.clear()
 
 
 @command("stonith sbd enable")
-def enable_sbd(cib: Cib, given: Invocation) -> None:
-    disks = "--device" in given.options or any(
-        word.text.startswith("device=") for word in given.words
+def enable_sbd(cib: Cib, invocation: Invocation) -> None:
+    has_disks = "--device" in invocation.options or any(
+        word.text.startswith("device=") for word in invocation.words
     )
-    if any(word.text.startswith("SBD_") for word in given.words):
-        cib.notices.unchecked.append(Unchecked("the settings of SBD in a command", given.at))
-    for conf in cib.confs.last(given):
-        conf.diskless_sbd = not disks
-        conf.update_votes(head(given))
+    if any(word.text.startswith("SBD_") for word in invocation.words):
+        cib.notices.unchecked.append(Unchecked("the settings of SBD in a command", invocation.at))
+    for conf in cib.confs.last(invocation):
+        conf.diskless_sbd = not has_disks
+        conf.update_votes(head(invocation))
 
 
 @command("stonith sbd disable")
-def disable_sbd(cib: Cib, given: Invocation) -> None:
-    for conf in cib.confs.last(given):
+def disable_sbd(cib: Cib, invocation: Invocation) -> None:
+    for conf in cib.confs.last(invocation):
         conf.diskless_sbd = False

@@ -30,103 +30,115 @@ from hadoctor.syntax.pcs import Invocation, Pair, Word
 
 
 @command("resource group add")
-def add_to_group(cib: Cib, given: Invocation) -> None:
-    needed(given, 1, "the resource")
-    name, *names = given.words
-    before, after = option(given, "--before"), option(given, "--after")
-    new = [found for name in names if (found := resources.target(cib, given, name, "primitive"))]
-    if new:
-        resources.arrange(cib, resources.group_named(cib, name, given.at), new, before, after)
+def add_to_group(cib: Cib, invocation: Invocation) -> None:
+    needed(invocation, 1, "the resource")
+    name, *names = invocation.words
+    before, after = option(invocation, "--before"), option(invocation, "--after")
+    members = [
+        member for name in names if (member := resources.target(cib, invocation, name, "primitive"))
+    ]
+    if members:
+        resources.arrange(
+            cib, resources.group_named(cib, name, invocation.at), members, before, after
+        )
 
 
 @command("resource group remove", "resource group delete", "resource ungroup")
-def ungroup(cib: Cib, given: Invocation) -> None:
-    group = cib.named(needed(given, 0, "the group"), "group")
+def ungroup(cib: Cib, invocation: Invocation) -> None:
+    group = cib.named(needed(invocation, 0, "the group"), "group")
     if group is None:
         return
-    leaving = {} if given.words[1:] else dict.fromkeys(resources.members(group))
-    for name in given.words[1:]:
-        if (found := cib.named(name)) and cib.parent(found) is group:
-            leaving[found] = None
-        elif found:
+    leaving = {} if invocation.words[1:] else dict.fromkeys(resources.members(group))
+    for name in invocation.words[1:]:
+        if (member := cib.named(name)) and cib.parent(member) is group:
+            leaving[member] = None
+        elif member:
             cib.refuse(f"'{name.text}' is not in group '{group.id}'", name.at, Topic.MEMBER)
     _take_out(cib, group, list(leaving))
 
 
 def _take_out(cib: Cib, group: Element, leaving: list[Element]) -> None:
-    """The only member of a cloned group takes its place in the clone."""
+    """Moves members out of a group, and removes the group if it is left empty. The only member of a cloned
+    group takes the group's place in the clone."""
     alone = bool(leaving) and resources.outermost(cib, leaving[0]) is not leaving[0]
     parent = cib.parent(group) if alone else cib.section("resources")
-    for one in leaving:
-        cib.move(one, parent)
+    for member in leaving:
+        cib.move(member, parent)
     if group.first("primitive") is None:
         cib.remove(resources.outermost(cib, group))
         remove_references(cib, group.id)
 
 
 @command("resource clone", "resource promotable")
-def clone(cib: Cib, given: Invocation) -> None:
-    inside = needed(given, 0, "the resource")
-    _clone(cib, given, inside, *resources.id_and_settings(given.words[1:]))
+def clone(cib: Cib, invocation: Invocation) -> None:
+    resource = needed(invocation, 0, "the resource")
+    _clone(cib, invocation, resource, *resources.id_and_settings(invocation.words[1:]))
 
 
 @command("resource master")
-def master(cib: Cib, given: Invocation) -> None:
-    """`[ID] RESOURCE [NAME=VALUE]...`"""
-    first = needed(given, 0, "the resource")
-    second, more = resources.id_and_settings(given.words[1:])
-    name, inside = (first, second) if second else (None, first)
+def master(cib: Cib, invocation: Invocation) -> None:
+    """Handles `resource master [ID] RESOURCE [NAME=VALUE]...` of pcs 0.9."""
+    first = needed(invocation, 0, "the resource")
+    second, settings = resources.id_and_settings(invocation.words[1:])
+    name, resource = (first, second) if second else (None, first)
     last = second or first
-    id_ = f"{inside.text}-master" if name is None else name.text
-    new = f"promotable {inside.text} {id_}"
-    at = last.at._replace(start=name_of(given)[1].at.start)
+    id_ = f"{resource.text}-master" if name is None else name.text
+    replacement = f"promotable {resource.text} {id_}"
+    at = last.at._replace(start=name_of(invocation)[1].at.start)
     cib.notices.old_forms.append(
         OldForm(
             at,
             "'pcs resource master'",
             "0.10",
-            sh("pcs resource promotable {} {}", inside.text, id_),
-            new,
+            sh("pcs resource promotable {} {}", resource.text, id_),
+            replacement,
         )
     )
-    _clone(cib, given, inside, name, more)
+    _clone(cib, invocation, resource, name, settings)
 
 
 def _clone(
-    cib: Cib, given: Invocation, inside: Word, name: Word | None, more: resources.Settings
+    cib: Cib,
+    invocation: Invocation,
+    resource_name: Word,
+    clone_id: Word | None,
+    settings: resources.Settings,
 ) -> None:
-    if more.operations:
-        raise NotUnderstoodError("a clone has no operations", more.operations[0].at)
-    found = resources.target(cib, given, inside, "primitive", "group")
-    if found is None:
+    if settings.operations:
+        raise NotUnderstoodError("a clone has no operations", settings.operations[0].at)
+    resource = resources.target(cib, invocation, resource_name, "primitive", "group")
+    if resource is None:
         return
-    meta = [*more.parameters, *more.meta]
-    made = resources.new_clone(cib, found, name_of(given)[1], name, meta, given.at)
-    for one in cib.mentions(found.id):
-        if one.tag in ("rsc_location", "rsc_order", "rsc_colocation"):
-            keys = _naming(one, found.id)
-            cib.update(one, {key: Word(made.id, one.place(key)) for key in keys})
+    meta = [*settings.parameters, *settings.meta]
+    new_clone = resources.new_clone(
+        cib, resource, name_of(invocation)[1], clone_id, meta, invocation.at
+    )
+    for referrer in cib.mentions(resource.id):
+        if referrer.tag in ("rsc_location", "rsc_order", "rsc_colocation"):
+            keys = _naming(referrer, resource.id)
+            cib.update(referrer, {key: Word(new_clone.id, referrer.place(key)) for key in keys})
 
 
 def _naming(constraint: Element, id_: str) -> Sequence[str]:
+    """Returns the attributes of a constraint that name this resource."""
     return [key for key in ("rsc", "with-rsc", "first", "then") if constraint.get(key) == id_]
 
 
 @command("resource unclone")
-def unclone(cib: Cib, given: Invocation) -> None:
-    found = cib.named(needed(given, 0, "the resource"))
-    if found is None:
+def unclone(cib: Cib, invocation: Invocation) -> None:
+    resource = cib.named(needed(invocation, 0, "the resource"))
+    if resource is None:
         return
-    if found.tag in CLONES:
-        found = next(iter(resources.members(found)), found)
-    outer = resources.around(cib, found)
-    if not outer or outer[-1].tag not in CLONES:
+    if resource.tag in CLONES:
+        resource = next(iter(resources.members(resource)), resource)
+    ancestors = resources.around(cib, resource)
+    if not ancestors or ancestors[-1].tag not in CLONES:
         return
-    if resources.outermost(cib, found) is found:
-        _take_out(cib, outer[0], [found])
+    if resources.outermost(cib, resource) is resource:
+        _take_out(cib, ancestors[0], [resource])
     else:
-        remove_references(cib, outer[-1].id)
-        resources.move(cib, found, cib.section("resources"))
+        remove_references(cib, ancestors[-1].id)
+        resources.move(cib, resource, cib.section("resources"))
 
 
 # Bundles: containers that the cluster runs.
@@ -136,7 +148,7 @@ _MAPS = {"port-map": ("network", "port-mapping"), "storage-map": ("storage", "st
 
 
 class _Part(NamedTuple):
-    """A keyword with what follows it."""
+    """A keyword of a bundle command, with its arguments."""
 
     keyword: str
     words: list[Word]
@@ -146,33 +158,33 @@ class _Part(NamedTuple):
 
 
 def _parts(words: Sequence[Word]) -> list[_Part]:
-    found = []
-    for keyword, rest in sections(words, "container", "network", *_MAPS, "meta"):
+    parts = []
+    for keyword, arguments in sections(words, "container", "network", *_MAPS, "meta"):
         if keyword is None:
-            if rest:
-                raise NotUnderstoodError("expected container, network or a map", rest[0].at)
+            if arguments:
+                raise NotUnderstoodError("expected container, network or a map", arguments[0].at)
             continue
-        first = rest[0].text if rest else "="
-        plain: list[Word] = []
-        values = rest
+        first = arguments[0].text if arguments else "="
+        positional: list[Word] = []
+        values = arguments
         if keyword.text == "container" and "=" not in first:
-            plain, values = rest[:1], rest[1:]
+            positional, values = arguments[:1], arguments[1:]
         elif keyword.text in _MAPS and first in ("delete", "remove"):
-            plain, values = rest[1:], []
+            positional, values = arguments[1:], []
         elif keyword.text in _MAPS and first == "add":
-            values = rest[1:]
-        found.append(_Part(keyword.text, plain, pairs(values), spanning(keyword, rest)))
-    # The order in which pcs creates their elements.
-    return sorted(found, key=lambda one: (one.keyword == "storage-map", not one.words))
+            values = arguments[1:]
+        parts.append(_Part(keyword.text, positional, pairs(values), spanning(keyword, arguments)))
+    # pcs creates the elements in this order.
+    return sorted(parts, key=lambda part: (part.keyword == "storage-map", not part.words))
 
 
 @command("resource bundle create")
-def create(cib: Cib, given: Invocation) -> None:
-    name = needed(given, 0, "the id")
-    parts = _parts(given.words[1:])
+def create(cib: Cib, invocation: Invocation) -> None:
+    name = needed(invocation, 0, "the id")
+    parts = _parts(invocation.words[1:])
     container = next((part for part in parts if part.keyword == "container"), None)
     if container is None:
-        raise NotUnderstoodError("the container is missing", given.at)
+        raise NotUnderstoodError("the container is missing", invocation.at)
     # Before pcs 0.9.159, the type could be left out.
     kind = container.words[0].text if container.words else "docker"
     if kind not in _CONTAINERS:
@@ -180,37 +192,37 @@ def create(cib: Cib, given: Invocation) -> None:
     if old := cib.find(name.text, "bundle"):
         cib.remove(old)
     bundle = cib.add(
-        cib.section("resources"), "bundle", given.at, {"id": name}, head_end=name.at.end
+        cib.section("resources"), "bundle", invocation.at, {"id": name}, head_end=name.at.end
     )
     cib.add(bundle, kind, container.at)
-    _change(cib, given, bundle, parts, new=True)
+    _change(cib, invocation, bundle, parts, new=True)
 
 
 @command("resource bundle update")
-def update(cib: Cib, given: Invocation) -> None:
-    parts = _parts(given.words[1:])
-    if bundle := cib.named(needed(given, 0, "the id"), "bundle"):
-        _change(cib, given, bundle, parts)
+def update(cib: Cib, invocation: Invocation) -> None:
+    parts = _parts(invocation.words[1:])
+    if bundle := cib.named(needed(invocation, 0, "the id"), "bundle"):
+        _change(cib, invocation, bundle, parts)
 
 
 @command("resource bundle reset")
-def reset(cib: Cib, given: Invocation) -> None:
-    parts = _parts(given.words[1:])
+def reset(cib: Cib, invocation: Invocation) -> None:
+    parts = _parts(invocation.words[1:])
     for kind in (word for part in parts if part.keyword == "container" for word in part.words):
         what = "the type of the container in 'pcs resource bundle reset'"
         cib.notices.old_forms.append(OldForm(kind.at, what, "0.10", "only its options"))
-    bundle = cib.named(needed(given, 0, "the id"), "bundle")
+    bundle = cib.named(needed(invocation, 0, "the id"), "bundle")
     if bundle is None:
         return
     for part in bundle.all(*_CONTAINERS, "network", "storage", META):
         cib.update(part, dict.fromkeys(part.attributes.keys() - {"id", "image"}))
         for child in reversed(part.children):
             cib.remove(child)
-    _change(cib, given, bundle, parts)
+    _change(cib, invocation, bundle, parts)
 
 
 def _change(
-    cib: Cib, given: Invocation, bundle: Element, parts: list[_Part], *, new: bool = False
+    cib: Cib, invocation: Invocation, bundle: Element, parts: list[_Part], *, new: bool = False
 ) -> None:
     def child(tag: str, at: Span) -> Element:
         return bundle.first(tag) or cib.add(bundle, tag, at)
@@ -224,18 +236,20 @@ def _change(
         elif keyword == "network" and (any(attributes.values()) or bundle.first(keyword)):
             cib.update(child(keyword, at), attributes)
         elif keyword in _MAPS:
-            outer, tag = _MAPS[keyword]
+            parent_tag, tag = _MAPS[keyword]
             for word in words:
                 if old := cib.find(word.text, tag):
                     cib.remove(old)
             if values:
-                ports = [one.value.text for one in values if one.name.text in ("port", "range")]
+                ports = [pair.value.text for pair in values if pair.name.text in ("port", "range")]
                 id_ = cib.new_id("-".join((bundle.id, keyword, *ports[:1])))
-                cib.add(child(outer, at), tag, at, {"id": id_, **attributes})
+                cib.add(child(parent_tag, at), tag, at, {"id": id_, **attributes})
     meta = in_order(pair for part in parts if part.keyword == "meta" for pair in part.values)
     cib.set_list(bundle, META, meta, first=not new)
-    if "--disabled" in given.options:
-        resources.set_meta(cib, bundle, "target-role", "Stopped", given.options["--disabled"].at)
+    if "--disabled" in invocation.options:
+        resources.set_meta(
+            cib, bundle, "target-role", "Stopped", invocation.options["--disabled"].at
+        )
 
 
 # Remote nodes and guest nodes, which are resources in the configuration.
@@ -244,73 +258,82 @@ _GUEST = ("remote-node", "remote-addr", "remote-port", "remote-connect-timeout")
 
 
 @command("cluster node add-remote")
-def add_remote(cib: Cib, given: Invocation) -> None:
-    """`NAME [ADDRESS]`, but `ADDRESS [NAME]` in pcs 0.9."""
-    first = needed(given, 0, "the node")
-    second, wanted = resources.id_and_settings(given.words[1:])
+def add_remote(cib: Cib, invocation: Invocation) -> None:
+    """Handles `add-remote NAME [ADDRESS]`, which is `add-remote ADDRESS [NAME]` in pcs 0.9."""
+    first = needed(invocation, 0, "the node")
+    second, settings = resources.id_and_settings(invocation.words[1:])
     name, address = first, second or first
     if cib.targets.pcs.before("0.10"):
         name, address = address, name
-    wanted.parameters.append(implied("server", address.text, address.at))
-    resources.new_primitive(cib, given, name, resources.REMOTE_AGENT, wanted, (second or first).at)
+    settings.parameters.append(implied("server", address.text, address.at))
+    resources.new_primitive(
+        cib, invocation, name, resources.REMOTE_AGENT, settings, (second or first).at
+    )
 
 
 @command("cluster node add-guest")
-def add_guest(cib: Cib, given: Invocation) -> None:
-    resource, new = _guest(cib, given)
+def add_guest(cib: Cib, invocation: Invocation) -> None:
+    resource, meta = _guest(cib, invocation)
     if resource is not None:
         # pcs takes the address that the node was authenticated with, which is usually its name.
-        node = given.words[0]
-        usual = [implied("remote-addr", node.text, node.at)] * cib.targets.pcs.since("0.10")
-        cib.set_list(resource, META, in_order([*usual, *new]), first=True)
+        node = invocation.words[0]
+        defaults = [implied("remote-addr", node.text, node.at)] * cib.targets.pcs.since("0.10")
+        cib.set_list(resource, META, in_order([*defaults, *meta]), first=True)
 
 
 @command("cluster remote-node add")
-def add_old_guest(cib: Cib, given: Invocation) -> None:
-    _note_old_form(cib, given, "add-guest")
-    resource, new = _guest(cib, given)
+def add_old_guest(cib: Cib, invocation: Invocation) -> None:
+    _note_old_form(cib, invocation, "add-guest")
+    resource, meta = _guest(cib, invocation)
     if resource is not None:
-        cib.set_list(resource, META, new)
+        cib.set_list(resource, META, meta)
 
 
-def _guest(cib: Cib, given: Invocation) -> tuple[Element | None, list[Pair]]:
-    name, node = needed(given, 1, "the resource"), given.words[0]
-    new = [implied("remote-node", node.text, node.at), *pairs(given.words[2:])]
-    return cib.named(name, "primitive"), new
+def _guest(cib: Cib, invocation: Invocation) -> tuple[Element | None, list[Pair]]:
+    """Parses `NODE RESOURCE [NAME=VALUE]...`. Returns the primitive and the meta attributes that make it a
+    guest node."""
+    name, node = needed(invocation, 1, "the resource"), invocation.words[0]
+    meta = [implied("remote-node", node.text, node.at), *pairs(invocation.words[2:])]
+    return cib.named(name, "primitive"), meta
 
 
-def _note_old_form(cib: Cib, given: Invocation, verb: str) -> None:
-    at, new = spanning(name_of(given)[1], name_of(given)), f"node {verb}"
-    old = OldForm(at, "'pcs cluster remote-node'", "0.10", sh("pcs cluster node {}", verb), new)
+def _note_old_form(cib: Cib, invocation: Invocation, verb: str) -> None:
+    at, replacement = spanning(name_of(invocation)[1], name_of(invocation)), f"node {verb}"
+    old = OldForm(
+        at, "'pcs cluster remote-node'", "0.10", sh("pcs cluster node {}", verb), replacement
+    )
     cib.notices.old_forms.append(old)
 
 
 @command("cluster node remove-remote", "cluster node delete-remote")
-def remove_remote(cib: Cib, given: Invocation) -> None:
-    for one in _meant(cib, needed(given, 0, "the node"), "server"):
-        if resources.is_remote_node(one):
-            resources.delete(cib, one)
+def remove_remote(cib: Cib, invocation: Invocation) -> None:
+    for primitive in _meant(cib, needed(invocation, 0, "the node"), "server"):
+        if resources.is_remote_node(primitive):
+            resources.delete(cib, primitive)
 
 
 @command("cluster node remove-guest", "cluster node delete-guest")
-def remove_guest(cib: Cib, given: Invocation) -> None:
-    node = needed(given, 0, "the node")
-    for one in _meant(cib, node, "remote-node", "remote-addr"):
-        cib.set_list(one, META, [implied(name, "", node.at) for name in _GUEST])
+def remove_guest(cib: Cib, invocation: Invocation) -> None:
+    node = needed(invocation, 0, "the node")
+    for primitive in _meant(cib, node, "remote-node", "remote-addr"):
+        cib.set_list(primitive, META, [implied(name, "", node.at) for name in _GUEST])
 
 
 @command("cluster remote-node remove", "cluster remote-node delete")
-def remove_old_guest(cib: Cib, given: Invocation) -> None:
-    _note_old_form(cib, given, "remove-guest")
-    remove_guest(cib, given)
-    resources.remove_locations(cib, given.words[0].text)
+def remove_old_guest(cib: Cib, invocation: Invocation) -> None:
+    _note_old_form(cib, invocation, "remove-guest")
+    remove_guest(cib, invocation)
+    resources.remove_locations(cib, invocation.words[0].text)
 
 
 def _meant(cib: Cib, node: Word, *settings: str) -> list[Element]:
-    """The primitives with this id, or with this value of a setting."""
-    naming = (one for one in cib.mentions(node.text) if one.get("name") in settings)
-    owners = (cib.find(node.text), *(cib.parent(cib.parent(one)) for one in naming))
-    found = list(dict.fromkeys(owner for owner in owners if owner and owner.tag == "primitive"))
-    if not found:
+    """Returns the primitives that have the node's name as their id, or as the value of one of the
+    `settings`."""
+    nvpairs = (referrer for referrer in cib.mentions(node.text) if referrer.get("name") in settings)
+    owners = (cib.find(node.text), *(cib.parent(cib.parent(nvpair)) for nvpair in nvpairs))
+    primitives = list(
+        dict.fromkeys(owner for owner in owners if owner and owner.tag == "primitive")
+    )
+    if not primitives:
         cib.notices.elsewhere.append(node.at)
-    return found
+    return primitives

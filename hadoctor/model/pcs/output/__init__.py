@@ -1,12 +1,10 @@
-"""Reads what `pcs config` and its parts print. One tolerant reader serves all releases.
+"""Reads pasted output of `pcs config` and of the commands that print parts of it. One tolerant reader
+serves all releases.
 
-outline       which line belongs to which, even if the indentation is lost
-building      what the readers of all sections need: attributes, lists of settings, rules
-resources     resources, groups, clones and bundles
-constraints   constraints
-sections      nodes, properties, defaults, fencing levels, tags, alerts and ACLs
-load          which commands a paste shows, and whether that is the whole configuration
-"""
+This module finds out which commands a paste shows, and whether it shows the whole configuration.
+
+* `outline` nests the lines, even if their indentation is lost, and reads attributes, lists and rules.
+* `sections` reads resources, constraints, nodes, properties and the other sections."""
 
 from __future__ import annotations
 
@@ -36,8 +34,6 @@ from hadoctor.syntax.element import Element
 from hadoctor.syntax.pcs import Line, Typed, lines
 from hadoctor.target import Targets
 
-# Loads a paste with the outputs of one or more commands.
-
 _NOTHING = (
     r"No \w+ (?:set|defined)\Z|NO \w+ \w+ configured|ACLs are |UID/GID:|(?:Deprecation )?Warning: "
 )
@@ -49,7 +45,7 @@ _CHANGES = (
     r" (?:add|create|update|set|unset|remove|delete|clear|prefers|avoids|rule|then)\b(?! *$)|\w=\S"
 )
 _HEADINGS = {
-    # What pcs prints for these commands has no heading.
+    # pcs prints no heading for these commands, so one is added.
     "resource defaults": "Resources Defaults",
     "resource op defaults": "Operations Defaults",
     "tag": "Tags",
@@ -72,6 +68,11 @@ _READERS: dict[str, tuple[str, Reader]] = {
 
 
 class Loaded(NamedTuple):
+    """The configuration that a paste shows.
+
+    `sure` says whether every line was understood. `hidden` names the parts of the configuration that the
+    paste does not show. `remarks` holds the user's comments, each with the lines that it applies to."""
+
     configuration: Element
     sure: bool
     hidden: Hidden
@@ -80,6 +81,8 @@ class Loaded(NamedTuple):
 
 
 class _Output(NamedTuple):
+    """The lines that one command printed."""
+
     command: str
     """The words after `pcs`; empty if there is no prompt."""
     lines: list[Line]
@@ -87,13 +90,14 @@ class _Output(NamedTuple):
 
 def load(source: Source, targets: Targets) -> Loaded:
     cib = Builder(source, targets)
-    found = list(lines(source))
-    outputs = [_entries(one) for one in _outputs(cib, found)]
-    # What is shown twice is read once: from a whole output if there is one, else from the latest.
+    all_lines = list(lines(source))
+    outputs = [_entries(output) for output in _outputs(cib, all_lines)]
+    # An entry that is shown twice is read once: from a complete output if there is one, otherwise from the
+    # latest output.
     outputs.sort(key=_is_whole)
-    whole = bool(outputs) and _is_whole(outputs[-1])
+    is_complete = bool(outputs) and _is_whole(outputs[-1])
     for entries in outputs:
-        if entries[-1].end == found[-1].at.end:
+        if entries[-1].end == all_lines[-1].at.end:
             _drop_cut_resource(cib, entries)
     seen: set[tuple[str, str]] = set()
     for entries in reversed(outputs):
@@ -102,21 +106,26 @@ def load(source: Source, targets: Targets) -> Loaded:
         if _is_whole(entries):
             _add_cluster_name(cib, entries)
     cib.name_the_rest()
-    everything = [one for entries in outputs for top in entries for one in top.walk()]
+    all_entries = [nested for entries in outputs for top in entries for nested in top.walk()]
     return Loaded(
         cib.configuration,
         not cib.skipped,
-        _hidden(whole and not cib.left_out, everything),
-        tuple(sorted((*cib.skipped, *cib.left_out), key=lambda one: one.at.start)[:MOST_REFUSALS]),
-        tuple(_remarks(found, everything)) if MARK in source.data else (),
+        _hidden(is_complete and not cib.left_out, all_entries),
+        tuple(
+            sorted((*cib.skipped, *cib.left_out), key=lambda unchecked: unchecked.at.start)[
+                :MOST_REFUSALS
+            ]
+        ),
+        tuple(_remarks(all_lines, all_entries)) if MARK in source.data else (),
     )
 
 
-def _outputs(cib: Builder, found: Iterable[Line | Typed]) -> list[_Output]:
-    """Leaves out what other commands have printed, and what pcs prints from corosync.conf."""
+def _outputs(cib: Builder, all_lines: Iterable[Line | Typed]) -> list[_Output]:
+    """Splits a paste into the output of each command. Leaves out the output of other commands, and the
+    sections that pcs prints from corosync.conf."""
     outputs = [_Output("", [])]
     wanted = True
-    for line in found:
+    for line in all_lines:
         if isinstance(line, Typed):
             if line.is_command:
                 command = _command(line.at.text)
@@ -143,32 +152,38 @@ def _outputs(cib: Builder, found: Iterable[Line | Typed]) -> list[_Output]:
 
 
 def _command(typed: str) -> str:
-    found = re.search(r"\bpcs ([^|;&>]*)", typed)
-    return " ".join(re.sub(r"-f \S+|--(?!full)\S+", "", found[1]).split()) if found else ""
+    """Returns the words after `pcs` in a typed line, without options other than `--full`."""
+    match = re.search(r"\bpcs ([^|;&>]*)", typed)
+    return " ".join(re.sub(r"-f \S+|--(?!full)\S+", "", match[1]).split()) if match else ""
 
 
 def _entries(output: _Output) -> list[Entry]:
-    given = output.lines
+    """Returns the top-level entries of an output, after adding the heading that some commands omit."""
+    rows = output.lines
     for command, heading in _HEADINGS.items():
         if output.command.startswith(command):
-            at = given[0].at._replace(end=given[0].at.start)
-            flat = len({one.indent for one in given}) == 1
-            given = [Line(given[0].indent - (not flat), heading, (), at), *given]
-            return parse_outline(given if not flat else [given[0]._replace(indent=-1), *given[1:]])
-    return parse_outline(given)
+            at = rows[0].at._replace(end=rows[0].at.start)
+            flat = len({row.indent for row in rows}) == 1
+            rows = [Line(rows[0].indent - (not flat), heading, (), at), *rows]
+            return parse_outline(rows if not flat else [rows[0]._replace(indent=-1), *rows[1:]])
+    return parse_outline(rows)
 
 
 def _is_whole(entries: Sequence[Entry]) -> bool:
-    """The properties are near the end. Since 0.11.6 pcs prints only their first list."""
+    """Returns whether an output shows the whole configuration.
+
+    The properties are near the end, so they show that it was not cut short. Since 0.11.6 pcs prints only
+    the first property set, which must therefore be the default set."""
     kinds = {entry.kind: entry for entry in entries}
     properties = kinds.get("Cluster Properties")
     if properties is None or not {"Cluster Name", "Pacemaker Nodes"} <= kinds.keys():
         return False
-    ids = [one.text for one in words(properties.line.items)]
+    ids = [word.text for word in words(properties.line.items)]
     return ids in ([], [sections.BOOTSTRAP]) and len(properties.rows) > 1
 
 
 def _read(cib: Builder, entry: Entry, seen: set[tuple[str, str]]) -> None:
+    """Adds an entry to the CIB, unless its key is in `seen`."""
     kind = entry.kind
     if kind in ("Cluster Name", "Corosync Nodes"):
         return
@@ -176,7 +191,7 @@ def _read(cib: Builder, entry: Entry, seen: set[tuple[str, str]]) -> None:
         for child in entry.children:
             _read(cib, child, seen)
         return
-    keys = {_key(one) for one in entry.walk() if one is entry or one.kind in RESOURCES}
+    keys = {_key(nested) for nested in entry.walk() if nested is entry or nested.kind in RESOURCES}
     if keys & seen:
         return
     seen |= keys
@@ -190,18 +205,19 @@ def _read(cib: Builder, entry: Entry, seen: set[tuple[str, str]]) -> None:
 
 
 def _key(entry: Entry) -> tuple[str, str]:
-    """What is the same if an entry is shown twice."""
+    """Returns the key that identifies an entry if it is shown twice."""
     if entry.kind in RESOURCES:
-        return "resource", "".join(one.text for one in words(entry.line.items[:1]))
-    inside = entry.children[0].kind if entry.kind == "Node" and entry.children else ""
-    return inside, entry.line.at.text or entry.kind
+        return "resource", "".join(word.text for word in words(entry.line.items[:1]))
+    child_kind = entry.children[0].kind if entry.kind == "Node" and entry.children else ""
+    return child_kind, entry.line.at.text or entry.kind
 
 
 def _reader(entry: Entry) -> tuple[str, Reader]:
-    inside = {child.kind for child in entry.children}
-    if "Roles" in inside:
+    """Returns the CIB section and the reader for an entry."""
+    child_kinds = {child.kind for child in entry.children}
+    if "Roles" in child_kinds:
         return _READERS["User"]
-    if "Level" in inside:
+    if "Level" in child_kinds:
         return _READERS["Target"]
     if entry.kind == "Meta Attributes" and (id_ := words(entry.line.items[:1])):
         # Without the command, only the id tells which defaults these are.
@@ -209,7 +225,7 @@ def _reader(entry: Entry) -> tuple[str, Reader]:
             return _READERS["Resources Defaults"]
         if re.match(r"op[_-]", id_[0].text):
             return _READERS["Operations Defaults"]
-    if entry.kind == "Node" and not inside:
+    if entry.kind == "Node" and not child_kinds:
         return "nodes", _refuse
     return _READERS.get(entry.kind, ("constraints", sections.add_constraint))
 
@@ -219,17 +235,18 @@ def _refuse(_cib: Builder, _parent: Element, entry: Entry) -> None:
 
 
 def _add_cluster_name(cib: Builder, entries: Sequence[Entry]) -> None:
-    """Pacemaker copies the name from corosync.conf to this property."""
-    around = cib.section("crm_config").first("cluster_property_set")
-    if around and not any(child.get("name") == "cluster-name" for child in around.children):
+    """Sets the property `cluster-name`, which Pacemaker copies from corosync.conf."""
+    nvset = cib.section("crm_config").first("cluster_property_set")
+    if nvset and not any(child.get("name") == "cluster-name" for child in nvset.children):
         for entry in entries:
-            if entry.kind == "Cluster Name" and (given := words(entry.items)):
-                cib.add(around, "nvpair", entry.at, {"name": "cluster-name", "value": given[0]})
+            if entry.kind == "Cluster Name" and (names := words(entry.items)):
+                cib.add(nvset, "nvpair", entry.at, {"name": "cluster-name", "value": names[0]})
 
 
 def _drop_cut_resource(cib: Builder, entries: list[Entry]) -> None:
-    """The text may end in the middle of a resource. pcs prints the operations last, and further
-    sections after `Resources:`."""
+    """Drops the last resource if the text seems to end in the middle of it.
+
+    pcs prints the operations of a resource last, and prints further sections after `Resources:`."""
     siblings = entries
     while siblings and siblings[-1].kind in ("Resources", "Group", "Clone", "Master", "Bundle"):
         siblings = siblings[-1].children
@@ -243,13 +260,16 @@ def _drop_cut_resource(cib: Builder, entries: list[Entry]) -> None:
             )
 
 
-def _hidden(whole: bool, entries: Sequence[Entry]) -> Hidden:
+def _hidden(is_complete: bool, entries: Sequence[Entry]) -> Hidden:
+    """Returns the parts of the configuration that the entries do not show."""
     kinds = {entry.kind for entry in entries}
-    of_nodes = {child.kind for entry in entries if entry.kind == "Node" for child in entry.children}
+    node_kinds = {
+        child.kind for entry in entries if entry.kind == "Node" for child in entry.children
+    }
     shown = {
-        Hidden.NODE_ATTRIBUTES: "Node Attributes" in kinds or "Attributes" in of_nodes,
-        Hidden.CAPACITIES: "Node Utilization" in kinds or "Utilization" in of_nodes,
-        Hidden.STATEMENTS: whole,
+        Hidden.NODE_ATTRIBUTES: "Node Attributes" in kinds or "Attributes" in node_kinds,
+        Hidden.CAPACITIES: "Node Utilization" in kinds or "Utilization" in node_kinds,
+        Hidden.STATEMENTS: is_complete,
     }
     hidden = Hidden.NOTHING
     for part in (part for part, is_shown in shown.items() if not is_shown):
@@ -257,24 +277,25 @@ def _hidden(whole: bool, entries: Sequence[Entry]) -> Hidden:
     return hidden
 
 
-def _remarks(found: Sequence[Line | Typed], entries: Iterable[Entry]) -> Iterator[Remark]:
-    """A comment applies to the next line, and to all that belongs to it."""
-    ends = {entry.at.start: entry.at for entry in entries}
+def _remarks(all_lines: Sequence[Line | Typed], entries: Iterable[Entry]) -> Iterator[Remark]:
+    """Yields the user's comments with their line ranges. A comment applies to the next line and everything
+    nested under it."""
+    spans = {entry.at.start: entry.at for entry in entries}
     for entry in entries:
         if entry.kind == "Operations":
             end = entry.end
             for row in reversed(entry.rows[1:]):
                 if words(row.items[:1]):
-                    ends[row.at.start], end = (
+                    spans[row.at.start], end = (
                         row.at._replace(end=end),
                         row.at.start - row.indent - 1,
                     )
     comments: list[Span] = []
-    for line in found:
+    for line in all_lines:
         if isinstance(line, Typed):
             comments += [] if line.is_command else [line.at]
             continue
-        about = ends.get(line.at.start, line.at)
+        covered = spans.get(line.at.start, line.at)
         for at in comments:
-            yield Remark(at.text.lstrip("#").strip(), at, about.line, about.last.line)
+            yield Remark(at.text.lstrip("#").strip(), at, covered.line, covered.last.line)
         comments.clear()

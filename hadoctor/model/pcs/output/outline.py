@@ -1,5 +1,7 @@
-"""Nests the lines of one output. The labels say what can belong to what, and the indentation decides
-the rest."""
+"""Turns the lines that a pcs command printed into a tree of entries, and reads the parts that all sections
+have.
+
+The labels of the lines determine which nestings are possible, and the indentation decides between them."""
 
 from __future__ import annotations
 
@@ -63,7 +65,7 @@ _CHILDREN = {
 _PAIRS = r"[=(].*"
 _NAMED = r"[=:].*"
 _ROWS = {
-    # The lines without a label that continue an entry, as patterns for `shape`.
+    # For each kind of entry, the unlabelled lines that continue it, as patterns for `line_shape`.
     **dict.fromkeys(("Attributes", "Meta Attributes", "Utilization", "Network"), _PAIRS),
     **dict.fromkeys((*CONTAINERS, "Port Mapping", "Storage Mapping"), _PAIRS),
     **dict.fromkeys((STATEMENT, "Set Constraint", "Resource Set", "primitive"), _PAIRS),
@@ -78,7 +80,8 @@ _DEEPEST = 40
 
 
 class Entry:
-    """A line with those that belong to it. `rows` are the line itself and those that continue it."""
+    """A line with the entries nested under it. `rows` holds the line itself and the lines that continue
+    it."""
 
     def __init__(self, kind: str, line: Line) -> None:
         self.kind = kind
@@ -87,7 +90,7 @@ class Entry:
         self.children: list[Entry] = []
         self.end = line.at.end
         self.doubtful = False
-        """Whether it may belong to the entry above instead."""
+        """Whether lost indentation leaves it unclear where this entry belongs."""
 
     @property
     def at(self) -> Span:
@@ -104,18 +107,20 @@ class Entry:
 
 
 def shape(items: Sequence[Item]) -> str:
-    """A character for each item: `=` for a pair, `(` for an aside, `:` for `name:`, else `w`."""
+    """Returns one character for each item: `=` for a pair, `(` for text in parentheses, `:` for `name:`,
+    and `w` for any other word."""
     return "".join(
-        (":" if one.text.endswith(":") else "w")
-        if isinstance(one, Word)
-        else ("=" if isinstance(one, Pair) else "(")
-        for one in items
+        (":" if item.text.endswith(":") else "w")
+        if isinstance(item, Word)
+        else ("=" if isinstance(item, Pair) else "(")
+        for item in items
     )
 
 
 def kind_of(line: Line) -> str:
+    """Returns the kind of entry that a line starts, under the same name for all releases."""
     label = re.sub(r" \(.*| \d+| Set(?= Constraints)", "", line.label)
-    if label == "Resource" and any(isinstance(one, Aside) for one in line.items):
+    if label == "Resource" and any(isinstance(item, Aside) for item in line.items):
         return "primitive"
     if label == "Resources" and line.items:
         return "members"
@@ -123,10 +128,13 @@ def kind_of(line: Line) -> str:
 
 
 def parse_outline(lines: Sequence[Line]) -> list[Entry]:
+    """Nests the lines and returns the top-level entries. The text is `flat` if its indentation was lost."""
     flat = len(lines) > 2 and len({line.indent for line in lines[1:]}) == 1
     flat &= len(lines) > 2 and lines[0].indent >= lines[1].indent
-    # From 0.11.3 on, pcs prints the resources that are in no group first.
-    ordered = any(kind_of(line) == "Attributes" and shape(line.items) == "w" for line in lines)
+    # From 0.11.3 on, pcs prints the ungrouped resources first.
+    ungrouped_first = any(
+        kind_of(line) == "Attributes" and shape(line.items) == "w" for line in lines
+    )
     top: list[Entry] = []
     path: list[Entry] = []
     for line in lines:
@@ -136,14 +144,14 @@ def parse_outline(lines: Sequence[Line]) -> list[Entry]:
         if (
             flat
             and path
-            and not ordered
+            and not ungrouped_first
             and _has(path[-1], "primitive")
             and path[-1].kind == "Group"
         ):
             entry.doubtful = True
             path.clear()
-        for one in path:
-            one.end = line.at.end
+        for ancestor in path:
+            ancestor.end = line.at.end
         if path and _continues(path[-1], line, flat):
             path[-1].rows.append(line)
             continue
@@ -182,11 +190,12 @@ def _holds(parent: Entry, entry: Entry, flat: bool) -> bool:
 
 
 def _is_past(parent: Entry, entry: Entry) -> bool:
-    """Settings come first in a resource, and each kind once."""
+    """Returns whether it is too late for this list of settings to belong to the resource `parent`. Settings
+    come first in a resource, and each kind appears once."""
     return _has(parent, entry.kind, "Operations", *RESOURCES)
 
 
-# What the readers of all sections need: attributes, lists of settings, and rules.
+# The parts that the readers of all sections share: attributes, lists of settings, and rules.
 
 LISTS = {
     "Attributes": "instance_attributes",
@@ -197,13 +206,14 @@ _WITHOUT_ID = (*REFERENCES, "operations", "network", "storage", "docker", "podma
 
 
 class Builder(Cib):
-    """A CIB, and the lines that have not become a part of it."""
+    """A CIB that is built from pcs output. It also records the lines that could not be used."""
 
     def __init__(self, source: Source, targets: Targets) -> None:
         super().__init__(source, targets)
         self.skipped: list[Unchecked] = []
         self.left_out: list[Unchecked] = []
-        """Constraints that were understood, but of which the output does not show enough."""
+        """The constraints that were understood but are left out, because the output does not show enough of
+        them."""
         self.nodes: dict[str, Element] = {}
 
     def skip(self, why: str, at: Span) -> None:
@@ -211,7 +221,8 @@ class Builder(Cib):
 
     @contextmanager
     def attempt(self, parent: Element) -> Iterator[None]:
-        """Half an element could mean something else, so it is added whole or not at all."""
+        """Removes the children that the block adds to `parent` if a line is not understood, and records
+        that line. A partial element could mean something else."""
         count = len(parent.children)
         try:
             yield
@@ -221,21 +232,23 @@ class Builder(Cib):
             self.skip(f"a line was not understood: {error.why}", error.at)
 
     def each(self, parent: Element, entries: Iterable[Entry], read: Reader) -> None:
+        """Calls `read` for each entry, and skips the entries that are not understood."""
         for entry in entries:
             with self.attempt(parent):
                 read(self, parent, entry)
 
     def put(self, parent: Element, tag: str, entry: Entry, attributes: Attributes) -> Element:
+        """Adds the element for an entry to `parent` and returns it."""
         return self.add(parent, tag, entry.at, attributes, head_end=entry.line.at.end)
 
     def name_the_rest(self) -> None:
-        """Makes up the ids that the output does not show, once all written ones are known."""
+        """Generates the ids that the output does not show. Call it once all printed ids are known."""
         for section in self.configuration.children:
-            for one in section.walk():
-                if one is not section and not one.id and not _needs_no_id(one.tag):
-                    owner = self.parent(one)
-                    wanted = f"{owner.id or owner.tag}-{one.get('name') or one.tag}"
-                    self.update(one, {"id": self.new_id(wanted)})
+            for element in section.walk():
+                if element is not section and not element.id and not _needs_no_id(element.tag):
+                    owner = self.parent(element)
+                    wanted = f"{owner.id or owner.tag}-{element.get('name') or element.tag}"
+                    self.update(element, {"id": self.new_id(wanted)})
 
 
 Reader = Callable[[Builder, Element, Entry], None]
@@ -250,19 +263,19 @@ def unexpected(entry: Entry) -> NotUnderstoodError:
 
 
 def words(items: Iterable[Item]) -> list[Word]:
-    return [one for one in items if isinstance(one, Word)]
+    return [item for item in items if isinstance(item, Word)]
 
 
 def name(entry: Entry) -> Word:
-    """The only word after a label."""
-    found = words(entry.items)
-    if len(found) != 1:
+    """Returns the only word after a label. Raises NotUnderstoodError if there is not exactly one."""
+    names = words(entry.items)
+    if len(names) != 1:
         raise NotUnderstoodError("expected one name", entry.line.at)
-    return found[0]
+    return names[0]
 
 
 def trimmed(word: Word, characters: str) -> Word:
-    """A word without the quotes or punctuation around it."""
+    """Returns a word without the given quotes or punctuation around it."""
     text = word.text.strip(characters)
     source, start, end = word.at
     start += len(word.text) - len(word.text.lstrip(characters))
@@ -277,81 +290,88 @@ def as_word(item: Item) -> Word:
 
 
 def joined(items: Sequence[Item], entry: Entry) -> Word:
-    """Free text, such as a description."""
+    """Joins the items into one word of free text, such as a description."""
     if not items:
         raise NotUnderstoodError("the value is missing", entry.line.at)
-    text = " ".join(as_word(one).text for one in items)
+    text = " ".join(as_word(item).text for item in items)
     return Word(text, items[0].at._replace(end=items[-1].at.end))
 
 
 def options(items: Iterable[Item]) -> dict[str, Word]:
-    """The values of `name=value`, `(name=value)` and `(name:value)`. Some have blanks."""
-    found: dict[str, Word] = {}
+    """Returns the values of `name=value`, `(name=value)` and `(name:value)` by name. A value in parentheses
+    may contain spaces."""
+    values: dict[str, Word] = {}
     for item in items:
-        last = ""
-        for one in item.items if isinstance(item, Aside) else (item,):
-            if isinstance(one, Pair) and one.value.text:
-                last = one.name.text
-                found[last] = one.value
-            elif last and isinstance(one, Word):
-                found[last] = _longer(found[last], one)
-    return found
+        last_name = ""
+        for part in item.items if isinstance(item, Aside) else (item,):
+            if isinstance(part, Pair) and part.value.text:
+                last_name = part.name.text
+                values[last_name] = part.value
+            elif last_name and isinstance(part, Word):
+                values[last_name] = _longer(values[last_name], part)
+    return values
 
 
-def _longer(value: Word, more: Word) -> Word:
-    return Word(f"{value.text} {more.text}", value.at._replace(end=more.at.end), value.name_start)
+def _longer(value: Word, suffix: Word) -> Word:
+    return Word(
+        f"{value.text} {suffix.text}", value.at._replace(end=suffix.at.end), value.name_start
+    )
 
 
 def pairs(items: Sequence[Item]) -> list[Pair]:
-    """Some releases print values with blanks without quotes. What follows such a value may be a part
-    of it, and so may the first pair after one that looks like the beginning of a command line."""
-    found: list[Pair] = []
-    for number, one in enumerate(items):
-        if isinstance(one, Pair):
-            if one.value.text[:1] in ("'", '"') and one.value.text[-1] != one.value.text[0]:
-                raise NotUnderstoodError("a quote is not closed", one.at)
-            found.append(one)
-        elif isinstance(one, Aside) and options([one]).keys() == {"id"}:
+    """Returns the `name=value` pairs among the items.
+
+    Some releases print values that contain spaces without quotes, so words after the last pair are appended
+    to its value. If another pair follows such words, it could also be part of the value, and
+    NotUnderstoodError is raised."""
+    result: list[Pair] = []
+    for number, item in enumerate(items):
+        if isinstance(item, Pair):
+            if item.value.text[:1] in ("'", '"') and item.value.text[-1] != item.value.text[0]:
+                raise NotUnderstoodError("a quote is not closed", item.at)
+            result.append(item)
+        elif isinstance(item, Aside) and options([item]).keys() == {"id"}:
             continue
-        elif not found or "=" in shape(items[number:]):
-            raise NotUnderstoodError("it is not clear where the value ends", one.at)
+        elif not result or "=" in shape(items[number:]):
+            raise NotUnderstoodError("it is not clear where the value ends", item.at)
         else:
-            rest = " ".join(as_word(each).text for each in items[number:])
-            value = _longer(found[-1].value, Word(rest, items[-1].at))
-            found[-1] = Pair(found[-1].name, value, found[-1].at._replace(end=value.at.end))
+            tail = " ".join(as_word(part).text for part in items[number:])
+            value = _longer(result[-1].value, Word(tail, items[-1].at))
+            result[-1] = Pair(result[-1].name, value, result[-1].at._replace(end=value.at.end))
             break
-    return found
+    return result
 
 
-def add_pairs(cib: Builder, around: Element, given: Iterable[Pair]) -> None:
+def add_pairs(cib: Builder, nvset: Element, settings: Iterable[Pair]) -> None:
     seen = set()
-    for one in given:
-        if one.name.text in seen:
+    for pair in settings:
+        if pair.name.text in seen:
             # Before 0.11.3, pcs prints all lists as one, and leaves out their rules.
-            cib.skip("the output does not show when each value of a setting applies", one.at)
+            cib.skip("the output does not show when each value of a setting applies", pair.at)
         else:
-            cib.add(around, "nvpair", one.at, {"name": one.name, "value": one.value})
-        seen.add(one.name.text)
+            cib.add(nvset, "nvpair", pair.at, {"name": pair.name, "value": pair.value})
+        seen.add(pair.name.text)
 
 
 def add_list(cib: Builder, parent: Element, entry: Entry, tag: str = "") -> None:
-    """Either `Label: a=1 b=2`, or `Label: ID score=1` with a pair in each further line."""
+    """Adds an attribute list, printed either as `Label: a=1 b=2` or as `Label: ID score=1` with a pair on
+    each following line."""
     head, *rows = (row.items for row in entry.rows)
     attributes: dict[str, Word] = {}
     if shape(head).startswith("w"):
         attributes = {"id": words(head)[0]}
-        own = 2 if "score" in options(head[1:2]) else 1
-        attributes |= options(head[1:own])
-        head = head[own:]
-    given = [pair for row in (head, *rows) for pair in pairs(row)]
-    around = cib.put(parent, tag or LISTS[entry.kind], entry, attributes)
+        head_length = 2 if "score" in options(head[1:2]) else 1
+        attributes |= options(head[1:head_length])
+        head = head[head_length:]
+    settings = [pair for row in (head, *rows) for pair in pairs(row)]
+    nvset = cib.put(parent, tag or LISTS[entry.kind], entry, attributes)
     for rule in entry.children:
-        add_rule(cib, around, rule)
-    add_pairs(cib, around, given)
+        add_rule(cib, nvset, rule)
+    add_pairs(cib, nvset, settings)
 
 
 def add_setting(cib: Builder, owner: Element, entry: Entry) -> None:
-    """A description or a list of settings."""
+    """Adds a description or a list of settings to `owner`."""
     if entry.kind == "Description":
         cib.update(owner, {"description": joined(entry.items, entry)})
     elif entry.kind in LISTS:
@@ -370,12 +390,12 @@ def add_rule(cib: Builder, parent: Element, entry: Entry) -> None:
         for child in entry.children:
             add_rule(cib, rule, child)
         return
-    given = [as_word(one) for one in entry.items if not isinstance(one, Aside)]
+    tokens = [as_word(item) for item in entry.items if not isinstance(item, Aside)]
     for child in entry.children:
         if child.kind == "Date Spec":
-            given.append(Word("date-spec", child.line.at))
-        given += [as_word(one) for one in child.items if not isinstance(one, Aside)]
-    if entry.kind != "Expression" or not given:
+            tokens.append(Word("date-spec", child.line.at))
+        tokens += [as_word(item) for item in child.items if not isinstance(item, Aside)]
+    if entry.kind != "Expression" or not tokens:
         raise NotUnderstoodError("the rule is incomplete", entry.at)
-    id_ = options(one for one in entry.items if isinstance(one, Aside)).get("id")
-    add_expression(cib, parent, parsed(given), {"id": id_})
+    id_ = options(item for item in entry.items if isinstance(item, Aside)).get("id")
+    add_expression(cib, parent, parsed(tokens), {"id": id_})

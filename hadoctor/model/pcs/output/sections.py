@@ -37,23 +37,25 @@ from hadoctor.syntax.pcs import Aside, Item, Pair, Word
 
 BOOTSTRAP = "cib-bootstrap-options"
 _RARE = {"election-timeout", "pe-warn-series-max", "node-health-yellow"}
-"""Nobody sets all of these, so the output is that of `pcs property --all`."""
+"""Rarely used properties. Nobody sets all of them, so an output that has them all comes from `pcs property
+--all`."""
 
 
 def add_nodes(cib: Builder, parent: Element, entry: Entry) -> None:
-    for one in words(entry.items):
-        _node(cib, parent, one)
+    for word in words(entry.items):
+        _node(cib, parent, word)
 
 
-def _node(cib: Builder, parent: Element, called: Word) -> Element:
-    if called.text not in cib.nodes:
-        made: Attributes = {"id": called.text, "uname": called}
-        cib.nodes[called.text] = cib.add(parent, "node", called.at, made)
-    return cib.nodes[called.text]
+def _node(cib: Builder, parent: Element, uname: Word) -> Element:
+    if uname.text not in cib.nodes:
+        attributes: Attributes = {"id": uname.text, "uname": uname}
+        cib.nodes[uname.text] = cib.add(parent, "node", uname.at, attributes)
+    return cib.nodes[uname.text]
 
 
 def add_node_lists(cib: Builder, parent: Element, entry: Entry) -> None:
-    """`NODE: a=1 b=2` in each line, or from 0.12.2 on an entry for each node."""
+    """Adds node attributes or utilization, printed as `NODE: a=1 b=2` on each line, or from 0.12.2 on as an
+    entry for each node."""
     if entry.kind == "Node":
         cib.each(_node(cib, parent, name(entry)), entry.children, add_setting)
         return
@@ -62,30 +64,30 @@ def add_node_lists(cib: Builder, parent: Element, entry: Entry) -> None:
         with cib.attempt(parent):
             if shape(row.items[:1]) != ":":
                 raise NotUnderstoodError("the node is missing", row.at)
-            given = pairs(row.items[1:])
+            settings = pairs(row.items[1:])
             node = _node(cib, parent, trimmed(as_word(row.items[0]), ":"))
-            add_pairs(cib, cib.add(node, tag, row.at), given)
+            add_pairs(cib, cib.add(node, tag, row.at), settings)
 
 
 def add_options(cib: Builder, parent: Element, entry: Entry) -> None:
-    """Properties or defaults: `name: value` in each line, or lists of settings."""
+    """Adds properties or defaults, printed as `name: value` on each line or as lists of settings."""
     tag = "cluster_property_set" if parent.tag == "crm_config" else "meta_attributes"
     if entry.line.items or entry.kind == "Meta Attributes":
         entry.rows[1:] = [row for row in entry.rows[1:] if not row.at.text.endswith(" (default)")]
         add_list(cib, parent, entry, tag)
         return
-    given: list[Pair] = []
+    settings: list[Pair] = []
     for row in entry.rows[1:]:
-        first, *rest = row.items
+        first, *value_items = row.items
         if not isinstance(first, Word):
-            given += [] if row.at.text.endswith(" (default)") else pairs(row.items)
-        elif rest:
-            value = joined(rest, entry)._replace(name_start=first.at.start)
-            given.append(Pair(trimmed(first, ":"), value, row.at))
-    if {one.name.text for one in given} >= _RARE:
+            settings += [] if row.at.text.endswith(" (default)") else pairs(row.items)
+        elif value_items:
+            value = joined(value_items, entry)._replace(name_start=first.at.start)
+            settings.append(Pair(trimmed(first, ":"), value, row.at))
+    if {pair.name.text for pair in settings} >= _RARE:
         raise NotUnderstoodError("it does not show which values are only defaults", entry.at)
-    if given:
-        add_pairs(cib, cib.put(parent, tag, entry, {}), given)
+    if settings:
+        add_pairs(cib, cib.put(parent, tag, entry, {}), settings)
     cib.each(parent, entry.children, add_options)
 
 
@@ -123,7 +125,7 @@ def add_tags(cib: Builder, parent: Element, entry: Entry) -> None:
 
 
 def add_alert(cib: Builder, parent: Element, entry: Entry) -> None:
-    """An alert or a recipient."""
+    """Adds an alert or a recipient."""
     element = cib.put(
         parent, entry.kind.lower(), entry, {"id": name(entry), **options(entry.items)}
     )
@@ -140,10 +142,10 @@ def _add_to_alert(cib: Builder, owner: Element, entry: Entry) -> None:
     elif entry.kind == "Receives":
         select = cib.put(owner, "select", entry, {})
         for row in entry.rows[1:]:
-            kind, *names = (trimmed(one, "':,") for one in words(row.items))
+            kind, *names = (trimmed(word, "':,") for word in words(row.items))
             chosen = cib.add(select, f"select_{kind.text}", row.at)
-            for one in names:
-                cib.add(chosen, "attribute", one.at, {"name": one})
+            for word in names:
+                cib.add(chosen, "attribute", word.at, {"name": word})
     else:
         add_setting(cib, owner, entry)
 
@@ -153,8 +155,8 @@ def add_acl(cib: Builder, parent: Element, entry: Entry) -> None:
     element = cib.put(parent, tag, entry, {"id": name(entry)})
     for child in entry.children:
         if child.kind == "Roles":
-            for one in words(child.items):
-                cib.add(element, "role", one.at, {"id": one})
+            for word in words(child.items):
+                cib.add(element, "role", word.at, {"id": word})
         elif child.kind == "Permission":
             _add_permission(cib, element, child)
         else:
@@ -162,13 +164,13 @@ def add_acl(cib: Builder, parent: Element, entry: Entry) -> None:
 
 
 def _add_permission(cib: Builder, role: Element, entry: Entry) -> None:
-    """`write xpath //nodes (ID)`"""
+    """Adds a permission, printed as `write xpath //nodes (ID)`."""
     items = entry.items
     if len(items) < 4 or not isinstance(items[-1], Aside):
         raise unexpected(entry)
-    how = "reference" if as_word(items[1]).text == "id" else "xpath"
-    given = {"kind": as_word(items[0]), how: joined(items[2:-1], entry)}
-    cib.put(role, "acl_permission", entry, {"id": trimmed(as_word(items[-1]), "()"), **given})
+    scope = "reference" if as_word(items[1]).text == "id" else "xpath"
+    attributes = {"kind": as_word(items[0]), scope: joined(items[2:-1], entry)}
+    cib.put(role, "acl_permission", entry, {"id": trimmed(as_word(items[-1]), "()"), **attributes})
 
 
 # Resources, groups, clones and bundles.
@@ -205,20 +207,25 @@ def _add_part(cib: Builder, owner: Element, entry: Entry) -> None:
     elif entry.kind == "Operations":
         _add_operations(cib, cib.put(owner, "operations", entry, {}), entry)
     elif entry.kind in (*CONTAINERS, "Network"):
-        given = {one.name.text: one.value for one in pairs(entry.items)}
-        cib.put(owner, entry.kind.lower(), entry, given)
+        attributes = {pair.name.text: pair.value for pair in pairs(entry.items)}
+        cib.put(owner, entry.kind.lower(), entry, attributes)
     elif entry.kind in _MAPPINGS:
-        outer, tag = _MAPPINGS[entry.kind]
-        around = owner.first(outer) or cib.put(owner, outer, entry, {})
+        parent_tag, tag = _MAPPINGS[entry.kind]
+        parent = owner.first(parent_tag) or cib.put(owner, parent_tag, entry, {})
         for row in entry.rows[1:]:
-            id_, rest = _with_id(row.items)
-            cib.add(around, tag, row.at, {"id": id_} | {p.name.text: p.value for p in pairs(rest)})
+            id_, items = _with_id(row.items)
+            cib.add(
+                parent,
+                tag,
+                row.at,
+                {"id": id_} | {pair.name.text: pair.value for pair in pairs(items)},
+            )
     else:
         add_setting(cib, owner, entry)
 
 
 def _with_id(items: Sequence[Item]) -> tuple[Word | None, Sequence[Item]]:
-    """The id in parentheses at the end, and what comes before it."""
+    """Returns the id in parentheses at the end of the items, or None, and the items before it."""
     if items and isinstance(items[-1], Aside) and len(items[-1].items) == 1:
         at = items[-1].at
         inner = items[-1].items[0]
@@ -227,27 +234,35 @@ def _with_id(items: Sequence[Item]) -> tuple[Word | None, Sequence[Item]]:
     return None, items
 
 
-def _add_operations(cib: Builder, around: Element, entry: Entry) -> None:
-    """Either `monitor interval=10s (ID)`, or `monitor: ID` with the pairs in further lines."""
+def _add_operations(cib: Builder, parent: Element, entry: Entry) -> None:
+    """Adds operations, each printed as `monitor interval=10s (ID)` or as `monitor: ID` with its pairs on
+    the following lines."""
     if not entry.items:
         raise NotUnderstoodError("its content is missing", entry.at)
-    for first, *rest in _operations(entry):
-        with cib.attempt(around):
-            if not isinstance(first, Word):
+    for action, *items in _operations(entry):
+        with cib.attempt(parent):
+            if not isinstance(action, Word):
                 raise unexpected(entry)
-            at = first.at._replace(end=(rest or [first])[-1].at.end)
-            id_, others = _with_id(rest)
-            if first.text.endswith(":") and shape(others[:1]) == "w":
+            at = action.at._replace(end=(items or [action])[-1].at.end)
+            id_, others = _with_id(items)
+            if action.text.endswith(":") and shape(others[:1]) == "w":
                 id_, others = words(others)[0], others[1:]
-            given = pairs(others)
-            if not any(one.name.text == "interval" for one in given):
+            settings = pairs(others)
+            if not any(pair.name.text == "interval" for pair in settings):
                 raise NotUnderstoodError("the operation has no interval", at)
-            own = {p.name.text: p.value for p in given if p.name.text in _OF_OPERATION}
-            operation = cib.add(around, "op", at, {"id": id_, "name": trimmed(first, ":"), **own})
-            _add_others(cib, operation, [p for p in given if p.name.text not in _OF_OPERATION])
+            attributes = {
+                pair.name.text: pair.value for pair in settings if pair.name.text in _OF_OPERATION
+            }
+            operation = cib.add(
+                parent, "op", at, {"id": id_, "name": trimmed(action, ":"), **attributes}
+            )
+            _add_others(
+                cib, operation, [pair for pair in settings if pair.name.text not in _OF_OPERATION]
+            )
 
 
 def _operations(entry: Entry) -> Iterator[list[Item]]:
+    """Yields the items of each operation."""
     current: list[Item] = []
     for row in entry.rows:
         if current and shape(row.items[:1]) in "w:":
@@ -257,11 +272,12 @@ def _operations(entry: Entry) -> Iterator[list[Item]]:
     yield current
 
 
-def _add_others(cib: Builder, operation: Element, given: Sequence[Pair]) -> None:
-    """pcs stores what is not an attribute of the operation as a parameter for it."""
-    if given:
-        at = given[0].at._replace(end=given[-1].at.end)
-        add_pairs(cib, cib.add(operation, "instance_attributes", at), given)
+def _add_others(cib: Builder, operation: Element, settings: Sequence[Pair]) -> None:
+    """Adds the settings that are not attributes of the operation as its instance attributes, as pcs stores
+    them."""
+    if settings:
+        at = settings[0].at._replace(end=settings[-1].at.end)
+        add_pairs(cib, cib.add(operation, "instance_attributes", at), settings)
 
 
 # Constraints. pcs 0.11.6 changed their wording: `a then b` became `resource 'a' then resource 'b'`.
@@ -276,7 +292,7 @@ _ROLE = "Started|Stopped|Master|Slave|Promoted|Unpromoted"
 _ACTION = "start|stop|promote|demote"
 _SCORE = r"(?P<verb>prefers|avoids) node (?P<node>\S+) with score (?P<score>\S+)"
 _SENTENCES = (
-    # A group is named after its attribute.
+    # Each regex group is named after the attribute that it captures.
     (
         "rsc_order",
         rf"(?:(?P<first_action>{_ACTION}) )?(?:resource )?(?P<first>\S+) then"
@@ -303,7 +319,8 @@ _NEEDED = {"rsc_ticket": "ticket", "rsc_colocation": "score"}
 
 
 def add_constraint(cib: Builder, parent: Element, entry: Entry, tag: str = "") -> None:
-    """`tag` comes from the heading, which an excerpt may lack. Only sets need it."""
+    """Adds the constraints of an entry. `tag` comes from the heading, which an excerpt may lack. Only
+    constraints with resource sets need it."""
     if entry.kind == "Resource" and not entry.items:
         cib.left_out.append(
             Unchecked("pcs prints a location without its set of resources", entry.at)
@@ -329,36 +346,43 @@ def _subject(entry: Entry) -> Word:
     return as_word(entry.items[0])
 
 
-def _matched(pattern: str, given: Sequence[Word]) -> dict[str, Word] | None:
-    found = re.fullmatch(pattern, " ".join(one.text for one in given), re.ASCII)
-    if found is None or any(" " in one.text for one in given):
+def _matched(pattern: str, tokens: Sequence[Word]) -> dict[str, Word] | None:
+    """Matches the words against a pattern. Returns the word for each named group by attribute name, or
+    None."""
+    match = re.fullmatch(pattern, " ".join(word.text for word in tokens), re.ASCII)
+    if match is None or any(" " in word.text for word in tokens):
         return None
     return {
-        group.replace("_", "-"): trimmed(given[found.string.count(" ", 0, found.start(group))], "'")
-        for group, text in found.groupdict().items()
+        group.replace("_", "-"): trimmed(
+            tokens[match.string.count(" ", 0, match.start(group))], "'"
+        )
+        for group, text in match.groupdict().items()
         if text
     }
 
 
 def _add_sentence(cib: Builder, parent: Element, entry: Entry, section: str) -> None:
-    given = words(entry.items)
-    for tag, pattern in _SENTENCES if len(given) <= _LONGEST else ():
-        found = _matched(pattern, given)
-        if found is None or section not in ("", tag):
+    """Adds a constraint that is printed as a sentence, such as `start a then start b`."""
+    tokens = words(entry.items)
+    for tag, pattern in _SENTENCES if len(tokens) <= _LONGEST else ():
+        captured = _matched(pattern, tokens)
+        if captured is None or section not in ("", tag):
             continue
-        attributes = _signed(found) | options(entry.items)
-        complete = _NEEDED.get(tag, next(iter(found))) in attributes
+        attributes = _signed(captured) | options(entry.items)
+        complete = _NEEDED.get(tag, next(iter(captured))) in attributes
         # Without its heading, "this then that" could be anything.
-        plain = not section and len(given) == len(entry.items) and "'" not in given[-1].text
+        is_ambiguous = (
+            not section and len(tokens) == len(entry.items) and "'" not in tokens[-1].text
+        )
         if (
             not complete
-            or plain
-            or (tag == "rsc_location" and not ("node" in found or entry.children))
+            or is_ambiguous
+            or (tag == "rsc_location" and not ("node" in captured or entry.children))
         ):
             break
         element = cib.put(parent, tag, entry, attributes)
         for aside in entry.items:
-            if isinstance(aside, Aside) and [w.text for w in words(aside.items)] == [
+            if isinstance(aside, Aside) and [word.text for word in words(aside.items)] == [
                 "non-symmetrical"
             ]:
                 cib.update(element, {"symmetrical": Word("false", aside.at)})
@@ -367,24 +391,25 @@ def _add_sentence(cib: Builder, parent: Element, entry: Entry, section: str) -> 
     raise unexpected(entry)
 
 
-def _signed(found: dict[str, Word]) -> dict[str, Word]:
-    verb = found.pop("verb", None)
+def _signed(captured: dict[str, Word]) -> dict[str, Word]:
+    """Removes the verb from the captured words, and negates the score if the verb is `avoids`."""
+    verb = captured.pop("verb", None)
     if verb and verb.text.lower() == "avoids":
-        found["score"] = found["score"].with_text(f"-{found['score'].text}")
-    return found
+        captured["score"] = captured["score"].with_text(f"-{captured['score'].text}")
+    return captured
 
 
 def _add_rules(cib: Builder, constraint: Element, entries: Sequence[Entry]) -> None:
     for entry in entries:
-        around = (
+        parent = (
             cib.put(constraint, "lifetime", entry, {}) if entry.kind == "Lifetime" else constraint
         )
         for rule in [entry] if entry.kind == "Rule" else entry.children or [entry]:
-            add_rule(cib, around, rule)
+            add_rule(cib, parent, rule)
 
 
 def _add_locations(cib: Builder, parent: Element, entry: Entry, subject: Attributes) -> None:
-    """The lines below `Resource: NAME`."""
+    """Adds the location constraints on the lines below `Resource: NAME`."""
     if entry.kind == "Constraint":
         id_ = next(iter(words(entry.items)), None)
         element = cib.put(
@@ -392,22 +417,22 @@ def _add_locations(cib: Builder, parent: Element, entry: Entry, subject: Attribu
         )
         _add_rules(cib, element, entry.children or [entry])
         return
-    for one in entry.children or [entry]:
-        if one.kind == STATEMENT:
+    for child in entry.children or [entry]:
+        if child.kind == STATEMENT:
             verb = Word(entry.kind.lower(), entry.line.at)
-            found = _signed(_matched(_SCORE, [verb, *words(one.items)]) or {})
+            attributes = _signed(_matched(_SCORE, [verb, *words(child.items)]) or {})
         else:
-            found = {"node": name(one)}
-        found |= options(one.items)
-        if "score" not in found:
-            raise NotUnderstoodError("the score is missing", one.at)
-        cib.put(parent, "rsc_location", one, {**subject, **found})
+            attributes = {"node": name(child)}
+        attributes |= options(child.items)
+        if "score" not in attributes:
+            raise NotUnderstoodError("the score is missing", child.at)
+        cib.put(parent, "rsc_location", child, {**subject, **attributes})
 
 
 def _add_set_constraint(cib: Builder, parent: Element, entry: Entry, tag: str) -> None:
-    def put(around: Element, tag: str, one: Entry) -> Element:
-        id_ = next(iter(words(one.line.items)), None)
-        return cib.put(around, tag, one, {"id": id_, **options(one.items)})
+    def put(owner: Element, tag: str, source: Entry) -> Element:
+        id_ = next(iter(words(source.line.items)), None)
+        return cib.put(owner, tag, source, {"id": id_, **options(source.items)})
 
     constraint = put(parent, tag, entry)
     for child in entry.children:
@@ -432,31 +457,36 @@ def _add_set_constraint(cib: Builder, parent: Element, entry: Entry, tag: str) -
 
 
 def _has_lost_order(resource_set: Element) -> bool:
-    names = [one.id for one in resource_set.all("resource_ref")]
+    """Returns whether the order of a sequential set may be lost, because its members are printed
+    alphabetically."""
+    names = [member.id for member in resource_set.all("resource_ref")]
     return len(names) > 1 and names == sorted(names) and resource_set.get("sequential") != "0"
 
 
 def _is_old_set(entry: Entry) -> bool:
-    return [one.text for one in words(entry.items[:1])] == ["set"]
+    return [word.text for word in words(entry.items[:1])] == ["set"]
 
 
 def _add_old_sets(cib: Builder, constraint: Element, entry: Entry) -> None:
-    """`set a b sequential=false (id:one) set c (id:two) setoptions kind=Optional (id:all)`"""
+    """Adds resource sets in the wording of older releases: `set a b sequential=false (id:one) set c
+    (id:two) setoptions kind=Optional (id:all)`."""
     items = entry.items
-    starts = [n for n, one in enumerate(items) if as_word(one).text in ("set", "setoptions")]
+    starts = [
+        index for index, item in enumerate(items) if as_word(item).text in ("set", "setoptions")
+    ]
     for start, end in pairwise([*starts, len(items)]):
         part: list[Item] = items[start + 1 : end]
         if as_word(items[start]).text == "setoptions":
             cib.update(constraint, options(part))
             continue
-        if len(part) > 1 and all(isinstance(one, Aside) for one in part[-2:]):
+        if len(part) > 1 and all(isinstance(item, Aside) for item in part[-2:]):
             cib.update(constraint, options([part.pop()]))
         at = items[start].at._replace(end=items[end - 1].at.end)
         _add_members(cib, cib.add(constraint, "resource_set", at, options(part)), words(part))
 
 
-def _add_members(cib: Builder, around: Element, members: Sequence[Word]) -> None:
+def _add_members(cib: Builder, resource_set: Element, members: Sequence[Word]) -> None:
     if not members:
-        raise NotUnderstoodError("the set has no resources", around.span)
+        raise NotUnderstoodError("the set has no resources", resource_set.span)
     for member in members:
-        cib.add(around, "resource_ref", member.at, {"id": member})
+        cib.add(resource_set, "resource_ref", member.at, {"id": member})

@@ -1,9 +1,10 @@
-"""Writes a configuration as pcs commands. What pcs has no command for becomes XML for cibadmin.
+"""Writes a configuration as pcs commands. Anything that pcs has no command for becomes XML for cibadmin.
 
-`steps` is the entry point. `expand` removes what pcs does not know, such as templates; `step` has
-the results and the checks that keep a name from becoming an option; the other modules each write
-some sections of the CIB.
-"""
+`configuration_steps` is the entry point. This module also writes the cluster-wide sections, and expands
+what pcs does not support, such as templates.
+
+* `resources` writes resources and constraints.
+* `step` defines the steps, writes rules, and checks that pcs cannot mistake a name for an option."""
 
 from __future__ import annotations
 
@@ -36,7 +37,7 @@ from hadoctor.source import TooLargeError
 from hadoctor.syntax.element import Budget, Element
 from hadoctor.target import Target, Targets
 
-# A whole configuration as steps, each after those that it refers to.
+# A whole configuration as steps. Each step comes after the steps that it refers to.
 
 SET_BY_THE_CLUSTER = (
     "cluster-infrastructure",
@@ -50,50 +51,59 @@ _RENAMED = frozenset(
     "nvpair instance_attributes meta_attributes utilization operations op rule expression"
     " date_expression resource_set fencing-level acl_permission".split()
 )
-"""pcs generates the ids of these."""
+"""The tags of the elements whose ids pcs generates, so that their original ids are lost."""
 
 
 def steps(configuration: Element, targets: Targets) -> Steps:
-    """Raises TooLargeError."""
+    """Yields the steps that build a configuration. Raises TooLargeError if its references expand too
+    far."""
     pcs = targets.pcs
-    whole = expanded(configuration, pcs)
-    everything = list(whole.walk())
-    others = {
-        one.id for one in everything if one.tag not in (*RESOURCES, "obj_ref", "resource_ref")
+    root = expanded(configuration, pcs)
+    elements = list(root.walk())
+    other_ids = {
+        element.id
+        for element in elements
+        if element.tag not in (*RESOURCES, "obj_ref", "resource_ref")
     }
-    referred = {one.get("reference") for one in everything}
-    referred |= {one.id for one in everything if one.tag == "obj_ref"}
-    constraints = Constraints(whole, pcs)
+    referenced = {element.get("reference") for element in elements}
+    referenced |= {element.id for element in elements if element.tag == "obj_ref"}
+    constraints = Constraints(root, pcs)
     writers: dict[str, Callable[[Element, Element], Steps]] = {
-        "crm_config": lambda one, _: properties(one, targets),
-        "rsc_defaults": lambda one, section: defaults(one, section, pcs),
-        "op_defaults": lambda one, section: defaults(one, section, pcs),
-        "nodes": lambda one, _: node(one),
-        "resources": lambda one, _: resource(one, pcs),
-        "fencing-topology": lambda one, _: level(one),
-        "alerts": lambda one, _: alert(one),
-        "tags": lambda one, _: tag(one, others, pcs),
-        "constraints": lambda one, _: constraints.steps(one),
-        "acls": lambda one, _: acl(one),
+        "crm_config": lambda element, _: properties(element, targets),
+        "rsc_defaults": lambda element, section: defaults(element, section, pcs),
+        "op_defaults": lambda element, section: defaults(element, section, pcs),
+        "nodes": lambda element, _: node(element),
+        "resources": lambda element, _: resource(element, pcs),
+        "fencing-topology": lambda element, _: level(element),
+        "alerts": lambda element, _: alert(element),
+        "tags": lambda element, _: tag(element, other_ids, pcs),
+        "constraints": lambda element, _: constraints.steps(element),
+        "acls": lambda element, _: acl(element),
     }
     yield from (
-        Lost(child.span, f"<{child.tag}>") for child in whole.children if child.tag not in writers
+        Lost(child.span, f"<{child.tag}>") for child in root.children if child.tag not in writers
     )
     for name, write in writers.items():
-        for section in whole.all(name):
-            for one in _in_order(section):
+        for section in root.all(name):
+            for element in _in_order(section):
                 try:
-                    found = list(write(one, section))
+                    element_steps = list(write(element, section))
                     if name != "nodes":
-                        _keeps_ids(one, referred)
+                        _keeps_ids(element, referenced)
                 except NoCommandError as error:
-                    found = [_as_xml(one, section, str(error))]
-                yield from found
+                    element_steps = [_as_xml(element, section, str(error))]
+                yield from element_steps
 
 
 def _in_order(section: Element) -> Iterator[Element]:
-    """pcs writes properties to the first set that exists, and a user needs its roles."""
-    for child in sorted(section.children, key=lambda e: e.id != BOOTSTRAP and e.tag != "acl_role"):
+    """Yields the children of a section in the order in which they must be created, without the properties
+    that the cluster sets.
+
+    The default property set comes first, because pcs writes properties to the first set that exists. ACL
+    roles come before the users that need them."""
+    for child in sorted(
+        section.children, key=lambda element: element.id != BOOTSTRAP and element.tag != "acl_role"
+    ):
         if child.id == BOOTSTRAP:
             yield copy(
                 child,
@@ -103,42 +113,43 @@ def _in_order(section: Element) -> Iterator[Element]:
             yield child
 
 
-def _keeps_ids(one: Element, referred: set[str | None]) -> None:
-    for part in one.walk():
-        if part.tag in _RENAMED and part.id and part.id in referred:
+def _keeps_ids(element: Element, referenced: set[str | None]) -> None:
+    """Raises NoCommandError if pcs would change an id that an ACL or a tag refers to."""
+    for part in element.walk():
+        if part.tag in _RENAMED and part.id and part.id in referenced:
             raise NoCommandError(f"the id {part.id!r}, which an ACL or a tag refers to")
 
 
-def _as_xml(one: Element, section: Element, what: str) -> Xml:
+def _as_xml(element: Element, section: Element, what: str) -> Xml:
+    """Returns the cibadmin step that creates an element. `what` says which part pcs has no command for."""
     if section.tag in ("resources", "constraints"):
-        return cibadmin(one, what, "--create", "--scope", section.tag)
+        return cibadmin(element, what, "--create", "--scope", section.tag)
     # The section may be missing, and the cluster may already have this set or node.
     arguments = ("--modify", "--allow-create", "--scope", "configuration")
-    return cibadmin(copy(section, [one]), what, *arguments, at=one)
+    return cibadmin(copy(section, [element]), what, *arguments, at=element)
 
 
-# Writes what belongs to the whole cluster: properties, defaults, nodes, fencing levels, tags, alerts
-# and ACLs.
+# Writes the cluster-wide sections: properties, defaults, nodes, fencing levels, tags, alerts and ACLs.
 
 
-def properties(one: Element, targets: Targets) -> Steps:
-    if one.id != BOOTSTRAP:
+def properties(nvset: Element, targets: Targets) -> Steps:
+    if nvset.id != BOOTSTRAP:
         raise NoCommandError(f"a set of properties other than {BOOTSTRAP}")
-    only(one, (), ("nvpair",))
-    names = (pair.get("name") or "" for pair in one.children)
+    only(nvset, (), ("nvpair",))
+    names = (pair.get("name") or "" for pair in nvset.children)
     custom = any(option(Place.PROPERTY, name, targets.pacemaker) is None for name in names)
-    if given := pairs(one):
-        yield command("property", "set", *given, force=custom)
+    if settings := pairs(nvset):
+        yield command("property", "set", *settings, force=custom)
 
 
-def defaults(one: Element, section: Element, pcs: Target) -> Steps:
+def defaults(nvset: Element, section: Element, pcs: Target) -> Steps:
     for_operations = section.tag == "op_defaults"
     head = ["resource", *["op"] * for_operations, "defaults"]
-    only(one, ("score",), ("nvpair", "rule"))
-    rules, given = list(one.all("rule")), pairs(one)
-    if len(section.children) == 1 and not rules and one.get("score") is None:
-        if given:
-            yield command(*head, *["update"] * pcs.since("0.10.7"), *given)
+    only(nvset, ("score",), ("nvpair", "rule"))
+    rules, settings = list(nvset.all("rule")), pairs(nvset)
+    if len(section.children) == 1 and not rules and nvset.get("score") is None:
+        if settings:
+            yield command(*head, *["update"] * pcs.since("0.10.7"), *settings)
         return
     if rules[1:] or not pcs.since("0.10.7"):
         raise NoCommandError("this set of defaults")
@@ -146,82 +157,88 @@ def defaults(one: Element, section: Element, pcs: Target) -> Steps:
     rule = [text for rule in rules for text in expression(rule, allowed, pcs)]
     for text in rule:
         word(text, ("meta", "rule"), "[^-].*")
-    named = options(one, ("id", "score"))
-    yield command(*head, "set", "create", *named, *after("meta", given), *after("rule", rule))
+    set_options = options(nvset, ("id", "score"))
+    yield command(
+        *head, "set", "create", *set_options, *after("meta", settings), *after("rule", rule)
+    )
 
 
-def node(one: Element) -> Steps:
-    """Only the attributes: a cluster node comes from corosync.conf, and may get another id there."""
-    if one.get("type") == "remote" and one.children:
+def node(element: Element) -> Steps:
+    """Yields the steps for the attributes of a node. The node itself comes from corosync.conf, and may get
+    another id there."""
+    if element.get("type") == "remote" and element.children:
         raise NoCommandError("the attributes of a remote node that has not yet joined")
-    rest, name = Rest(one, "uname", "type"), one.get("uname") or one.id
+    unwritten, name = Rest(element, "uname", "type"), element.get("uname") or element.id
     try:
         word(name)
     except NoCommandError:
-        yield Lost(one.span, "a node with such a name")
+        yield Lost(element.span, "a node with such a name")
         return
     for verb, tag in (("attribute", "instance_attributes"), ("utilization", "utilization")):
-        if given := rest.take(tag):
-            yield command("node", verb, name, *given)
-    yield from (Lost(child.span, rest.what) for child in rest.children)
-    yield from (Lost(one.place(name), f"the {name} of a node") for name in rest.attributes)
-    if one.get("type") == "ping":
-        yield Lost(one.place("type"), "the type of a node")
+        if settings := unwritten.take(tag):
+            yield command("node", verb, name, *settings)
+    yield from (Lost(child.span, unwritten.what) for child in unwritten.children)
+    yield from (Lost(element.place(name), f"the {name} of a node") for name in unwritten.attributes)
+    if element.get("type") == "ping":
+        yield Lost(element.place("type"), "the type of a node")
 
 
-def level(one: Element) -> Steps:
+def level(element: Element) -> Steps:
     targets = ("target", "target-pattern", "target-attribute", "target-value")
-    only(one, ("index", "devices", *targets))
-    name, pattern, attribute, value = map(one.get, targets)
+    only(element, ("index", "devices", *targets))
+    name, pattern, attribute, value = map(element.get, targets)
     if attribute:
         target = f"attrib%{word(attribute)}={value or ''}"
     else:
         target = f"regexp%{pattern}" if pattern else word(name)
-    devices = map(word, (one.get("devices") or "").split(","))
+    devices = map(word, (element.get("devices") or "").split(","))
     yield command(
-        "stonith", "level", "add", word(one.get("index"), pattern="[1-9]"), target, *devices
+        "stonith", "level", "add", word(element.get("index"), pattern="[1-9]"), target, *devices
     )
 
 
-def tag(one: Element, others: Collection[str], pcs: Target) -> Steps:
-    """`others`: the ids of everything but resources."""
-    only(one, (), ("obj_ref",))
-    members = [word(member.id) for member in one.children]
-    if not pcs.since("0.10.6") or not members or any(name in others for name in members):
+def tag(element: Element, other_ids: Collection[str], pcs: Target) -> Steps:
+    """Yields the step for a tag. `other_ids` holds the ids of everything except resources, which pcs cannot
+    tag."""
+    only(element, (), ("obj_ref",))
+    members = [word(member.id) for member in element.children]
+    if not pcs.since("0.10.6") or not members or any(name in other_ids for name in members):
         raise NoCommandError("this tag")
-    yield command("tag", "create", word(one.id), *dict.fromkeys(members))
+    yield command("tag", "create", word(element.id), *dict.fromkeys(members))
 
 
-def alert(one: Element) -> Steps:
-    yield from _with_sets(one, ["create"], ("id", "path", "description"), force=False)
-    values = [recipient.get("value") for recipient in one.all("recipient")]
-    for recipient in one.all("recipient"):
-        head = ["recipient", "add", word(one.id)]
+def alert(element: Element) -> Steps:
+    yield from _with_sets(element, ["create"], ("id", "path", "description"), force=False)
+    values = [recipient.get("value") for recipient in element.all("recipient")]
+    for recipient in element.all("recipient"):
+        head = ["recipient", "add", word(element.id)]
         repeated = len(set(values)) < len(values)
         yield from _with_sets(recipient, head, ("value", "id", "description"), force=repeated)
 
 
-def _with_sets(one: Element, head: list[str], names: tuple[str, ...], *, force: bool) -> Steps:
-    rest = Rest(one, *names, "recipient")
+def _with_sets(element: Element, head: list[str], names: tuple[str, ...], *, force: bool) -> Steps:
+    """Yields the steps for an alert or recipient, with the attributes in `names` and its attribute
+    lists."""
+    unwritten = Rest(element, *names, "recipient")
     yield command(
-        *("alert", *head, *options(one, names)),
-        *after("options", rest.take("instance_attributes")),
-        *after("meta", rest.take("meta_attributes")),
+        *("alert", *head, *options(element, names)),
+        *after("options", unwritten.take("instance_attributes")),
+        *after("meta", unwritten.take("meta_attributes")),
         force=force,
     )
-    yield from rest.steps("alerts")
+    yield from unwritten.steps("alerts")
 
 
-def acl(one: Element) -> Steps:
-    if one.tag != "acl_role":
-        only(one, (), ("role",))
-        kind = {"acl_target": "user", "acl_group": "group"}.get(one.tag)
-        roles = (word(role.id) for role in one.children)
-        yield command("acl", word(kind), "create", word(one.id), *roles)
+def acl(element: Element) -> Steps:
+    if element.tag != "acl_role":
+        only(element, (), ("role",))
+        kind = {"acl_target": "user", "acl_group": "group"}.get(element.tag)
+        roles = (word(role.id) for role in element.children)
+        yield command("acl", word(kind), "create", word(element.id), *roles)
         return
-    only(one, ("description",), ("acl_permission",))
-    words = ["acl", "role", "create", word(one.id), *options(one, ("description",))]
-    for permission in one.children:
+    only(element, ("description",), ("acl_permission",))
+    words = ["acl", "role", "create", word(element.id), *options(element, ("description",))]
+    for permission in element.children:
         only(permission, ("kind", "xpath", "reference"))
         xpath = permission.get("xpath")
         words.append(word(permission.get("kind"), pattern="read|write|deny"))
@@ -230,8 +247,8 @@ def acl(one: Element) -> Steps:
     yield command(*words)
 
 
-# A configuration with the same effect, in the terms that a release of pcs knows: without templates
-# and id-refs, and with its names for promotable clones and their roles.
+# Rewrites a configuration into an equivalent one that a release of pcs supports: without templates and
+# id-refs, and with that release's names for promotable clones and their roles.
 
 DEEPEST = 64
 _ROLES = {"Master": "Promoted", "Slave": "Unpromoted"}
@@ -239,80 +256,97 @@ _LIMITS = {"master-max": "promoted-max", "master-node-max": "promoted-node-max"}
 
 
 def expanded(configuration: Element, pcs: Target) -> Element:
-    """Raises TooLargeError, because references can multiply."""
+    """Returns an equivalent configuration that this release of pcs supports. Raises TooLargeError, because
+    nested references can multiply its size."""
     return _Expansion(configuration, pcs).result()
 
 
 class _Expansion:
+    """Makes the expanded copy of a configuration. `users` holds the primitives that are based on each
+    template."""
+
     def __init__(self, configuration: Element, pcs: Target) -> None:
         self.configuration, self.pcs = configuration, pcs
         self.budget = Budget(configuration.source)
-        everything = list(configuration.walk())
-        self.by_id = {(one.tag, one.id): one for one in everything}
-        self.ids = {one.id for one in everything}
+        elements = list(configuration.walk())
+        self.by_id = {(element.tag, element.id): element for element in elements}
+        self.ids = {element.id for element in elements}
         self.users: dict[str, list[Element]] = {}
-        for one in everything:
-            if ("template", one.get("template")) in self.by_id:
-                self.users.setdefault(one.get("template") or "", []).append(one)
+        for element in elements:
+            if ("template", element.get("template")) in self.by_id:
+                self.users.setdefault(element.get("template") or "", []).append(element)
         self.roles = _ROLES if pcs.since("0.11") else {new: old for old, new in _ROLES.items()}
 
     def result(self) -> Element:
-        made = self.element(self.configuration, "", 0)
+        root = self.element(self.configuration, "", 0)
         # In a constraint, a template represents its resources, just as a tag does.
-        sections = made.all("constraints", "acls")
-        named = {
-            v.text
+        sections = root.all("constraints", "acls")
+        referenced = {
+            value.text
             for section in sections
-            for one in section.walk()
-            for v in one.attributes.values()
+            for element in section.walk()
+            for value in element.attributes.values()
         }
-        if tags := [self.tag(name) for name in self.users if name in named]:
-            made.children.append(_new("tags", made, *tags))
-        return made
+        if tags := [self.tag(name) for name in self.users if name in referenced]:
+            root.children.append(_new("tags", root, *tags))
+        return root
 
     def tag(self, name: str) -> Element:
+        """Returns a tag that lists the primitives based on the template `name`."""
         return _new("tag", self.by_id["template", name], *self.references(name), id=name)
 
     def references(self, template: str) -> Iterator[Element]:
-        return (_new("obj_ref", one, id=one.id) for one in self.users[template])
+        """Yields an `<obj_ref>` for each primitive that is based on a template."""
+        return (_new("obj_ref", primitive, id=primitive.id) for primitive in self.users[template])
 
-    def element(self, one: Element, owner: str, depth: int) -> Element:
-        """`owner`: the id of the element that gets a copy of this one, which needs new ids."""
-        self.budget.spend(one.tag, len(one.attributes))
+    def element(self, original: Element, owner: str, depth: int) -> Element:
+        """Returns the expanded copy of an element.
+
+        If the element is copied because of a template or an id-ref, `owner` is the id of the element that
+        receives the copy, and the copy gets new ids. Otherwise `owner` is empty."""
+        self.budget.spend(original.tag, len(original.attributes))
         if depth > DEEPEST:
             raise TooLargeError(f"elements or references are nested more than {DEEPEST} deep")
-        made = copy(one, (), **self.role_names(one))
-        if owner and one.id and one.tag != "resource_ref":
-            made = copy(made, id=self.new_id(f"{owner}-{one.id}"))
-        for child in one.children:
-            made.children += self.children(child, owner, made.id or one.tag, depth + 1)
-        if one.get("template") in self.users:
-            return self.with_template(made, self.by_id["template", one.get("template") or ""])
-        return self.promotable(made) if one.tag in ("master", "clone") else made
+        result = copy(original, (), **self.role_names(original))
+        if owner and original.id and original.tag != "resource_ref":
+            result = copy(result, id=self.new_id(f"{owner}-{original.id}"))
+        for child in original.children:
+            result.children += self.children(child, owner, result.id or original.tag, depth + 1)
+        if original.get("template") in self.users:
+            return self.with_template(
+                result, self.by_id["template", original.get("template") or ""]
+            )
+        return self.promotable(result) if original.tag in ("master", "clone") else result
 
-    def children(self, one: Element, owner: str, parent: str, depth: int) -> Iterator[Element]:
-        meant = self.by_id.get((one.tag, one.get("id-ref") or "-"))
-        if meant is not None:
-            made = self.element(meant, owner or parent, depth)
-            yield copy(made, made.children, name=one.get("name") or made.get("name"))
-        elif one.tag == "obj_ref" and one.id in self.users:
-            yield from self.references(one.id)
-        elif one.tag == "rsc_location" and self.pcs.since("0.12"):
-            yield from self.for_each_rule(self.element(one, owner, depth))
-        elif one.tag != "template" or one.id not in self.users:
-            yield self.element(one, owner, depth)
+    def children(self, child: Element, owner: str, parent: str, depth: int) -> Iterator[Element]:
+        """Yields the elements that replace one child in the expanded copy."""
+        target = self.by_id.get((child.tag, child.get("id-ref") or "-"))
+        if target is not None:
+            resolved = self.element(target, owner or parent, depth)
+            yield copy(resolved, resolved.children, name=child.get("name") or resolved.get("name"))
+        elif child.tag == "obj_ref" and child.id in self.users:
+            yield from self.references(child.id)
+        elif child.tag == "rsc_location" and self.pcs.since("0.12"):
+            yield from self.for_each_rule(self.element(child, owner, depth))
+        elif child.tag != "template" or child.id not in self.users:
+            yield self.element(child, owner, depth)
 
     def new_id(self, wanted: str) -> str:
         name = wanted if wanted not in self.ids else f"{wanted}-{len(self.ids)}"
         self.ids.add(name)
         return name
 
-    def role_names(self, one: Element) -> dict[str, str]:
-        given = (name for name in one.attributes if name == "role" or name.endswith("-role"))
-        return {name: self.roles[text] for name in given if (text := one.get(name)) in self.roles}
+    def role_names(self, element: Element) -> dict[str, str]:
+        """Returns the role attributes that this release of pcs spells differently, with their new
+        values."""
+        names = (name for name in element.attributes if name == "role" or name.endswith("-role"))
+        return {
+            name: self.roles[text] for name in names if (text := element.get(name)) in self.roles
+        }
 
     def for_each_rule(self, location: Element) -> Iterator[Element]:
-        """Pacemaker 3 allows only one rule in a constraint."""
+        """Yields one location constraint for each rule, because Pacemaker 3 allows only one rule in a
+        constraint."""
         rules = list(location.all("rule"))
         if len(rules) < 2 or len(rules) < len(location.children):
             yield location
@@ -321,62 +355,74 @@ class _Expansion:
         for number, rule in enumerate(rules[1:], 2):
             yield copy(location, [rule], id=self.new_id(f"{location.id}-{number}"))
 
-    def with_template(self, own: Element, template: Element) -> Element:
-        base = self.element(template, own.id, 0)
-        children = [one for tag in SETS for one in _merged([*base.all(tag)], [*own.all(tag)])]
-        lists = [*base.all("operations"), *own.all("operations")]
+    def with_template(self, primitive: Element, template: Element) -> Element:
+        """Returns a primitive with the agent, attribute lists and operations of its template merged in."""
+        base = self.element(template, primitive.id, 0)
+        children = [
+            nvset for tag in SETS for nvset in _merged([*base.all(tag)], [*primitive.all(tag)])
+        ]
+        lists = [*base.all("operations"), *primitive.all("operations")]
         if lists:
-            mine = [op for one in own.all("operations") for op in one.children]
-            inherited = [op for one in base.all("operations") for op in one.children]
-            replaced = set(map(_operation, mine))
+            overriding = [
+                op for operations in primitive.all("operations") for op in operations.children
+            ]
+            inherited = [op for operations in base.all("operations") for op in operations.children]
+            replaced = set(map(_operation, overriding))
             kept = [op for op in inherited if _operation(op) not in replaced]
-            children.append(copy(lists[-1], [*kept, *mine]))
+            children.append(copy(lists[-1], [*kept, *overriding]))
         agent = {name: base.get(name) for name in ("class", "provider", "type")}
-        return copy(own, children, template=None, **agent)
+        return copy(primitive, children, template=None, **agent)
 
     def promotable(self, clone: Element) -> Element:
-        """pcs 0.9 knows only <master>, and the later releases only <clone>."""
+        """Converts a promotable clone to the form of this release: pcs 0.9 supports only `<master>`, and
+        later releases only `<clone>`."""
         old = not self.pcs.since("0.10")
         sets = list(clone.all("meta_attributes"))
-        flags = [pair for one in sets for pair in one.children if pair.get("name") == "promotable"]
+        flags = [
+            pair for nvset in sets for pair in nvset.children if pair.get("name") == "promotable"
+        ]
         promotable = any(boolean(pair.get("value") or "") for pair in flags)
         if (clone.tag == "master") == old or (old and not promotable):
             return clone
         names = {new: old for old, new in _LIMITS.items()} if old else _LIMITS
-        for one in sets:
-            kept = (pair for pair in one.children if pair not in flags)
-            one.children = [
-                copy(p, p.children, name=names.get(p.get("name") or "", p.get("name")))
-                for p in kept
+        for nvset in sets:
+            kept = (pair for pair in nvset.children if pair not in flags)
+            nvset.children = [
+                copy(pair, pair.children, name=names.get(pair.get("name") or "", pair.get("name")))
+                for pair in kept
             ]
         clone.tag = "master" if old else "clone"
         if not old:
-            if not (plain := [one for one in sets if one.first("rule") is None]):
-                plain = [_new("meta_attributes", clone, id=self.new_id(f"{clone.id}-meta"))]
-                clone.children += plain
+            if not (without_rules := [nvset for nvset in sets if nvset.first("rule") is None]):
+                without_rules = [_new("meta_attributes", clone, id=self.new_id(f"{clone.id}-meta"))]
+                clone.children += without_rules
             name = self.new_id(f"{clone.id}-promotable")
-            plain[0].children.append(
+            without_rules[0].children.append(
                 _new("nvpair", clone, id=name, name="promotable", value="true")
             )
         return clone
 
 
 def _new(tag: str, at: Element, *children: Element, **attributes: str) -> Element:
+    """Returns a new element at the same text position as the element `at`."""
     return copy(Element(tag, at.source, at.start, at.end, at.head_end), children, **attributes)
 
 
 def _operation(op: Element) -> tuple[str | None, str]:
-    """Pacemaker's key for replacing an operation of a template."""
+    """Returns the key by which Pacemaker decides whether an operation replaces an operation of the
+    template."""
     role = op.get("role") or "Started"
     return op.get("name"), "Started" if role in ("Slave", "Unpromoted") else role
 
 
-def _merged(inherited: list[Element], own: list[Element]) -> list[Element]:
-    sets = [*inherited, *own]
-    if len(inherited) != 1 or len(own) != 1:
+def _merged(inherited: list[Element], overriding: list[Element]) -> list[Element]:
+    """Merges a template's attribute list with the primitive's, if each has exactly one list without rules
+    or score. Otherwise returns all the lists."""
+    sets = [*inherited, *overriding]
+    if len(inherited) != 1 or len(overriding) != 1:
         return sets
-    if any(one.first("rule") is not None or one.get("score") for one in sets):
+    if any(nvset.first("rule") is not None or nvset.get("score") for nvset in sets):
         return sets
-    names = {pair.get("name") for pair in own[0].children}
+    names = {pair.get("name") for pair in overriding[0].children}
     kept = [pair for pair in inherited[0].children if pair.get("name") not in names]
-    return [copy(own[0], [*kept, *own[0].children])]
+    return [copy(overriding[0], [*kept, *overriding[0].children])]

@@ -21,7 +21,7 @@ from hadoctor.model.pcs.write.step import (
 from hadoctor.syntax.element import Element
 from hadoctor.target import Target
 
-# Writes resources.
+# Resources.
 
 _RESOURCES_KEYWORDS = ("op", "meta", "clone", "promotable", "master", "bundle", "group")
 _SWITCHES = ("enabled", "record-pending")
@@ -40,65 +40,75 @@ _BUNDLE = {
 """The keywords and the options for each part of a bundle."""
 
 
-def resource(one: Element, pcs: Target) -> Steps:
-    if one.tag not in RESOURCES:
-        raise NoCommandError(f"<{one.tag}>")
-    if one.tag == "primitive":
-        return _primitive(one, pcs)
-    if pcs.since("0.11") and any(part.get("class") == "stonith" for part in one.walk()):
-        raise NoCommandError(f"a fence device in a {one.tag}")
-    return {"group": _group, "bundle": _bundle}.get(one.tag, _clone)(one, pcs)
+def resource(element: Element, pcs: Target) -> Steps:
+    if element.tag not in RESOURCES:
+        raise NoCommandError(f"<{element.tag}>")
+    if element.tag == "primitive":
+        return _primitive(element, pcs)
+    if pcs.since("0.11") and any(part.get("class") == "stonith" for part in element.walk()):
+        raise NoCommandError(f"a fence device in a {element.tag}")
+    return {"group": _group, "bundle": _bundle}.get(element.tag, _clone)(element, pcs)
 
 
-def _primitive(one: Element, pcs: Target, *place: str, force: bool = False) -> Steps:
-    rest = Rest(one, "class", "provider", "type", "operations")
-    name, agent, device = word(one.id), _agent(one), one.get("class") == "stonith"
-    parameters, meta = rest.take("instance_attributes"), rest.take("meta_attributes")
-    operations = _operations(one, rest)
-    # pcs wants its own commands for remote and guest nodes, but those also change the hosts.
+def _primitive(primitive: Element, pcs: Target, *placement: str, force: bool = False) -> Steps:
+    """Yields the steps for a primitive. `placement` holds the words that put it into a bundle."""
+    unwritten = Rest(primitive, "class", "provider", "type", "operations")
+    name, agent, is_device = (
+        word(primitive.id),
+        _agent(primitive),
+        primitive.get("class") == "stonith",
+    )
+    parameters, meta = unwritten.take("instance_attributes"), unwritten.take("meta_attributes")
+    operations = _operations(primitive, unwritten)
+    # pcs demands its special commands for remote and guest nodes, but those also change the hosts, so the
+    # ordinary command is forced.
     remote = agent == "ocf:pacemaker:remote" or any(pair.startswith("remote-") for pair in meta)
     yield command(
-        *("stonith" if device else "resource", "create", name, agent, *parameters),
+        *("stonith" if is_device else "resource", "create", name, agent, *parameters),
         *(text for operation in operations for text in ("op", *operation)),
-        *(*after("meta", meta), *place, "--no-default-ops"),
+        *(*after("meta", meta), *placement, "--no-default-ops"),
         force=force or remote,
     )
-    topic = "stonith" if device and pcs.since("0.11.3") else "resource"
+    topic = "stonith" if is_device and pcs.since("0.11.3") else "resource"
     if all(operation[0] != "monitor" for operation in operations):
         # pcs adds a monitor to every resource that has none.
         yield command(topic, "op", "remove", name, "monitor")
-    if topic == "resource" and (utilization := rest.take("utilization")):
+    if topic == "resource" and (utilization := unwritten.take("utilization")):
         yield command("resource", "utilization", name, *utilization)
-    yield from rest.steps("resources")
+    yield from unwritten.steps("resources")
 
 
-def _agent(one: Element) -> str:
-    standard, provider = one.get("class"), one.get("provider")
+def _agent(primitive: Element) -> str:
+    standard, provider = primitive.get("class"), primitive.get("provider")
     known = standard in ("ocf", "systemd", "service", "lsb", "stonith")
     if not known or (standard == "ocf") != (provider is not None):
         raise NoCommandError(f"this agent of class {standard}")
-    names = [word(name, pattern=r"\w[\w.@/+-]*") for name in (provider or "_", one.get("type"))]
+    names = [
+        word(name, pattern=r"\w[\w.@/+-]*") for name in (provider or "_", primitive.get("type"))
+    ]
     prefix = {"stonith": "", "ocf": f"ocf:{names[0]}:"}.get(standard or "", f"{standard}:")
     return prefix + names[1]
 
 
-def _operations(primitive: Element, rest: Rest) -> list[list[str]]:
-    found: dict[tuple[str | None, int | None], list[str]] = {}
+def _operations(primitive: Element, unwritten: Rest) -> list[list[str]]:
+    """Returns the words for each operation of a primitive. Operations that pcs cannot write are added to
+    `unwritten`."""
+    words: dict[tuple[str | None, int | None], list[str]] = {}
     for operations in primitive.all("operations"):
         only(operations, (), ("op",))
-        left, reasons = [], []
+        unsupported, reasons = [], []
         for op in operations.children:
             key = op.get("name"), interval(op.get("interval") or "0")
             try:
-                if key in found:
+                if key in words:
                     raise NoCommandError("two operations with the same name and interval")
-                found[key] = _operation(op)
+                words[key] = _operation(op)
             except NoCommandError as error:
-                left.append(op)
+                unsupported.append(op)
                 reasons.append(str(error))
-        if left:
-            rest.keep(copy(operations, left, id=None), reasons[0])
-    return list(found.values())
+        if unsupported:
+            unwritten.keep(copy(operations, unsupported, id=None), reasons[0])
+    return list(words.values())
 
 
 def _operation(op: Element) -> list[str]:
@@ -109,64 +119,64 @@ def _operation(op: Element) -> list[str]:
         word(op.get(switch) or "true", pattern="true|false|0|1")
     for child in op.children:
         only(child, (), ("nvpair",))
-    depth = [pair for child in op.children for pair in pairs(child)]
-    if depth[1:] or not all(pair.startswith("OCF_CHECK_LEVEL=") for pair in depth):
+    check_level = [pair for child in op.children for pair in pairs(child)]
+    if check_level[1:] or not all(pair.startswith("OCF_CHECK_LEVEL=") for pair in check_level):
         raise NoCommandError("the parameters of an operation")
-    given = options(op, _OPERATION) or ["interval=0"]
-    return [word(op.get("name"), _RESOURCES_KEYWORDS), *given, *depth]
+    settings = options(op, _OPERATION) or ["interval=0"]
+    return [word(op.get("name"), _RESOURCES_KEYWORDS), *settings, *check_level]
 
 
-def _group(one: Element, pcs: Target) -> Steps:
-    rest, members = Rest(one, "primitive"), list(one.all("primitive"))
+def _group(group: Element, pcs: Target) -> Steps:
+    unwritten, members = Rest(group, "primitive"), list(group.all("primitive"))
     if not members:
         raise NoCommandError("an empty group")
     for member in members:
         yield from _primitive(member, pcs)
-    yield command("resource", "group", "add", word(one.id), *(member.id for member in members))
-    if meta := rest.take("meta_attributes"):
-        yield command("resource", "meta", one.id, *meta)
-    yield from rest.steps("resources")
+    yield command("resource", "group", "add", word(group.id), *(member.id for member in members))
+    if meta := unwritten.take("meta_attributes"):
+        yield command("resource", "meta", group.id, *meta)
+    yield from unwritten.steps("resources")
 
 
-def _clone(one: Element, pcs: Target) -> Steps:
-    rest, inside = Rest(one, "primitive", "group"), list(one.all("primitive", "group"))
-    if len(inside) != 1:
-        raise NoCommandError(f"a {one.tag} of {len(inside)} resources")
-    (child,), meta = inside, rest.take("meta_attributes")
-    special = any(pair.startswith(("promotable=", "globally-unique=")) for pair in meta)
-    if special and any(part.get("class") not in (None, "ocf") for part in child.walk()):
+def _clone(clone: Element, pcs: Target) -> Steps:
+    unwritten, members = Rest(clone, "primitive", "group"), list(clone.all("primitive", "group"))
+    if len(members) != 1:
+        raise NoCommandError(f"a {clone.tag} of {len(members)} resources")
+    (child,), meta = members, unwritten.take("meta_attributes")
+    needs_ocf = any(pair.startswith(("promotable=", "globally-unique=")) for pair in meta)
+    if needs_ocf and any(part.get("class") not in (None, "ocf") for part in child.walk()):
         raise NoCommandError("a promotable or unique clone of an agent that is not OCF")
     yield from resource(child, pcs)
-    name = [] if one.id == f"{child.id}-clone" else [word(one.id, ("op", "meta"))]
-    if one.tag == "master":
-        yield command("resource", "master", word(one.id), child.id, *meta)
+    name = [] if clone.id == f"{child.id}-clone" else [word(clone.id, ("op", "meta"))]
+    if clone.tag == "master":
+        yield command("resource", "master", word(clone.id), child.id, *meta)
     elif name and not pcs.since("0.10.7"):
         raise NoCommandError("a clone with an id of its own")
     else:
-        given = after("meta", meta) if pcs.since("0.10") else meta
-        yield command("resource", "clone", child.id, *name, *given)
-    yield from rest.steps("resources")
+        meta_words = after("meta", meta) if pcs.since("0.10") else meta
+        yield command("resource", "clone", child.id, *name, *meta_words)
+    yield from unwritten.steps("resources")
 
 
-def _bundle(one: Element, pcs: Target) -> Steps:
-    rest = Rest(one, "primitive", "storage", *_BUNDLE)
-    words = ["resource", "bundle", "create", word(one.id, _RESOURCES_KEYWORDS)]
-    parts = [part for child in one.all("storage", *_BUNDLE) for part in child.walk()]
+def _bundle(bundle: Element, pcs: Target) -> Steps:
+    unwritten = Rest(bundle, "primitive", "storage", *_BUNDLE)
+    words = ["resource", "bundle", "create", word(bundle.id, _RESOURCES_KEYWORDS)]
+    parts = [part for child in bundle.all("storage", *_BUNDLE) for part in child.walk()]
     for part in sorted(parts, key=lambda part: part.tag not in ("docker", "podman")):
         keywords, names = _BUNDLE.get(part.tag, ("", ""))
         only(part, names.split(), _BUNDLE)
-        if given := options(part, names.split()):
-            words += [*keywords.split(), *given]
+        if settings := options(part, names.split()):
+            words += [*keywords.split(), *settings]
     if "container" not in words[4:5]:
         raise NoCommandError("this kind of container")
-    yield command(*words, *after("meta", rest.take("meta_attributes")))
+    yield command(*words, *after("meta", unwritten.take("meta_attributes")))
     reachable = any(part.get("control-port") or part.get("ip-range-start") for part in parts)
-    for primitive in one.all("primitive"):
-        yield from _primitive(primitive, pcs, "bundle", one.id, force=not reachable)
-    yield from rest.steps("resources")
+    for primitive in bundle.all("primitive"):
+        yield from _primitive(primitive, pcs, "bundle", bundle.id, force=not reachable)
+    yield from unwritten.steps("resources")
 
 
-# Writes constraints.
+# Constraints.
 
 _CONSTRAINTS_KEYWORDS = "with then set setoptions rule add remove delete show config list".split()
 _SCORE = r"[+-]?(INFINITY|\d+)"
@@ -182,122 +192,139 @@ _OF_SETS = {
 
 
 class Constraints:
-    """pcs judges a constraint by the resources, and by the constraints before it."""
+    """Writes constraints. Whether pcs accepts a constraint depends on the resources and on the earlier
+    constraints, so this class tracks both."""
 
     def __init__(self, configuration: Element, pcs: Target) -> None:
         self.pcs = pcs
-        everything = list(configuration.walk())
-        self.tags = {one.id for one in everything if one.tag in ("tag", "template")}
-        clones = (one for one in everything if one.tag in ("clone", "master", "bundle"))
+        elements = list(configuration.walk())
+        self.tags = {element.id for element in elements if element.tag in ("tag", "template")}
+        clones = (element for element in elements if element.tag in ("clone", "master", "bundle"))
         self.cloned = {part.id for clone in clones for part in clone.walk() if part is not clone}
-        groups = (one for one in everything if one.tag == "group")
+        groups = (element for element in elements if element.tag == "group")
         self.groups = {member.id: group.id for group in groups for member in group.all("primitive")}
         self.seen: set[tuple[str | None, ...]] = set()
 
-    def steps(self, one: Element) -> Steps:
-        names = [text for name in ("rsc", "with-rsc", "first", "then") if (text := one.get(name))]
-        names += [part.id for part in one.walk() if part.tag == "resource_ref"]
-        key = (one.tag, one.get("node"), one.get("rsc-pattern"), *names)
-        again = key in self.seen
+    def steps(self, constraint: Element) -> Steps:
+        names = [
+            text for name in ("rsc", "with-rsc", "first", "then") if (text := constraint.get(name))
+        ]
+        names += [part.id for part in constraint.walk() if part.tag == "resource_ref"]
+        key = (constraint.tag, constraint.get("node"), constraint.get("rsc-pattern"), *names)
+        is_duplicate = key in self.seen
         self.seen.add(key)
         if self.tags.intersection([word(name, _CONSTRAINTS_KEYWORDS) for name in names]):
             raise NoCommandError("a constraint on a tag or template")
         groups = [self.groups[name] for name in names if name in self.groups]
-        if one.tag == "rsc_order" and len(set(groups)) < len(groups):
+        if constraint.tag == "rsc_order" and len(set(groups)) < len(groups):
             raise NoCommandError("an order within a group")
-        if again and one.get("node"):
+        if is_duplicate and constraint.get("node"):
             raise NoCommandError("a second constraint for the same resource and node")
         for name in ("symmetrical", "sequential", "require-all"):
-            for part in one.walk():
+            for part in constraint.walk():
                 word(part.get(name) or "true", pattern="true|false")
-        force = again or not self.cloned.isdisjoint(names)
-        if one.first("resource_set") is not None:
-            yield self._command(_with_sets(one), force)
-        elif one.tag == "rsc_location":
-            yield from self._location(one, force)
-        elif one.tag in _PLAIN:
-            yield self._command(_PLAIN[one.tag](one), force)
+        force = is_duplicate or not self.cloned.isdisjoint(names)
+        if constraint.first("resource_set") is not None:
+            yield self._command(_with_sets(constraint), force)
+        elif constraint.tag == "rsc_location":
+            yield from self._location(constraint, force)
+        elif constraint.tag in _PLAIN:
+            yield self._command(_PLAIN[constraint.tag](constraint), force)
         else:
-            raise NoCommandError(f"<{one.tag}>")
+            raise NoCommandError(f"<{constraint.tag}>")
 
     def _command(self, words: list[str], force: bool) -> Call:
-        negative = [at for at, text in enumerate(words) if text.startswith("-")]
+        """Returns a `pcs constraint` command. Since 0.10.8, `--` must come before a negative score."""
+        negative = [index for index, text in enumerate(words) if text.startswith("-")]
         if negative and self.pcs.since("0.10.8"):
-            at = negative[0]
-            return command("constraint", *words[:at], *["--force"] * force, "--", *words[at:])
+            first = negative[0]
+            return command("constraint", *words[:first], *["--force"] * force, "--", *words[first:])
         return command("constraint", *words, force=force)
 
-    def _location(self, one: Element, force: bool) -> Steps:
-        pattern = one.get("rsc-pattern")
-        resource = f"regexp%{pattern}" if pattern else word(one.get("rsc"))
-        if one.children:
-            yield from self._rules(one, resource, force)
+    def _location(self, constraint: Element, force: bool) -> Steps:
+        pattern = constraint.get("rsc-pattern")
+        resource = f"regexp%{pattern}" if pattern else word(constraint.get("rsc"))
+        if constraint.children:
+            yield from self._rules(constraint, resource, force)
             return
-        only(one, ("rsc", "rsc-pattern", "node", "score", "role", "resource-discovery"))
-        node, score = word(one.get("node")), word(one.get("score"), pattern=_SCORE)
-        more = options(one, ("resource-discovery", "role"))
-        if one.id in ("", f"location-{resource}-{node}-{score}") and not more:
+        only(constraint, ("rsc", "rsc-pattern", "node", "score", "role", "resource-discovery"))
+        node, score = word(constraint.get("node")), word(constraint.get("score"), pattern=_SCORE)
+        extra = options(constraint, ("resource-discovery", "role"))
+        if constraint.id in ("", f"location-{resource}-{node}-{score}") and not extra:
             verb, amount = ("avoids", score[1:]) if score[0] == "-" else ("prefers", score)
             words = [resource, verb, node if amount == "INFINITY" else f"{node}={amount}"]
         else:
-            given = f"score={score}" if self.pcs.since("0.12") else score
-            words = ["add", word(one.id), resource, node, given, *more]
-        yield self._command(["location", *words], force or one.get("role") is not None)
+            score_word = f"score={score}" if self.pcs.since("0.12") else score
+            words = ["add", word(constraint.id), resource, node, score_word, *extra]
+        yield self._command(["location", *words], force or constraint.get("role") is not None)
 
-    def _rules(self, one: Element, resource: str, force: bool) -> Steps:
-        only(one, ("rsc", "rsc-pattern", "resource-discovery"), ("rule",))
-        head = ["location", resource, "rule", f"constraint-id={word(one.id)}"]
-        head += options(one, ("resource-discovery",))
-        for rule in one.children:
+    def _rules(self, constraint: Element, resource: str, force: bool) -> Steps:
+        only(constraint, ("rsc", "rsc-pattern", "resource-discovery"), ("rule",))
+        head = ["location", resource, "rule", f"constraint-id={word(constraint.id)}"]
+        head += options(constraint, ("resource-discovery",))
+        for rule in constraint.children:
             if rule.get("score-attribute") is None:
                 word(rule.get("score"), pattern=_SCORE)
             word(rule.get("role") or "Promoted", ("started", "stopped"), _ROLE)
-            given = options(rule, ("role", "score", "score-attribute"))
+            settings = options(rule, ("role", "score", "score-attribute"))
             words = expression(rule, ("expression", "date_expression"), self.pcs)
-            yield self._command([*head, *given, *words], force)
-            head = ["rule", "add", one.id]
+            yield self._command([*head, *settings, *words], force)
+            head = ["rule", "add", constraint.id]
 
 
-def _with_role(one: Element, resource: str) -> list[str]:
-    role = one.get(f"{resource}-role")
-    return [*([word(role, pattern=_ROLE)] if role else []), word(one.get(resource))]
+def _with_role(constraint: Element, attribute: str) -> list[str]:
+    """Returns `[ROLE] RESOURCE` for the resource that a constraint names in this attribute."""
+    role = constraint.get(f"{attribute}-role")
+    return [*([word(role, pattern=_ROLE)] if role else []), word(constraint.get(attribute))]
 
 
-def _colocation(one: Element) -> list[str]:
-    more = ("score", "node-attribute", "influence", "id")
-    only(one, ("rsc", "rsc-role", "with-rsc", "with-rsc-role", *more))
-    word(one.get("score"), pattern=_SCORE)
-    pair = [*_with_role(one, "rsc"), "with", *_with_role(one, "with-rsc")]
-    return ["colocation", "add", *pair, *options(one, more)]
+def _colocation(constraint: Element) -> list[str]:
+    option_names = ("score", "node-attribute", "influence", "id")
+    only(constraint, ("rsc", "rsc-role", "with-rsc", "with-rsc-role", *option_names))
+    word(constraint.get("score"), pattern=_SCORE)
+    pair = [*_with_role(constraint, "rsc"), "with", *_with_role(constraint, "with-rsc")]
+    return ["colocation", "add", *pair, *options(constraint, option_names)]
 
 
-def _order(one: Element) -> list[str]:
-    more = ("kind", "score", "symmetrical", "require-all", "id")
-    only(one, ("first", "first-action", "then", "then-action", *more))
-    first = word(one.get("first-action") or "start", pattern=_ACTION)
-    # Without then-action, Pacemaker takes first-action, but pcs would write start.
-    then = word(one.get("then-action") or first, pattern=_ACTION)
-    pair = [first, word(one.get("first")), "then", then, word(one.get("then"))]
-    return ["order", *pair, *options(one, more)]
+def _order(constraint: Element) -> list[str]:
+    option_names = ("kind", "score", "symmetrical", "require-all", "id")
+    only(constraint, ("first", "first-action", "then", "then-action", *option_names))
+    first_action = word(constraint.get("first-action") or "start", pattern=_ACTION)
+    # Without then-action, Pacemaker uses first-action, but pcs would write start.
+    then_action = word(constraint.get("then-action") or first_action, pattern=_ACTION)
+    pair = [
+        first_action,
+        word(constraint.get("first")),
+        "then",
+        then_action,
+        word(constraint.get("then")),
+    ]
+    return ["order", *pair, *options(constraint, option_names)]
 
 
-def _ticket(one: Element) -> list[str]:
-    only(one, ("rsc", "rsc-role", "ticket", "loss-policy"))
-    given = options(one, ("loss-policy", "id"))
-    return ["ticket", "add", word(one.get("ticket")), *_with_role(one, "rsc"), *given]
+def _ticket(constraint: Element) -> list[str]:
+    only(constraint, ("rsc", "rsc-role", "ticket", "loss-policy"))
+    settings = options(constraint, ("loss-policy", "id"))
+    return [
+        "ticket",
+        "add",
+        word(constraint.get("ticket")),
+        *_with_role(constraint, "rsc"),
+        *settings,
+    ]
 
 
-def _with_sets(one: Element) -> list[str]:
-    if one.tag not in _OF_SETS:
-        raise NoCommandError(f"sets in <{one.tag}>")
-    only(one, _OF_SETS[one.tag], ("resource_set",))
-    if one.tag == "rsc_colocation":
-        word(one.get("score"), pattern=_SCORE)
-    words = [one.tag.removeprefix("rsc_")]
-    for members in one.children:
+def _with_sets(constraint: Element) -> list[str]:
+    if constraint.tag not in _OF_SETS:
+        raise NoCommandError(f"sets in <{constraint.tag}>")
+    only(constraint, _OF_SETS[constraint.tag], ("resource_set",))
+    if constraint.tag == "rsc_colocation":
+        word(constraint.get("score"), pattern=_SCORE)
+    words = [constraint.tag.removeprefix("rsc_")]
+    for members in constraint.children:
         only(members, _SET, ("resource_ref",))
         words += ["set", *(member.id for member in members.children), *options(members, _SET)]
-    return [*words, *after("setoptions", options(one, (*_OF_SETS[one.tag], "id")))]
+    return [*words, *after("setoptions", options(constraint, (*_OF_SETS[constraint.tag], "id")))]
 
 
 _PLAIN = {"rsc_colocation": _colocation, "rsc_order": _order, "rsc_ticket": _ticket}

@@ -1,4 +1,6 @@
-"""The steps that build a configuration, and the words that they consist of."""
+"""The steps that build a configuration, and the functions that write their arguments, including rules.
+
+These functions raise NoCommandError for anything that pcs cannot express or would misread."""
 
 from __future__ import annotations
 
@@ -16,13 +18,14 @@ RESOURCES = ("primitive", "group", "clone", "master", "bundle")
 
 
 class Call(NamedTuple):
-    """The arguments of pcs, without `-f`."""
+    """A pcs command. `words` holds its arguments, without `-f`."""
 
     words: tuple[str, ...]
 
 
 class Xml(NamedTuple):
-    """The arguments of cibadmin, for something that pcs has no command for."""
+    """A cibadmin command. `words` holds its arguments, and `what` describes the part of the configuration
+    that pcs has no command for."""
 
     words: tuple[str, ...]
     at: Span
@@ -30,7 +33,7 @@ class Xml(NamedTuple):
 
 
 class Lost(NamedTuple):
-    """Something that neither of them can write."""
+    """A part of the configuration that neither pcs nor cibadmin can write. `what` describes it."""
 
     at: Span
     what: str
@@ -49,57 +52,63 @@ def command(*words: str, force: bool = False) -> Call:
 
 
 def word(text: str | None, keywords: Collection[str] = (), pattern: str = r"\w[\w.:@-]*") -> str:
-    """A name that stands alone, where pcs must not take it for an option, a pair or a keyword."""
+    """Returns a text that is safe as a positional argument. Raises NoCommandError if it does not match
+    `pattern` or is one of the `keywords`, so that pcs could mistake it for an option, a pair or a
+    keyword."""
     if text is None or not re.fullmatch(pattern, text) or text.lower() in keywords:
         raise NoCommandError(f"the word {text or ''!r}")
     return text
 
 
 def only(element: Element, attributes: Collection[str], children: Collection[str] = ()) -> None:
-    """Raises NoCommandError if the element has anything but these and an id."""
-    if other := [name for name in element.attributes if name not in (*attributes, "id")]:
-        raise NoCommandError(f"{other[0]} in <{element.tag}>")
-    if other := [child.tag for child in element.children if child.tag not in children]:
-        raise NoCommandError(f"<{other[0]}> in <{element.tag}>")
+    """Raises NoCommandError if the element has anything besides an id, these attributes and children with
+    these tags."""
+    if unsupported := [name for name in element.attributes if name not in (*attributes, "id")]:
+        raise NoCommandError(f"{unsupported[0]} in <{element.tag}>")
+    if unsupported := [child.tag for child in element.children if child.tag not in children]:
+        raise NoCommandError(f"<{unsupported[0]}> in <{element.tag}>")
 
 
 def options(element: Element, names: Iterable[str]) -> list[str]:
-    """Those of the attributes that the element has, as `name=value`."""
-    given = [(name, text) for name in names if (text := element.get(name)) is not None]
-    if empty := [name for name, text in given if not text]:
+    """Returns `name=value` for each of the named attributes that the element has."""
+    present = [(name, text) for name in names if (text := element.get(name)) is not None]
+    if empty := [name for name, text in present if not text]:
         raise NoCommandError(f"an empty {empty[0]}")
-    return [f"{name}={text}" for name, text in given]
+    return [f"{name}={text}" for name, text in present]
 
 
-def pairs(one: Element) -> list[str]:
-    """The pairs in a set. pcs takes an empty value for a request to delete."""
-    found: dict[str, str] = {}
-    for pair in one.all("nvpair"):
+def pairs(nvset: Element) -> list[str]:
+    """Returns `name=value` for each pair of a list. An empty value raises NoCommandError, because pcs
+    treats it as a request to delete the pair."""
+    values: dict[str, str] = {}
+    for pair in nvset.all("nvpair"):
         only(pair, ("name", "value"))
         name, value = word(pair.get("name"), pattern=r"[\w#][^=\s]*"), pair.get("value")
-        if not value or name in found:
+        if not value or name in values:
             raise NoCommandError(f"{'a second' if value else 'an empty'} value of {name}")
-        if one.tag == "utilization":
+        if nvset.tag == "utilization":
             word(value, pattern=r"-?[0-9]+")
-        found[name] = value
-    return [f"{name}={value}" for name, value in found.items()]
+        values[name] = value
+    return [f"{name}={value}" for name, value in values.items()]
 
 
 def after(keyword: str, words: list[str]) -> list[str]:
+    """Returns the keyword followed by the words, or nothing if there are no words."""
     return [keyword, *words] if words else []
 
 
 def copy(element: Element, children: Iterable[Element] = (), **attributes: str | None) -> Element:
-    """The element at the same place, with other children. None removes an attribute."""
-    made = Element(element.tag, element.source, element.start, element.end, element.head_end)
-    made.attributes = dict(element.attributes)
+    """Returns a copy of an element with the given children and changed attributes. None removes an
+    attribute."""
+    result = Element(element.tag, element.source, element.start, element.end, element.head_end)
+    result.attributes = dict(element.attributes)
     for name, text in attributes.items():
         if text is None:
-            made.attributes.pop(name, None)
+            result.attributes.pop(name, None)
         else:
-            made.attributes[name] = Value(text)
-    made.children = list(children)
-    return made
+            result.attributes[name] = Value(text)
+    result.children = list(children)
+    return result
 
 
 def cibadmin(element: Element, what: str, *arguments: str, at: Element | None = None) -> Xml:
@@ -110,7 +119,8 @@ class Rest:
     """Keeps track of the parts of an element that no command has written yet."""
 
     def __init__(self, element: Element, *written: str) -> None:
-        """`written`: the attributes and the tags of children that the caller writes."""
+        """Starts with all parts except `written`: the attributes and child tags that the caller writes
+        itself."""
         self._element = element
         self._written = [name for name in written if name != "id"]
         self.attributes = [name for name in element.attributes if name not in ("id", *written)]
@@ -118,37 +128,42 @@ class Rest:
         self._reasons: list[str] = []
 
     def take(self, tag: str) -> list[str]:
-        """The pairs of the one plain set with this tag. Other sets all stay, as their order counts."""
+        """Returns the pairs of the list with this tag, and marks the list as written.
+
+        If there are several such lists, or one that pcs cannot write, it returns nothing. All of them then
+        stay unwritten, because their order matters."""
         sets = list(self._element.all(tag))
         try:
             if len(sets) > 1:
                 raise NoCommandError(f"several <{tag}>")
-            for one in sets:
-                only(one, (), ("nvpair",))
-            found = [pair for one in sets for pair in pairs(one)]
+            for nvset in sets:
+                only(nvset, (), ("nvpair",))
+            settings = [pair for nvset in sets for pair in pairs(nvset)]
         except NoCommandError as error:
             self._reasons.append(str(error))
             return []
         self.children = [child for child in self.children if child.tag != tag]
-        return found
+        return settings
 
     def keep(self, child: Element, what: str) -> None:
+        """Adds a child that pcs cannot write. `what` is the reason."""
         self.children.append(child)
         self._reasons.append(what)
 
     @property
     def what(self) -> str:
+        """Returns a description of the first part that pcs has no command for."""
         names = (*self.attributes, *(f"<{child.tag}>" for child in self.children))
         return self._reasons[0] if self._reasons else f"{names[0]} in <{self._element.tag}>"
 
     def steps(self, section: str) -> Steps:
-        """Adds the rest to the element that the commands have created."""
+        """Yields the cibadmin step that adds the unwritten parts to the element, if there are any."""
         if self.attributes or self.children:
-            rest = copy(self._element, self.children, **dict.fromkeys(self._written))
-            yield cibadmin(rest, self.what, "--modify", "--scope", section)
+            remainder = copy(self._element, self.children, **dict.fromkeys(self._written))
+            yield cibadmin(remainder, self.what, "--modify", "--scope", section)
 
 
-# Writes rule expressions.
+# Rule expressions.
 
 _COMPARISONS = ("lt", "gt", "lte", "gte", "eq", "ne")
 _TYPES = {"string": r".*", "integer": r"-?\d+", "number": r"-?[\d.]+", "version": r"\d+(\.\d+)*"}
@@ -163,7 +178,8 @@ _DATE_SPEC = (*_DURATION, "monthdays", "weekdays", "yeardays", "weekyears")
 
 
 def expression(rule: Element, allowed: Collection[str], pcs: Target) -> list[str]:
-    """The arguments for a rule that may have the `allowed` kinds of expressions."""
+    """Returns the pcs arguments for a rule. `allowed` holds the tags of the expressions that it may
+    contain."""
     words = _rule(rule, (*allowed, "rule"), pcs)
     return [" ".join(words)] if pcs.since("0.12") else words
 
@@ -183,27 +199,32 @@ def _rule(rule: Element, allowed: Collection[str], pcs: Target) -> list[str]:
     return words[1:]
 
 
-def _simple(one: Element, pcs: Target) -> list[str]:
-    if one.tag == "date_expression":
-        return _date(one)
-    if one.tag == "rsc_expression":
-        only(one, names := ("class", "provider", "type"))
+def _simple(element: Element, pcs: Target) -> list[str]:
+    if element.tag == "date_expression":
+        return _date(element)
+    if element.tag == "rsc_expression":
+        only(element, names := ("class", "provider", "type"))
         parts = (
-            word(text, pattern=r"[\w.@/-]+") if (text := one.get(name)) else "" for name in names
+            word(text, pattern=r"[\w.@/-]+") if (text := element.get(name)) else ""
+            for name in names
         )
         return ["resource", _token(":".join(parts))]
-    if one.tag == "op_expression":
-        only(one, ("name", "interval"))
-        word(one.get("interval") or "0", pattern=r"\d+[a-z]*")
-        return ["op", _token(one.get("name")), *options(one, ("interval",))]
-    attribute, operation = _token(one.get("attribute")), one.get("operation")
+    if element.tag == "op_expression":
+        only(element, ("name", "interval"))
+        word(element.get("interval") or "0", pattern=r"\d+[a-z]*")
+        return ["op", _token(element.get("name")), *options(element, ("interval",))]
+    attribute, operation = _token(element.get("attribute")), element.get("operation")
     if operation in ("defined", "not_defined"):
-        only(one, ("attribute", "operation"))
+        only(element, ("attribute", "operation"))
         return [operation, attribute]
-    literal = ("value-source",) if one.get("value-source") == "literal" else ()
-    only(one, ("attribute", "operation", "type", "value", *literal))
-    words = [attribute, word(operation, pattern="|".join(_COMPARISONS)), _token(one.get("value"))]
-    if kind := one.get("type"):
+    literal = ("value-source",) if element.get("value-source") == "literal" else ()
+    only(element, ("attribute", "operation", "type", "value", *literal))
+    words = [
+        attribute,
+        word(operation, pattern="|".join(_COMPARISONS)),
+        _token(element.get("value")),
+    ]
+    if kind := element.get("type"):
         # Before 0.10.7, pcs stores the type integer as number.
         if kind not in _TYPES or (kind in ("integer", "number") and not pcs.since("0.10.7")):
             raise NoCommandError(f"the type {kind}")
@@ -211,27 +232,32 @@ def _simple(one: Element, pcs: Target) -> list[str]:
     return words
 
 
-def _date(one: Element) -> list[str]:
-    operation = one.get("operation")
+def _date(element: Element) -> list[str]:
+    operation = element.get("operation")
     if operation in ("gt", "lt"):
         limit = "start" if operation == "gt" else "end"
-        only(one, ("operation", limit))
-        return ["date", operation, _token(one.get(limit))]
+        only(element, ("operation", limit))
+        return ["date", operation, _token(element.get(limit))]
     if operation == "date_spec":
-        only(one, ("operation",), ("date_spec",))
-        return ["date-spec", *_fields(one, _DATE_SPEC)]
-    only(one, ("operation", "start", "end"), () if one.get("end") else ("duration",))
-    if not one.get("start") or not (one.get("end") or one.children):
+        only(element, ("operation",), ("date_spec",))
+        return ["date-spec", *_fields(element, _DATE_SPEC)]
+    only(element, ("operation", "start", "end"), () if element.get("end") else ("duration",))
+    if not element.get("start") or not (element.get("end") or element.children):
         raise NoCommandError("an open range of dates")
-    end = ["duration", *_fields(one, _DURATION)] if one.children else [_token(one.get("end"))]
-    return ["date", "in_range", _token(one.get("start")), "to", *end]
+    end = (
+        ["duration", *_fields(element, _DURATION)]
+        if element.children
+        else [_token(element.get("end"))]
+    )
+    return ["date", "in_range", _token(element.get("start")), "to", *end]
 
 
-def _fields(one: Element, names: tuple[str, ...]) -> list[str]:
-    for child in one.children:
+def _fields(element: Element, names: tuple[str, ...]) -> list[str]:
+    """Returns `name=value` for the fields of the `<date_spec>` or `<duration>` in a date expression."""
+    for child in element.children:
         only(child, names)
-    found = [field for child in one.children for field in options(child, names)]
-    return [word(field, pattern=r"\w+=\d+(-\d+)?") for field in found or [""]]
+    fields = [field for child in element.children for field in options(child, names)]
+    return [word(field, pattern=r"\w+=\d+(-\d+)?") for field in fields or [""]]
 
 
 def _token(text: str | None) -> str:
