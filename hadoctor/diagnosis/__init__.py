@@ -1,9 +1,12 @@
-"""The diagnosis of a cluster from snapshots of its nodes. One node is a cluster of one.
+"""Diagnoses a cluster from snapshots of its nodes. A single node counts as a cluster of one.
 
-`run.diagnose` is the entry point, and `snapshots` what it takes. `located` finds the nodes and
-conditions of each finding, `graph` says which condition leads to which, `across` whether a defect
-lies on the path between two nodes. `causes` builds the tree from that, in the order of `ranking`,
-and `advice` adds what only the whole cluster can tell. `changes` adds what happened just before: the
-`suspects`, after `combined` has joined those that are one act; for what a person may have set on
-purpose, it adds the `origins` instead. No module here names a rule.
-"""
+`run.diagnose` is the entry point.
+
+* `bundles`, `pasted_nodes` and `pasted` make snapshots from support bundles and pasted text.
+* `graph` says which condition leads to which, and finds the nodes and conditions of each finding.
+* `causes` arranges the findings as root causes with their consequences.
+* `advice` rewrites the next step of a finding with what is known about the whole cluster.
+* `changes` adds hints to the causes: recent changes, which `suspects` selects, and differences from healthy
+  nodes, which `compare` finds.
+* `good_day` compares nodes with facts that were saved while they were healthy.
+* `history/` reconstructs past incidents from the logs."""

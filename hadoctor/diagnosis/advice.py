@@ -1,4 +1,4 @@
-"""What to do next about a symptom, and what probably explains it."""
+"""Adjusts the advice for a symptom to the nodes that were examined, and adds its likeliest cause."""
 
 from __future__ import annotations
 
@@ -19,96 +19,119 @@ from hadoctor.finding import Note, Reported, Severity, guided
 from hadoctor.phrase import listed
 from hadoctor.thing import Kind, node
 
-# The next step for a symptom, depending on what has been looked at.
-
 ADVICE = {
     Condition.PACKETS_REJECTED: "give all nodes the same authkey and crypto settings",
     Condition.NO_RING: "on {}: journalctl -u corosync -n 50",
     Condition.NODE_ABSENT: "on {}: journalctl -u corosync -n 50",
     Condition.NOT_JOINED: "on {}: journalctl -u pacemaker -n 50",
 }
-"""For the findings whose own advice is to look at the other nodes."""
+"""The next step for findings whose own advice is to examine the other nodes, once that has been done. `{}`
+is replaced by the nodes."""
 MEASURABLE = (
     Condition.LINK_DOWN
     | Condition.PACKETS_LOST
     | Condition.LARGE_PACKETS_LOST
     | Condition.RING_UNSTABLE
 )
-"""The symptoms whose cause --probe may find."""
+"""The symptoms whose cause `diagnose --probe` may find."""
 
 
 def advised(cause: Cause, snapshots: Snapshots) -> Cause:
+    """Returns the cause with a next step that suits the nodes that were, or could not be, examined."""
     cause = _without_trails(cause)
     if snapshots.alone:
         return _with_probe(cause, snapshots)
-    first, shown = cause.finding, _observed(cause.finding)
-    asked = {member.name for member in snapshots.members}
-    if shown is Condition.NODE_ABSENT and snapshots.visits and first.on and asked >= {*first.on}:
-        first = _with_both_sides(first)
+    root, condition = cause.finding, _observed(cause.finding)
+    examined = {member.name for member in snapshots.members}
+    if (
+        condition is Condition.NODE_ABSENT
+        and snapshots.visits
+        and root.on
+        and examined >= {*root.on}
+    ):
+        root = _with_both_sides(root)
     # Nobody can read the log of a node that ssh does not reach.
-    closed = first.on and {one.name for one in snapshots.unreachable}.issuperset(first.on)
-    alive = isinstance(first.finding.data, Alive)
-    up = closed and (alive or all(_answers(name, snapshots) for name in first.on))
-    # If only a vote is known to be missing, there is no node to send the user to.
-    if shown in ADVICE and not up and (first.finding.about or shown is not Condition.NODE_ABSENT):
-        first = _with_fix(first, ADVICE[shown].format(listed(first.on)))
-    if shown is Condition.NODE_ABSENT and not alive:
-        first = _with_ssh(first, snapshots)
-    if shown in ADVICE and up:
-        first = _on_console(first, snapshots)
-    # A consequence goes away with its cause.
-    follows = (
-        _with_fix(follow, "") if _observed(follow) in ADVICE else follow for follow in cause.follows
+    no_ssh = root.on and {host.name for host in snapshots.unreachable}.issuperset(root.on)
+    known_alive = isinstance(root.finding.data, Alive)
+    up_without_ssh = no_ssh and (known_alive or all(_answers(name, snapshots) for name in root.on))
+    # If the finding only knows that a vote is missing, it names no node whose log could be read.
+    if (
+        condition in ADVICE
+        and not up_without_ssh
+        and (root.finding.about or condition is not Condition.NODE_ABSENT)
+    ):
+        root = _with_fix(root, ADVICE[condition].format(listed(root.on)))
+    if condition is Condition.NODE_ABSENT and not known_alive:
+        root = _with_ssh(root, snapshots)
+    if condition in ADVICE and up_without_ssh:
+        root = _on_console(root, snapshots)
+    # Consequences need no advice: they go away with their cause.
+    consequences = (
+        _with_fix(consequence, "") if _observed(consequence) in ADVICE else consequence
+        for consequence in cause.follows
     )
-    return Cause(first, tuple(follows))
+    return Cause(root, tuple(consequences))
 
 
 def _without_trails(cause: Cause) -> Cause:
-    """Where the packets stop adds nothing to a finding that knows what stops them."""
+    """Returns the cause without the consequences that only say where packets get lost. Those add nothing if
+    the root finding already says what drops the packets."""
     if role(cause.finding).shows & Condition.LINK_DOWN:
         return cause
-    kept = (follow for follow in cause.follows if not isinstance(follow.finding.data, Trail))
+    kept = (
+        consequence
+        for consequence in cause.follows
+        if not isinstance(consequence.finding.data, Trail)
+    )
     return cause._replace(follows=tuple(kept))
 
 
 def _with_probe(cause: Cause, snapshots: Snapshots) -> Cause:
-    first, pings = cause.finding, snapshots.members[0].facts.get(Pings)
+    """Returns the cause with the suggestion to run `--probe`, if measuring the network could help."""
+    root, pings = cause.finding, snapshots.members[0].facts.get(Pings)
     unmeasured = isinstance(pings, Unknown) and pings.kind is Missing.NOT_GIVEN
-    fix = first.finding.fix
-    if not (snapshots.live and unmeasured and fix and role(first).shows & MEASURABLE):
+    fix = root.finding.fix
+    if not (snapshots.live and unmeasured and fix and role(root).shows & MEASURABLE):
         return cause
-    if isinstance(first.finding.data, Trail):
+    if isinstance(root.finding.data, Trail):
         return cause  # It already says where the packets stop.
     title = f"{fix.title}; to measure the path: hadoctor diagnose --probe"
-    finding = first.finding._replace(fix=fix._replace(title=title))
-    return cause._replace(finding=first._replace(finding=finding))
+    finding = root.finding._replace(fix=fix._replace(title=title))
+    return cause._replace(finding=root._replace(finding=finding))
 
 
 def _observed(reported: Reported) -> Condition:
-    found = role(reported)
-    return found.shows if found.evidence == OBSERVED else Condition.NONE
+    """Returns the conditions that a finding has observed directly on one node."""
+    finding_role = role(reported)
+    return finding_role.shows if finding_role.evidence == OBSERVED else Condition.NONE
 
 
 def _with_fix(reported: Reported, title: str) -> Reported:
+    """Returns the finding with `title` as its advice, or without advice if `title` is empty."""
     fix = guided(title) if title else None
     return reported._replace(finding=reported.finding._replace(fix=fix))
 
 
 def _with_ssh(reported: Reported, snapshots: Snapshots) -> Reported:
-    """For a missing node that does not answer ssh either, nobody can read its log."""
+    """Returns the finding about missing nodes with the advice to check their hardware, if they answer
+    neither ssh nor pings. Their logs cannot be read in that case."""
     unreachable, origin = snapshots.unreachable, snapshots.asked_from
-    off = [one for one in unreachable if one.name in reported.on and one.kind is Failure.OFF]
-    if not off or any(_answers(one.name, snapshots) for one in off):
+    silent = [host for host in unreachable if host.name in reported.on and host.kind is Failure.OFF]
+    if not silent or any(_answers(host.name, snapshots) for host in silent):
         return reported
     notes = (
         *reported.finding.notes,
-        *(Note(evidence(sh("ssh -- {}", one.name)), one.why) for one in off),
+        *(Note(evidence(sh("ssh -- {}", host.name)), host.why) for host in silent),
     )
-    title = f"check the power, console and network of {', '.join(one.name for one in off)}"
-    if [member.name for member in snapshots.members] == [origin] and len(off) == len(unreachable):
-        own = f"check the cables and switch ports of {origin}, which reaches no other node"
-        title = f"{own}; then {title}" if len(off) > 1 else f"{title}; then {own}"
-        if len(off) > 1:
+    title = f"check the power, console and network of {', '.join(host.name for host in silent)}"
+    if [member.name for member in snapshots.members] == [origin] and len(silent) == len(
+        unreachable
+    ):
+        local_advice = f"check the cables and switch ports of {origin}, which reaches no other node"
+        title = (
+            f"{local_advice}; then {title}" if len(silent) > 1 else f"{title}; then {local_advice}"
+        )
+        if len(silent) > 1:
             # One broken cable is likelier than several dead nodes.
             reported = reported._replace(on=(origin,), affects=reported.on)
     why = "ssh gets no answer either, so a host is down or cut off"
@@ -117,8 +140,10 @@ def _with_ssh(reported: Reported, snapshots: Snapshots) -> Reported:
 
 
 def _with_both_sides(reported: Reported) -> Reported:
-    """One node only guesses what is wrong on those that it misses, but they were checked too. If they
-    outnumber it, it is the one that has dropped out."""
+    """Returns the finding about missing nodes, adjusted to the fact that those nodes were examined too.
+
+    Its own explanation is then obsolete, as it was only an assumption. If the missing nodes outnumber the
+    reporting ones, the reporting nodes are the ones that dropped out."""
     why = f"no finding on {listed(reported.on)} is certain to explain this; the cause may be in the network"
     if 0 < len(reported.affects) < len(reported.on):
         reported = reported._replace(on=reported.affects, affects=reported.on)
@@ -126,15 +151,17 @@ def _with_both_sides(reported: Reported) -> Reported:
 
 
 def _on_console(reported: Reported, snapshots: Snapshots) -> Reported:
-    """For nodes that are up, but that ssh does not reach: another run with --all would not help."""
-    closed = (one for one in snapshots.unreachable if one.name in reported.on)
-    failed = (
+    """Returns the finding with the advice to use the console of nodes that are up, but that ssh does not
+    reach. Another run with `--all` would not help."""
+    hosts = (host for host in snapshots.unreachable if host.name in reported.on)
+    ssh_notes = (
         Note(
-            evidence(sh("ssh -- {}", one.name)), "no answer" if one.kind is Failure.OFF else one.why
+            evidence(sh("ssh -- {}", host.name)),
+            "no answer" if host.kind is Failure.OFF else host.why,
         )
-        for one in closed
+        for host in hosts
     )
-    finding = reported.finding._replace(notes=(*reported.finding.notes, *failed))
+    finding = reported.finding._replace(notes=(*reported.finding.notes, *ssh_notes))
     title = f"ssh fails too, so run this on the console of {listed(reported.on)}: hadoctor diagnose"
     return _with_fix(reported._replace(finding=finding), title)
 
@@ -143,58 +170,68 @@ def _answers(name: str, snapshots: Snapshots) -> bool:
     """Returns whether a node's address has answered a ping or ARP, so that it is neither off nor
     unplugged."""
     measured = (member.facts.get(Pings) for member in snapshots.members)
-    paths = (ping for one in measured if isinstance(one, Pings) for ping in one.pings)
+    paths = (ping for fact in measured if isinstance(fact, Pings) for ping in fact.pings)
     return any(path.node == name and (path.answered or path.macs) for path in paths)
 
 
-# The first line of a symptom that nothing explains says what probably does.
-
-
 def with_guess(cause: Cause, snapshots: Snapshots) -> Cause:
-    """Only for one node: with several, the others may know better, and "this node" is unclear."""
-    first = cause.finding
-    if len(snapshots.members) > 1 or not first.finding.guess:
+    """Returns the cause with the likeliest explanation appended to its message.
+
+    This applies only if a single node was examined. With several, the other nodes may have better evidence,
+    and "this node" in the text would be ambiguous."""
+    root = cause.finding
+    if len(snapshots.members) > 1 or not root.finding.guess:
         return cause
-    message = f"{first.finding.message}; most likely {first.finding.guess}"
-    return cause._replace(finding=first._replace(finding=first.finding._replace(message=message)))
+    message = f"{root.finding.message}; most likely {root.finding.guess}"
+    return cause._replace(finding=root._replace(finding=root.finding._replace(message=message)))
 
 
-# If a cause also keeps ssh from reaching a node, nobody should look for a defect on that node.
+# A network defect may also keep ssh from reaching a node. The report then says so, to keep the user from
+# searching for a second defect on that node.
 
 _BAD_PATH = (Failure.OFF, Failure.HANGS, Failure.LOST, Failure.OTHER)
+"""How ssh fails if packets to the node are lost."""
 _SECOND_HOST = (Failure.REFUSED, Failure.WRONG_HOST, Failure.CHANGED_HOST_KEY, Failure.LOGIN)
-"""How ssh fails if it reaches another host."""
+"""How ssh fails if another host answers at the node's address."""
 
 
 def with_ssh_explained(snapshots: Snapshots, causes: Sequence[Cause]) -> Snapshots:
-    def explained(one: Unreachable) -> Unreachable:
+    """Returns the snapshots with a hint on each unreachable node whose ssh failure one of `causes`
+    explains."""
+
+    def with_hint(host: Unreachable) -> Unreachable:
         for cause in causes:
-            if any(_in_the_way(found, one, snapshots.asked_from) for found in cause.findings):
-                why = "ssh does not get through" if one.kind in _BAD_PATH[:2] else one.why
+            if any(
+                _in_the_way(reported, host, snapshots.asked_from) for reported in cause.findings
+            ):
+                why = "ssh does not get through" if host.kind in _BAD_PATH[:2] else host.why
                 hint = f"fix {cause.finding.code} first: it probably breaks ssh too"
-                return one._replace(why=why, hint=hint)
-        return one
+                return host._replace(why=why, hint=hint)
+        return host
 
-    return snapshots._replace(unreachable=tuple(map(explained, snapshots.unreachable)))
+    return snapshots._replace(unreachable=tuple(map(with_hint, snapshots.unreachable)))
 
 
-def _in_the_way(found: Reported, target: Unreachable, origin: str) -> bool:
-    about = found.finding.about
-    kinds = {thing.kind for thing in about}
-    if isinstance(found.finding.data, Alive):
-        # Its host is up, so nobody should check its power.
-        return target.kind is Failure.OFF and target.name in found.finding.data.names
-    if isinstance(found.finding.data, Trail):
+def _in_the_way(reported: Reported, target: Unreachable, origin: str) -> bool:
+    """Returns whether a finding explains why ssh from the node `origin` did not reach `target`."""
+    about = reported.finding.about
+    kinds = {component.kind for component in about}
+    if isinstance(reported.finding.data, Alive):
+        # The host is known to be up, so the user should not be told to check its power.
+        return target.kind is Failure.OFF and target.name in reported.finding.data.names
+    if isinstance(reported.finding.data, Trail):
         return target.kind is Failure.OFF and node(target.name) in about
-    if is_measured(found):
+    if is_measured(reported):
         failures = _BAD_PATH + (_SECOND_HOST if Kind.ADDRESS in kinds else ())
-        return target.kind in failures and (target.name in found.on or node(target.name) in about)
+        return target.kind in failures and (
+            target.name in reported.on or node(target.name) in about
+        )
     # A defect of a whole link on the node that runs ssh.
     return (
         target.kind in _BAD_PATH
-        and found.on == (origin,)
+        and reported.on == (origin,)
         and kinds == {Kind.LINK}
-        and found.severity is Severity.ERROR
-        and layer_of(found) == "network"
-        and bool(role(found).causes & Condition.CUT_OFF)
+        and reported.severity is Severity.ERROR
+        and layer_of(reported) == "network"
+        and bool(role(reported).causes & Condition.CUT_OFF)
     )

@@ -1,4 +1,4 @@
-"""The nodes in bundles as the snapshots of one cluster."""
+"""Turns support bundles and saved facts into the snapshots of one cluster."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from hadoctor.collect.bundle.tree import (
     events,
 )
 from hadoctor.collect.bundle.world import BundleWorld
-from hadoctor.collect.inputs import snapshot as saved
+from hadoctor.collect.inputs import snapshot as saved_facts
 from hadoctor.collect.inputs.archive import UnpackError
 from hadoctor.collect.inputs.language import SAVED
 from hadoctor.collect.inputs.snapshot import CIB, SBD, NodeSnapshot, Text, installed, subjects
-from hadoctor.collect.probe import changes as run
+from hadoctor.collect.probe import changes as changes_probe
 from hadoctor.collect.probe import log
 from hadoctor.collect.probe.changes import logged
 from hadoctor.collect.probe.configuration import Texts, texts
@@ -40,7 +40,7 @@ from hadoctor.facts import Unknown
 from hadoctor.facts.interfaces import Hosts
 from hadoctor.facts.logs.catalogue import kinds
 from hadoctor.facts.logs.events import PERIOD, Event, NodeLog
-from hadoctor.facts.logs.events import events as logs_events_events
+from hadoctor.facts.logs.events import events as parse_events
 from hadoctor.facts.logs.records import in_text
 from hadoctor.facts.node.changes import Change, Changes, Sort, Topic
 from hadoctor.facts.node.cluster import ClusterState
@@ -66,18 +66,21 @@ class UnrelatedError(Exception):
 def snapshots(
     captures: Sequence[Capture], unreadable: Sequence[Input], targets: Callable[[Targets], Targets]
 ) -> Snapshots:
-    """Needs at least one capture. `targets`: the releases to judge for, given the installed ones."""
+    """Returns the snapshots of the cluster in `captures`, which must not be empty.
+
+    `targets` maps the installed releases to the releases to check against. Raises UnrelatedError if the
+    nodes belong to different clusters."""
     by_node = chosen(captures)
-    members = tuple(_member(name, some, targets) for name, some in by_node.items())
+    members = tuple(_member(name, group, targets) for name, group in by_node.items())
     if pair := strangers(members):
         raise UnrelatedError(
             f"{' and '.join(pair)} are in different clusters: diagnose one cluster at a time"
         )
-    used = [one for some in by_node.values() for one in some]
+    used = [capture for group in by_node.values() for capture in group]
     unused = [capture for capture in captures if not any(capture is other for other in used)]
     return Snapshots(
         members,
-        origins=(*(_origin(one, used=True) for one in used), *map(_origin, unused)),
+        origins=(*(_origin(capture, used=True) for capture in used), *map(_origin, unused)),
         absent=absent(members),
         unreadable=tuple(unreadable),
     )
@@ -87,16 +90,26 @@ def _member(
     name: str, captures: Sequence[Capture], targets: Callable[[Targets], Targets]
 ) -> Member:
     node = combined(captures)
-    found = member(name, node, targets(installed(node)))
-    names = {"names": NOT_COLLECTED.why} if found.facts.get(Hosts) is NOT_COLLECTED else {}
-    return found._replace(undecided={**captures[0].undecided, **names})
+    cluster_member = member(name, node, targets(installed(node)))
+    undecided_layers = (
+        {"names": NOT_COLLECTED.why} if cluster_member.facts.get(Hosts) is NOT_COLLECTED else {}
+    )
+    return cluster_member._replace(undecided={**captures[0].undecided, **undecided_layers})
 
 
-def _origin(one: Capture, *, used: bool = False) -> Origin:
-    return Origin(one.path, one.tool, one.name, one.node.taken, one.zone, one.cleaned, used)
+def _origin(capture: Capture, *, used: bool = False) -> Origin:
+    return Origin(
+        capture.path,
+        capture.tool,
+        capture.name,
+        capture.node.taken,
+        capture.zone,
+        capture.cleaned,
+        used,
+    )
 
 
-# The nodes in all given bundles and saved facts, each once.
+# Reading the bundles, and choosing the data to use for each node.
 
 Key = TypeVar("Key")
 NO_BUNDLE = (
@@ -106,33 +119,38 @@ NO_BUNDLE = (
 
 
 class Capture(NamedTuple):
-    """One node in one bundle."""
+    """The snapshot of one node, as found in one bundle or file of saved facts."""
 
     path: str
     tool: str
+    """The tool that made the bundle, such as "sos report"."""
     node: NodeSnapshot
     zone: int = 0
+    """The node's time zone, in seconds east of UTC."""
     undecided: Mapping[str, str] = {}
+    """The rules that may miss defects with this data, each with the reason."""
     cleaned: bool = False
+    """Whether host names and addresses were obfuscated, as by `sos clean`."""
 
     @property
     def name(self) -> str:
-        """Tools disagree on whether the domain is a part of it."""
+        """Returns the short host name. Tools disagree on whether to include the domain."""
         return self.node.name.partition(".")[0].partition("\n")[0][:64] or "unnamed"
 
 
 def read(path: str) -> Iterator[Capture | Input]:
-    """An Input says what could not be read."""
+    """Yields the nodes in the bundle at `path`, and an `Input` for each error in reading it."""
     try:
         tree, problems = load(path)
-        found = list(_captures(tree, path))
+        captures = list(_captures(tree, path))
     except OSError as error:
-        found, problems = [], [str(error.strerror or error).lower()]
+        captures, problems = [], [str(error.strerror or error).lower()]
     except (UnpackError, LoadError) as error:
-        found, problems = [], [str(error)]
-    yield from found
+        captures, problems = [], [str(error)]
+    yield from captures
     yield from (
-        Input(path, "unknown", one) for one in problems[:10] or ([] if found else [NO_BUNDLE])
+        Input(path, "unknown", problem)
+        for problem in problems[:10] or ([] if captures else [NO_BUNDLE])
     )
 
 
@@ -142,29 +160,34 @@ def _captures(tree: Tree, path: str) -> Iterator[Capture]:
         yield Capture(path, node.tool, facts, node.zone, undecided(node), node.cleaned)
     for name, file in tree.files.items():
         if name.endswith(".json") and SAVED.encode() in file.data[:200]:
-            yield Capture(path, "saved facts", saved.load(file.data))
+            yield Capture(path, "saved facts", saved_facts.load(file.data))
 
 
 def chosen(captures: Sequence[Capture]) -> dict[str, list[Capture]]:
-    """For each node its newest capture, then those that other tools made of the same state.
-    Cleaned reports cannot be compared with others."""
+    """Returns for each node its newest capture, followed by captures of the same state from other tools.
+
+    Captures with obfuscated names are only used if there are no others, as they cannot be compared with
+    those."""
     comparable = [capture for capture in captures if not capture.cleaned] or captures
-    found: dict[str, list[Capture]] = {}
-    for one in sorted(comparable, key=lambda capture: (capture.name, -capture.node.taken)):
-        newer = found.setdefault(one.name, [])
-        if all(other.tool != one.tool and _same_state(other.node, one.node) for other in newer):
-            newer.append(one)
-    return found
+    by_node: dict[str, list[Capture]] = {}
+    for capture in sorted(comparable, key=lambda capture: (capture.name, -capture.node.taken)):
+        newer = by_node.setdefault(capture.name, [])
+        if all(
+            other.tool != capture.tool and _same_state(other.node, capture.node) for other in newer
+        ):
+            newer.append(capture)
+    return by_node
 
 
 def _same_state(newer: NodeSnapshot, older: NodeSnapshot) -> bool:
+    """Returns whether two snapshots were taken close together, and agree on the state of the cluster."""
     states = (node.facts.get(ClusterState) for node in (newer, older))
     online = {state.sure if isinstance(state, ClusterState) else None for state in states}
     return newer.taken - older.taken <= TOGETHER and len(online) == 1
 
 
 def combined(captures: Sequence[Capture]) -> NodeSnapshot:
-    """The first one, with its gaps filled from the others."""
+    """Returns the snapshot of the first capture, with its gaps filled from the other captures."""
     facts = _filled([capture.node.facts for capture in captures])
     for substitute, kind in ((Membership, RunningMap), (Quorate, QuorumState)):
         if isinstance(facts.get(kind), kind):
@@ -175,25 +198,26 @@ def combined(captures: Sequence[Capture]) -> NodeSnapshot:
 
 
 def _filled(sources: Sequence[Mapping[Key, Any]]) -> dict[Key, Any]:
-    found = dict(sources[0])
+    """Returns the first mapping, with each value that was not collected taken from a later one."""
+    merged = dict(sources[0])
     for source in sources[1:]:
-        found.update({key: source[key] for key in source if found.get(key) is NOT_COLLECTED})
-    return found
+        merged.update({key: source[key] for key in source if merged.get(key) is NOT_COLLECTED})
+    return merged
 
 
-# The facts of a node in a bundle.
-#
-# Many probes take a file that they cannot read for one that does not exist. So a probe runs only if
-# it says so (`in_bundle`), and the facts of all others are unknown.
+# The facts of a node in a bundle. Many probes treat a file that they cannot read as nonexistent, which
+# would be wrong for a file that was not collected. So a probe runs only if it declares `in_bundle`, and the
+# facts of all other probes are unknown.
 
 _ONE_LOOK = "needs two readings of a counter, but a bundle has only one"
 
 
 def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
+    """Returns the facts of a node in a bundle. `events` are the events in its logs."""
     world = BundleWorld(node, events)
-    kinds = (one.kind for one in probes(sending=True) if one.kind is not Texts)
+    kinds = (probe.kind for probe in probes(sending=True) if probe.kind is not Texts)
     facts: dict[type, Any] = dict.fromkeys((*kinds, ClockOffset), NOT_COLLECTED)
-    facts.update(gather(world, (one for one in probes() if _answerable(one, world))).facts)
+    facts.update(gather(world, (probe for probe in probes() if _answerable(probe, world))).facts)
     facts[Firewall] = firewall(node)
     if node.logs:
         facts[Log] = log.logged(world, log.period(world), events, list(node.logs))
@@ -206,8 +230,10 @@ def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
         clustered = daemons.corosync or node.files.get(CONF_FILE)
         used = daemons.pacemaker_used or bool(node.files.text(PACEMAKER_LOG))
         facts[Stack] = daemons._replace(pacemaker_used=used) if clustered or used else NOT_COLLECTED
-    found = NodeSnapshot(node.name, node.taken, {SBD: NOT_COLLECTED, **texts(world).by_name}, facts)
-    if status := _status(found):
+    node_snapshot = NodeSnapshot(
+        node.name, node.taken, {SBD: NOT_COLLECTED, **texts(world).by_name}, facts
+    )
+    if status := _status(node_snapshot):
         state = status.cluster(node.taken)
         facts[ClusterState] = state._replace(starting=starting(world, state))
         facts[FenceHistory] = history(node, events)
@@ -219,76 +245,86 @@ def snapshot(node: Collected, events: Sequence[Event]) -> NodeSnapshot:
     elif node.output("cibadmin_-Q", having="<node_state"):
         facts[ClusterState] = Unknown("the CIB in the bundle is damaged or too large")
     if troubled(facts):
-        facts[Changes] = attempt(lambda: changes(node, world, found))
-    return found
+        facts[Changes] = attempt(lambda: changes(node, world, node_snapshot))
+    return node_snapshot
 
 
 def undecided(node: Collected) -> dict[str, str]:
-    """The rules that run on this node's facts but cannot find everything, with the reason."""
-    found = {"NET025": "a bundle does not show how fast names resolve"}
-    found.update(dict.fromkeys(("NET029", "RUN076"), _ONE_LOOK))
+    """Returns the rules that can run on this node's facts but may miss defects, each with the reason."""
+    reasons = {"NET025": "a bundle does not show how fast names resolve"}
+    reasons.update(dict.fromkeys(("NET029", "RUN076"), _ONE_LOOK))
     key = node.files.get(AUTHKEY)
     if key and not key.stat:
-        found["SEC003"] = "owners and modes are only known from the original archive"
-    return found
+        reasons["SEC003"] = "owners and modes are only known from the original archive"
+    return reasons
 
 
 def _answerable(probe: Probe, world: BundleWorld) -> bool:
+    """Returns whether the bundle has the data that the probe needs."""
     if callable(probe.in_bundle):
         return not isinstance(probe.in_bundle(world), Unknown)
     return probe.in_bundle
 
 
 def _status(node: NodeSnapshot) -> Status | None:
+    """Returns the status section of the node's CIB, or None if the bundle has no usable one."""
     text = node.texts[CIB]
     if not isinstance(text, Text) or text.origin != ORIGIN or b"<node_state" not in text.data:
         return None
     # The model of the configuration leaves out the results of operations.
     cib = reply(ORIGIN, text.data.decode())
-    for one in subjects(node._replace(texts={CIB: text}), installed(node)):
-        model = one.facts.get(Pacemaker) if isinstance(one, Subject) else None
+    for subject in subjects(node._replace(texts={CIB: text}), installed(node)):
+        model = subject.facts.get(Pacemaker) if isinstance(subject, Subject) else None
         if cib is not None and isinstance(model, Pacemaker):
             return Status(cib, model)
     return None
 
 
-# What changed on a node, as far as its bundle shows.
-
-
-def changes(node: Collected, world: BundleWorld, found: NodeSnapshot) -> Changes:
+def changes(node: Collected, world: BundleWorld, node_snapshot: NodeSnapshot) -> Changes:
+    """Returns the recent changes on a node, as far as its bundle shows them."""
     texts = (*node.logs.values(), *map(node.files.text, PACKAGE_LOGS))
     clues = logged.clues()
-    records = (one for text in texts for one in in_text(text, clues, node.taken, node.zone))
-    fact = run.changes(world, found, logged.events(records, found), list(_dated(node)), node.zone)
+    records = (record for text in texts for record in in_text(text, clues, node.taken, node.zone))
+    fact = changes_probe.changes(
+        world, node_snapshot, logged.events(records, node_snapshot), list(_dated(node)), node.zone
+    )
     stored = {change.name for change in fact.changes if change.sort is Sort.CIB}
-    further = (one for one in _of_cib(node) if ".".join(one.name.split(".")[:2]) not in stored)
-    every = sorted((*fact.changes, *further), key=lambda one: one.time)
-    return fact._replace(changes=tuple(every))
+    from_log = (
+        change for change in _of_cib(node) if ".".join(change.name.split(".")[:2]) not in stored
+    )
+    all_changes = sorted((*fact.changes, *from_log), key=lambda change: change.time)
+    return fact._replace(changes=tuple(all_changes))
 
 
 def _dated(node: Collected) -> Iterator[str]:
-    """The files that still have their own time. Other tools than sos give them that of the copy."""
+    """Yields the files in /etc that have kept their modification time. Only sos preserves it; other tools
+    give files the time of the copy."""
     for path, file in node.files.files.items() if node.tool == "sos report" else ():
         if path.startswith("etc/") and file.stat and file.stat.modified < node.taken - 1:
             yield f"/{path}"
 
 
 def _of_cib(node: Collected) -> Iterator[Change]:
-    """Bundles have few of its earlier versions, but Pacemaker's own log has the differences."""
+    """Yields the changes of the CIB that Pacemaker's own log records. Bundles contain few earlier versions
+    of the CIB itself."""
     wanted = map(kinds(history=True).__getitem__, ("cib-difference", "cib-written"))
     clues = {wording.clue: 0 for kind in wanted for wording in kind.wordings}
-    read = (
+    cib_events = (
         event
         for origin, text in node.logs.items()
-        for event in logs_events_events(
+        for event in parse_events(
             origin, in_text(text, clues, node.taken, node.zone), node.zone, history=True
         )
         if event.time > node.taken - PERIOD
     )
-    for one in list(of_configuration([NodeLog(node.name, tuple(read))]))[-run.MOST :]:
-        # Without a tool, it was a daemon.
-        if one.tool:
-            names = sorted(one.names)
+    for change in list(of_configuration([NodeLog(node.name, tuple(cib_events))]))[
+        -changes_probe.MOST :
+    ]:
+        # A change without a tool was made by a daemon.
+        if change.tool:
+            names = sorted(change.names)
             about = (*thing.resources(*names), *map(thing.option, names))
-            text = f"the CIB was changed with {one.tool} on {one.node}"
-            yield Change(Sort.CIB, one.time, text, one.version, Topic.PACEMAKER, about, (one.text,))
+            text = f"the CIB was changed with {change.tool} on {change.node}"
+            yield Change(
+                Sort.CIB, change.time, text, change.version, Topic.PACEMAKER, about, (change.text,)
+            )

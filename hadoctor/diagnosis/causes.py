@@ -1,4 +1,6 @@
-"""The findings of all nodes as a tree of causes, each with where it is and whom it affects."""
+"""Arranges the findings of all nodes as root causes with their consequences.
+
+Each cause names the nodes that have the defect, and the nodes that it affects."""
 
 from __future__ import annotations
 
@@ -31,317 +33,399 @@ from hadoctor.thing import Kind, related
 
 
 def by_cause(findings: Iterable[Reported], roster: Roster) -> tuple[list[Cause], list[Reported]]:
-    """The causes, the likeliest first, and the info findings. What several nodes report alike comes
-    once."""
-    found = located(findings, roster)
-    tree = Explanations(found)
-    follows: dict[Hashable, list[Located]] = {}
+    """Returns the root causes, the likeliest first, and the findings of severity info.
+
+    A finding that several nodes report appears once."""
+    placed = located(findings, roster)
+    tree = Explanations(placed)
+    consequences_by_root: dict[Hashable, list[Located]] = {}
     for parent in sorted(
-        tree.parents, key=lambda n: (-found[n].reported.severity, not found[n].role.compares)
+        tree.parents, key=lambda n: (-placed[n].reported.severity, not placed[n].role.compares)
     ):
-        follows.setdefault(found[tree.root(parent)].key, []).append(found[parent])
-    made = []
+        consequences_by_root.setdefault(placed[tree.root(parent)].key, []).append(placed[parent])
+    scored = []
     for root in _merged(
-        one for n, one in enumerate(found) if one.matters and n not in tree.parents
+        finding for n, finding in enumerate(placed) if finding.matters and n not in tree.parents
     ):
-        own = follows.pop(root.key, [])
-        cause = _cause(root, own, roster)
-        made.append((urgency(cause, _causes_doubt(root, own, cause, roster)), root, cause))
-    infos = _merged(one for one in found if not one.matters)
-    ranked = [(root, cause) for _, root, cause in sorted(made, key=lambda one: one[0])]
+        consequences = consequences_by_root.pop(root.key, [])
+        cause = _cause(root, consequences, roster)
+        scored.append(
+            (urgency(cause, _causes_doubt(root, consequences, cause, roster)), root, cause)
+        )
+    infos = _merged(finding for finding in placed if not finding.matters)
+    ranked = [(root, cause) for _, root, cause in sorted(scored, key=lambda entry: entry[0])]
     return (
         defects_first(ranked, roster.asked),
         [info.reported._replace(on=roster.ordered(_where(info))) for info in infos],
     )
 
 
-def _where(one: Located) -> frozenset[str]:
-    """The nodes with the defect, which need not be those that see it."""
-    data = one.reported.finding.data
-    theirs = isinstance(data, FailedOn) or (isinstance(data, Trail) and data.at_fault)
-    elsewhere = one.named and (theirs or one.role.shows & ELSEWHERE) and not one.role.compares
-    return one.named if elsewhere else one.on
+def _where(finding: Located) -> frozenset[str]:
+    """Returns the nodes that have the defect, which need not be the nodes that report it."""
+    data = finding.reported.finding.data
+    on_peer = isinstance(data, FailedOn) or (isinstance(data, Trail) and data.at_fault)
+    elsewhere = (
+        finding.named and (on_peer or finding.role.shows & ELSEWHERE) and not finding.role.compares
+    )
+    return finding.named if elsewhere else finding.on
 
 
 def _causes_doubt(
-    root: Located, follows: Sequence[Located], cause: Cause, roster: Roster
+    root: Located, consequences: Sequence[Located], cause: Cause, roster: Roster
 ) -> tuple[int, bool]:
-    """If several nodes were asked, any defect on them comes before a symptom that nothing explains.
-    Of two sides that miss each other, the smaller one has probably dropped out; if they are equally
-    large, the one without quorum."""
+    """Returns a sort key that is higher the more likely the real defect is somewhere else.
+
+    If several nodes were examined, any defect on them ranks before a symptom that nothing explains. If two
+    partitions report each other as missing, the smaller one has probably dropped out; if they are equally
+    large, the one without quorum has."""
     if not root.role.hearsay or len(roster.asked) == 1:
         return 0, False
-    outvoted = any(follow.role.shows & Condition.NO_QUORUM for follow in follows)
-    return len(cause.finding.on), outvoted and bool(root.role.shows & Condition.NODE_ABSENT)
+    lacks_quorum = any(consequence.role.shows & Condition.NO_QUORUM for consequence in consequences)
+    return len(cause.finding.on), lacks_quorum and bool(root.role.shows & Condition.NODE_ABSENT)
 
 
-def _merged(found: Iterable[Located]) -> list[Located]:
-    """What one node reports twice, for two lines of a file, stays apart."""
-    alike: dict[Hashable, list[Located]] = {}
-    for one in found:
-        known = alike.setdefault(one.key, [])
-        free = next((n for n, first in enumerate(known) if not first.on & one.on), None)
-        if free is not None:
-            best = best_informed(known[free].reported, one.reported)
-            known[free] = known[free]._replace(reported=best, on=known[free].on | one.on)
+def _merged(findings: Iterable[Located]) -> list[Located]:
+    """Returns the findings with equal ones from different nodes merged. A finding that one node reports
+    twice, for two lines of a file, is not merged."""
+    by_key: dict[Hashable, list[Located]] = {}
+    for finding in findings:
+        group = by_key.setdefault(finding.key, [])
+        position = next((n for n, earlier in enumerate(group) if not earlier.on & finding.on), None)
+        if position is not None:
+            best = best_informed(group[position].reported, finding.reported)
+            group[position] = group[position]._replace(
+                reported=best, on=group[position].on | finding.on
+            )
         else:
-            known.append(one)
-    return [one for known in alike.values() for one in known]
+            group.append(finding)
+    return [finding for group in by_key.values() for finding in group]
 
 
 def _points_to_one(root: Located, roster: Roster) -> bool:
-    """A node is the suspect if several others have the same trouble with it. If ssh cannot reach it
-    either, one failed link is enough, and so are packets that the others drop."""
+    """Returns whether a symptom points to a defect on the one node that it names.
+
+    That is so if several other nodes have the same trouble with that node. If ssh cannot reach the node
+    either, weaker evidence is enough: one failed link, or packets that several other nodes drop."""
     if len(root.named) != 1:
         return False
     shows, several = root.role.shows, len(root.on) > 1 and not root.role.compares
     if several and shows & FROM_PEERS:
         return True
-    weaker = shows == Condition.LINK_DOWN or (several and bool(shows & Condition.CUT_OFF))
-    return weaker and root.named.isdisjoint(roster.asked)
+    weak_evidence = shows == Condition.LINK_DOWN or (several and bool(shows & Condition.CUT_OFF))
+    return weak_evidence and root.named.isdisjoint(roster.asked)
 
 
-def _cause(root: Located, follows: list[Located], roster: Roster) -> Cause:
+def _cause(root: Located, consequences: list[Located], roster: Roster) -> Cause:
+    """Returns the cause for a root finding, with the nodes at fault and the nodes affected."""
     blamed = root.named if _points_to_one(root, roster) else _where(root)
-    affected = root.on.union(*(follow.on for follow in follows)) - blamed
+    affected = root.on.union(*(consequence.on for consequence in consequences)) - blamed
     return Cause(
         root.reported._replace(on=roster.ordered(blamed), affects=roster.ordered(affected)),
         tuple(
-            one.reported._replace(on=roster.ordered(one.on), follows_from=root.reported.code)
-            for one in _merged(follows)
+            consequence.reported._replace(
+                on=roster.ordered(consequence.on), follows_from=root.reported.code
+            )
+            for consequence in _merged(consequences)
         ),
     )
 
 
-# Which finding explains which.
-#
-# A finding can explain another one if it causes a condition that the other one shows, or shows a
-# condition that leads to it. On one node, both must also be about the same things. A defect on
-# another node must lie on the way (`across`).
+# Which finding explains which. A finding can explain another one if it causes a condition that the other
+# one shows, or shows a condition that leads to it. On one node, both must also be about the same link,
+# resource or file. A defect on another node must be on the network path that the symptom is about.
 
 
 class Explanations:
-    """The best explanation of each finding, by position."""
+    """A forest in which the parent of each finding is the finding that explains it best.
 
-    def __init__(self, found: Sequence[Located]) -> None:
-        self.found = found
+    Findings are identified by their position in `findings`."""
+
+    def __init__(self, findings: Sequence[Located]) -> None:
+        self.findings = findings
         self.parents: dict[int, int] = {}
-        """The consequences, the most urgent first."""
-        ranks = {n: rank(one.reported) for n, one in enumerate(found) if one.matters}
+        """The position of the best explanation for each finding that has one, the most urgent finding
+        first."""
+        ranks = {n: rank(finding.reported) for n, finding in enumerate(findings) if finding.matters}
         order = sorted(ranks, key=ranks.__getitem__)
-        self._resources = [_resources(one) for one in found]
-        # A large cluster has thousands of findings, but few kinds of them.
-        self._kinds: dict[Hashable, list[int]] = {}
-        self._twins: dict[Hashable, list[Located]] = {}
+        self._resources = [_resources(finding) for finding in findings]
+        # A large cluster has thousands of findings but few kinds of them, so they are tested by kind.
+        self._by_kind: dict[Hashable, list[int]] = {}
+        self._by_key: dict[Hashable, list[Located]] = {}
         for number in order:
-            one = found[number]
-            self._twins.setdefault(one.key, []).append(one)
-            blocks = one.reported.finding.blocks
-            if one.role.effects or one.role.shows or one.role.explains or blocks:
-                kind = one.reported.code, one.reported.severity, one.role, blocks
-                self._kinds.setdefault(kind, []).append(number)
+            finding = findings[number]
+            self._by_key.setdefault(finding.key, []).append(finding)
+            blocks = finding.reported.finding.blocks
+            if finding.role.effects or finding.role.shows or finding.role.explains or blocks:
+                kind = finding.reported.code, finding.reported.severity, finding.role, blocks
+                self._by_kind.setdefault(kind, []).append(number)
         for number in order:
-            best = next((n for n in self._candidates(found[number]) if self.root(n) != number), -1)
+            best = next(
+                (n for n in self._candidates(findings[number]) if self.root(n) != number), -1
+            )
             if best >= 0:
                 self.parents[number] = best
 
     def root(self, number: int) -> int:
+        """Returns the position of the root cause of the finding at position `number`."""
         while number in self.parents:
             number = self.parents[number]
         return number
 
-    def _candidates(self, one: Located) -> Iterator[int]:
-        """The best one first."""
+    def _candidates(self, symptom: Located) -> Iterator[int]:
+        """Yields the positions of the findings that can explain `symptom`, the best one first."""
         clues = (
             clue
-            for clue in one.clues
-            if self.found[clue].reported.severity >= one.reported.severity
+            for clue in symptom.clues
+            if self.findings[clue].reported.severity >= symptom.reported.severity
         )
-        yield from sorted(clues, key=lambda n: self.found[n].reported.finding.blocks is None)
-        suspects = self._suspects(one, one.role.shows)
-        far = one.role.shows & FROM_PEERS
-        if not (far and one.role.compares):
-            yield from self._nearby(one, suspects, one.on)
-        if suspects and one.role.shows & SHARED:
-            everywhere = one.on.union(*(twin.on for twin in self._twins[one.key]))
-            yield from self._nearby(one, suspects, everywhere)
-        if far:
-            able = self._suspects(one, far)
-            yield from on_the_way(one, {n: c for n, c in able.items() if not c.role.hearsay})
+        yield from sorted(clues, key=lambda n: self.findings[n].reported.finding.blocks is None)
+        possible = self._possible_causes(symptom, symptom.role.shows)
+        peer_conditions = symptom.role.shows & FROM_PEERS
+        if not (peer_conditions and symptom.role.compares):
+            yield from self._local_causes(symptom, possible, symptom.on)
+        if possible and symptom.role.shows & SHARED:
+            everywhere = symptom.on.union(*(same.on for same in self._by_key[symptom.key]))
+            yield from self._local_causes(symptom, possible, everywhere)
+        if peer_conditions:
+            remote = self._possible_causes(symptom, peer_conditions)
+            yield from on_the_way(
+                symptom, {n: cause for n, cause in remote.items() if not cause.role.hearsay}
+            )
 
-    def _suspects(self, one: Located, shown: Condition) -> dict[int, Located]:
-        """The findings that can explain these conditions of it, wherever they are."""
-        kinds = (ns for ns in self._kinds.values() if _can_explain(self.found[ns[0]], one, shown))
-        return {number: self.found[number] for numbers in kinds for number in numbers}
+    def _possible_causes(self, symptom: Located, shown: Condition) -> dict[int, Located]:
+        """Returns the findings, on any node, that can explain the conditions `shown` of `symptom`."""
+        kinds = (
+            numbers
+            for numbers in self._by_kind.values()
+            if _can_explain(self.findings[numbers[0]], symptom, shown)
+        )
+        return {number: self.findings[number] for numbers in kinds for number in numbers}
 
-    def _nearby(self, one: Located, suspects: dict[int, Located], on: frozenset[str]) -> list[int]:
-        # Much faster than `related`, if a thousand resources are down.
-        own, theirs = _resources(one), self._resources
-        here = {
+    def _local_causes(
+        self, symptom: Located, possible: dict[int, Located], on: frozenset[str]
+    ) -> list[int]:
+        # Comparing the resources first is much faster than a full comparison if a thousand resources are
+        # down.
+        """Returns the positions of the `possible` causes that are on the nodes `on` and are about the same
+        things as `symptom`, the best one first."""
+        resources, resources_of = _resources(symptom), self._resources
+        local = {
             n: cause
-            for n, cause in suspects.items()
-            if not (own and theirs[n] and own.isdisjoint(theirs[n])) and cause.on & on
+            for n, cause in possible.items()
+            if not (resources and resources_of[n] and resources.isdisjoint(resources_of[n]))
+            and cause.on & on
         }
-        if one.role.shows & FROM_PEERS:
-            here = {n: cause for n, cause in here.items() if not cause.role.compares}
-        about = one.reported.finding.about
-        several = sum(thing.kind is Kind.LINK for thing in about) > 1
+        if symptom.role.shows & FROM_PEERS:
+            local = {n: cause for n, cause in local.items() if not cause.role.compares}
+        about = symptom.reported.finding.about
+        several_links = sum(component.kind is Kind.LINK for component in about) > 1
         fitting = []
-        for number, cause in here.items():
-            things = cause.reported.finding.about
-            if several:
+        for number, cause in local.items():
+            cause_about = cause.reported.finding.about
+            if several_links:
                 # Several links only fail together if all of them have the same fault.
-                alike = (
-                    c.reported for c in here.values() if c.reported.code == cause.reported.code
+                same_rule = (
+                    other.reported
+                    for other in local.values()
+                    if other.reported.code == cause.reported.code
                 )
-                things += tuple(t for r in alike for t in r.finding.about if t.kind is Kind.LINK)
-            if related(things, about):
+                cause_about += tuple(
+                    component
+                    for reported in same_rule
+                    for component in reported.finding.about
+                    if component.kind is Kind.LINK
+                )
+            if related(cause_about, about):
                 fitting.append(number)
-        fitting += self._rejected_files(one, on)
-        return sorted(fitting, key=lambda n: self._distance(n, one))
+        fitting += self._file_rejections(symptom, on)
+        return sorted(fitting, key=lambda n: self._sort_key(n, symptom))
 
-    def _rejected_files(self, one: Located, on: frozenset[str]) -> Iterator[int]:
-        """The findings that block a file which the daemon of this finding needs."""
-        files = tuple(t.name for t in one.reported.finding.about if t.kind is Kind.FILE)
-        for numbers in self._kinds.values() if files else ():
-            first = self.found[numbers[0]].reported
-            blocking = first.finding.blocks and first.severity >= one.reported.severity
-            for number in numbers if blocking and first.code != one.reported.code else ():
-                cause = self.found[number]
+    def _file_rejections(self, symptom: Located, on: frozenset[str]) -> Iterator[int]:
+        """Yields the positions of the findings that make the daemon of `symptom` reject a file that it
+        needs."""
+        files = tuple(
+            component.name
+            for component in symptom.reported.finding.about
+            if component.kind is Kind.FILE
+        )
+        for numbers in self._by_kind.values() if files else ():
+            sample = self.findings[numbers[0]].reported
+            blocking = sample.finding.blocks and sample.severity >= symptom.reported.severity
+            for number in numbers if blocking and sample.code != symptom.reported.code else ():
+                cause = self.findings[number]
                 if cause.on & on and cause.reported.finding.at.source.name.endswith(files):
                     yield number
 
-    def _distance(self, number: int, one: Located) -> tuple[object, ...]:
-        cause = self.found[number].reported
-        common = set(cause.finding.about).intersection(one.reported.finding.about)
+    def _sort_key(self, number: int, symptom: Located) -> tuple[object, ...]:
+        """Returns a key that is lower the better the finding at position `number` explains `symptom`."""
+        cause = self.findings[number].reported
+        common = set(cause.finding.about).intersection(symptom.reported.finding.about)
         return (
-            # A constraint on the very resource explains more than a lost node.
-            not any(thing.kind is Kind.RESOURCE for thing in common),
+            # A constraint on the same resource is a better explanation than a lost node.
+            not any(component.kind is Kind.RESOURCE for component in common),
             # An error is listed anyway, but a warning would look unimportant without its effects.
-            self.found[self.root(number)].reported.severity >= one.reported.severity,
+            self.findings[self.root(number)].reported.severity >= symptom.reported.severity,
             not common,
             rank(cause),
             number,
         )
 
 
-def _resources(one: Located) -> frozenset[str]:
-    return frozenset(t.name for t in one.reported.finding.about if t.kind is Kind.RESOURCE)
+def _resources(finding: Located) -> frozenset[str]:
+    return frozenset(
+        component.name
+        for component in finding.reported.finding.about
+        if component.kind is Kind.RESOURCE
+    )
 
 
 def _can_explain(cause: Located, symptom: Located, shown: Condition) -> bool:
-    first, second = cause.reported, symptom.reported
-    if first.code == second.code and not first.finding.shows:
+    """Returns whether `cause` can explain the conditions `shown` of `symptom`, regardless of their
+    nodes."""
+    cause_report, symptom_report = cause.reported, symptom.reported
+    if cause_report.code == symptom_report.code and not cause_report.finding.shows:
         return False
     if cause.role.shows & FROM_PEERS and shown & Condition.CUT_OFF:
-        # It only notices what the other one has measured.
+        # `cause` is itself only a symptom of the network failure that `symptom` has measured.
         return False
-    if both := cause.role.shows & symptom.role.shows:
-        effects = both if cause.role.evidence > symptom.role.evidence else Condition.NONE
+    if shown_by_both := cause.role.shows & symptom.role.shows:
+        effects = shown_by_both if cause.role.evidence > symptom.role.evidence else Condition.NONE
     elif cause.role.compares and not shown & FROM_PEERS:
-        # What lies between the nodes says little about the inside of one.
+        # A difference between nodes explains a local symptom only if it causes that directly.
         effects = cause.role.causes
     else:
         effects = cause.role.effects
-    if first.severity < second.severity:
+    if cause_report.severity < symptom_report.severity:
         return bool(effects & shown & cause.role.certain)
-    return bool(effects & shown) or second.within(cause.role.explains)
+    return bool(effects & shown) or symptom_report.within(cause.role.explains)
 
 
-# Puts the defects that have a part in the trouble before a symptom that nothing explains.
-#
-# Such a symptom tells nobody what to do, however severe it is. The defects only come first: they are not
-# said to explain it.
+# A symptom that nothing explains gives the user nothing to act on, however severe it is. So defects that
+# probably contribute to it are ranked before it, without the claim that they explain it.
 
-C = Condition
-_OF_PATHS = C.CUT_OFF | C.NODE_ABSENT | C.LINK_DOWN | C.PACKETS_LOST
+_OF_PATHS = Condition.CUT_OFF | Condition.NODE_ABSENT | Condition.LINK_DOWN | Condition.PACKETS_LOST
 _Ranked = tuple[Located, Cause]
 
 
-def defects_first(ranked: Sequence[_Ranked], asked: Sequence[str]) -> list[Cause]:
-    def before(at: int, some: Sequence[_Ranked]) -> list[_Ranked]:
-        later = sorted(some[at:], key=lambda one: not _has_a_part(one, some[at], asked))
-        return [*some[:at], *later]
+def defects_first(ranked: Sequence[_Ranked], examined: Sequence[str]) -> list[Cause]:
+    """Returns the causes in order, with contributing defects moved before the first unexplained symptom.
 
-    hearsay = (n for n, (one, _) in enumerate(ranked) if one.role.hearsay and not one.role.causes)
-    ranked = before(next(hearsay, len(ranked)), ranked)
+    `examined` names the nodes whose facts are known."""
+
+    def move_before(at: int, entries: Sequence[_Ranked]) -> list[_Ranked]:
+        later = sorted(
+            entries[at:], key=lambda entry: not _has_a_part(entry, entries[at], examined)
+        )
+        return [*entries[:at], *later]
+
+    unexplained = (
+        n for n, (root, _) in enumerate(ranked) if root.role.hearsay and not root.role.causes
+    )
+    ranked = move_before(next(unexplained, len(ranked)), ranked)
     if ranked and _lacks_a_reason(ranked[0][0]):
-        ranked = before(0, ranked)
+        ranked = move_before(0, ranked)
     return [cause for _, cause in ranked]
 
 
 def _lacks_a_reason(root: Located) -> bool:
-    """Returns whether it says where the trouble is, but not why."""
-    stopped = root.role.shows & (C.COROSYNC_DOWN | C.PACEMAKER_DOWN) and not root.role.causes
-    return bool(stopped or root.role.shows & C.CUT_OFF or _is_bad_path(root))
+    """Returns whether a finding says where the trouble is, but not why."""
+    stopped = (
+        root.role.shows & (Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN)
+        and not root.role.causes
+    )
+    return bool(stopped or root.role.shows & Condition.CUT_OFF or _is_bad_path(root))
 
 
 def _is_bad_path(root: Located) -> bool:
-    """Loss and delay are measured, but their reason is not."""
+    """Returns whether a finding has measured loss or delay on the network, which does not reveal the
+    reason."""
     rule = rule_of(root.reported.code)
-    return is_measured(root.reported) and bool(rule and rule.may_cause & C.CUT_OFF)
+    return is_measured(root.reported) and bool(rule and rule.may_cause & Condition.CUT_OFF)
 
 
-def _has_a_part(candidate: _Ranked, symptom: _Ranked, asked: Sequence[str]) -> bool:
-    (root, cause), (seen, trouble) = candidate, symptom
-    if root is seen or not root.role.causes:
+def _has_a_part(candidate: _Ranked, symptom: _Ranked, examined: Sequence[str]) -> bool:
+    """Returns whether `candidate` probably contributes to the unexplained `symptom`."""
+    (root, cause), (symptom_root, symptom_cause) = candidate, symptom
+    if root is symptom_root or not root.role.causes:
         return False
-    if _is_bad_path(seen):
-        return bool(root.role.certain & _OF_PATHS and root.on & seen.on) and _as_grave(
-            candidate, seen
+    if _is_bad_path(symptom_root):
+        return bool(root.role.certain & _OF_PATHS and root.on & symptom_root.on) and _as_grave(
+            candidate, symptom_root
         )
-    same = related(root.reported.finding.about, seen.reported.finding.about)
-    if seen.role.shows & C.CUT_OFF:
-        # The node drops the packets itself, so what may drop them there is no longer a mere risk.
-        here = bool(root.on & seen.on) and not root.role.shows and not is_measured(root.reported)
-        return here and same and bool(root.role.causes & C.CUT_OFF) and current(cause.findings)
-    if not seen.role.hearsay:
-        return _sets_apart(root, trouble, seen, asked)
+    same_subject = related(root.reported.finding.about, symptom_root.reported.finding.about)
+    if symptom_root.role.shows & Condition.CUT_OFF:
+        # The node itself drops the packets, so a local finding that could drop them is more than a risk.
+        is_local = (
+            bool(root.on & symptom_root.on)
+            and not root.role.shows
+            and not is_measured(root.reported)
+        )
+        return (
+            is_local
+            and same_subject
+            and bool(root.role.causes & Condition.CUT_OFF)
+            and current(cause.findings)
+        )
+    if not symptom_root.role.hearsay:
+        return _sets_apart(root, symptom_cause, symptom_root, examined)
     rule = rule_of(root.reported.code)
-    may_cut = rule and rule.may_cause & C.CUT_OFF and root.role.effects & seen.role.shows
-    return _as_grave(candidate, seen) or bool(may_cut and current(cause.findings) and same)
+    may_cut = (
+        rule and rule.may_cause & Condition.CUT_OFF and root.role.effects & symptom_root.role.shows
+    )
+    return _as_grave(candidate, symptom_root) or bool(
+        may_cut and current(cause.findings) and same_subject
+    )
 
 
 def _as_grave(candidate: _Ranked, symptom: Located) -> bool:
+    """Returns whether `candidate` is a defect with a current consequence at least as severe as
+    `symptom`."""
     root, cause = candidate
-    grave = [follow for follow in cause.follows if follow.severity >= symptom.reported.severity]
-    return not root.role.shows and current(grave)
+    severe = [
+        consequence
+        for consequence in cause.follows
+        if consequence.severity >= symptom.reported.severity
+    ]
+    return not root.role.shows and current(severe)
 
 
-def _sets_apart(root: Located, trouble: Cause, symptom: Located, asked: Sequence[str]) -> bool:
-    """Returns whether only the failing nodes have this error, and it would do the same harm by itself. Then
-    it does not help to start their daemons."""
-    shown = reduce(or_, (role(reported).shows for reported in trouble.findings))
+def _sets_apart(
+    root: Located, symptom_cause: Cause, symptom: Located, examined: Sequence[str]
+) -> bool:
+    """Returns whether only the failing nodes have the error `root`, and it alone would cause the same
+    symptoms. Starting their daemons would not help in that case."""
+    shown = reduce(or_, (role(reported).shows for reported in symptom_cause.findings))
     return (
-        root.on <= symptom.on < frozenset(asked)
+        root.on <= symptom.on < frozenset(examined)
         and root.reported.severity >= symptom.reported.severity
         and bool(root.role.certain & shown)
         and not (root.role.shows or deliberate(root.reported))
     )
 
 
-# Whether a defect lies on the way between a node and what it misses.
-#
-# A symptom such as a missing node is about paths: from the node that reports it to those that it
-# names. It is explained only if each of these paths is cut on each of its links. So a firewall on
-# n2 that blocks n1 explains the link between the two, but not why n3 is missing.
+# Whether a defect is on the network path that a symptom is about. A symptom such as a missing node concerns
+# the paths from the reporting node to the nodes that it names. It is explained only if each of these paths
+# is cut on each of its links. So a firewall on n2 that blocks n1 explains the failed link between the two,
+# but not why n3 is missing.
 
 Path = frozenset[str]
 
 
-def on_the_way(symptom: Located, suspects: Mapping[int, Located]) -> list[int]:
-    """The positions of the suspects that explain it, the best one first."""
-    by_path = [_cutting(suspects, symptom, path) for path in _paths(symptom)]
+def on_the_way(symptom: Located, causes: Mapping[int, Located]) -> list[int]:
+    """Returns the positions of the `causes` that cut the paths of `symptom`, the best one first."""
+    by_path = [_cutting(causes, symptom, path) for path in _paths(symptom)]
     if not all(by_path) and (symptom.paths is None or symptom.paths.exact):
         return []
     return sorted(
-        {n for some in by_path for n in some}, key=lambda n: (_across_doubt(suspects[n]), n)
+        {n for positions in by_path for n in positions}, key=lambda n: (_across_doubt(causes[n]), n)
     )
 
 
 def _across_doubt(cause: Located) -> tuple[bool, bool]:
-    """A daemon that does not run explains its node's absence better than anything else. What was
-    only inferred from the symptoms comes last."""
+    """Returns a key that is lower the better `cause` explains why its node is missing.
+
+    A daemon that is down or hangs is the best explanation. A cause that was only inferred from the symptoms
+    comes last."""
     role = cause.role
     down = role.shows & (Condition.COROSYNC_DOWN | Condition.PACEMAKER_DOWN)
     hangs = role.causes & (Condition.COROSYNC_HANGS | Condition.PACEMAKER_HANGS)
@@ -349,30 +433,39 @@ def _across_doubt(cause: Located) -> tuple[bool, bool]:
 
 
 def _paths(symptom: Located) -> frozenset[Path]:
-    """A symptom that names no other node has one path, with an open end."""
+    """Returns the paths that a symptom is about. A symptom that names no other node has one path, which
+    contains only the reporting node."""
     if symptom.paths:
         return symptom.paths.pairs
     return frozenset(symptom.on | {name} for name in symptom.named) or frozenset({symptom.on})
 
 
-def _cutting(suspects: Mapping[int, Located], symptom: Located, path: Path) -> list[int]:
-    """The causes on a path, if together they cover all links of the symptom."""
-    wanted = _links(symptom)
-    hit = {n: _links(one) or wanted for n, one in suspects.items() if _cuts(one, symptom, path)}
-    if not wanted <= {link for links in hit.values() for link in links}:
+def _cutting(causes: Mapping[int, Located], symptom: Located, path: Path) -> list[int]:
+    """Returns the positions of the causes that cut `path`, if together they cover all links of the
+    symptom."""
+    symptom_links = _links(symptom)
+    cut_links = {
+        n: _links(cause) or symptom_links
+        for n, cause in causes.items()
+        if _cuts(cause, symptom, path)
+    }
+    if not symptom_links <= {link for links in cut_links.values() for link in links}:
         return []
-    return [number for number, links in hit.items() if links & wanted or not wanted]
+    return [
+        number for number, links in cut_links.items() if links & symptom_links or not symptom_links
+    ]
 
 
 def _cuts(cause: Located, symptom: Located, path: Path) -> bool:
+    """Returns whether `cause` can interrupt `path`, one of the paths of `symptom`."""
     if symptom.role.shows & Condition.QDEVICE_LOST:
         # Each node has its own connection to the quorum device.
         return not cause.role.compares and cause.on <= symptom.named
     if len(path) == 1 and not symptom.named:
         return True
     if cause.paths:
-        # A ring needs all paths, so corosync drops one end of a broken one. Then that node also
-        # loses the nodes that it can still reach.
+        # A ring needs all paths, so corosync drops the node at one end of a broken path. That node
+        # then also loses the nodes that it can still reach.
         absent = symptom.role.hearsay and bool(symptom.role.shows & Condition.NODE_ABSENT)
         return path in cause.paths.pairs or (absent and path in cause.paths.separated)
     if cause.role.compares or not cause.named:
@@ -380,5 +473,9 @@ def _cuts(cause: Located, symptom: Located, path: Path) -> bool:
     return cause.on <= path and path - cause.on <= cause.named
 
 
-def _links(one: Located) -> set[str]:
-    return {thing.name for thing in one.reported.finding.about if thing.kind is Kind.LINK}
+def _links(finding: Located) -> set[str]:
+    return {
+        component.name
+        for component in finding.reported.finding.about
+        if component.kind is Kind.LINK
+    }

@@ -1,5 +1,5 @@
 """Adds hints to each current problem: what changed before it, who set it on purpose, and how its node
-differs."""
+differs from the healthy ones. Also finds past incidents to mention in a diagnosis."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ if TYPE_CHECKING:
     from hadoctor.collect.snapshots import Member
     from hadoctor.diagnosis.history.incident import History, Incident
 
-# Adds to each current problem what changed just before it began, or who set it on purpose.
-
 
 def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
+    """Returns the causes with hints on what changed just before each current problem began, or who set it
+    on purpose."""
     causes = [_with_origins(cause, snapshots) for cause in causes] if snapshots.live else causes
     count = pressing([cause.findings for cause in causes])
     if not count:
@@ -39,32 +39,34 @@ def with_changes(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
 
     suspects = Suspects(snapshots)
     first, *others = (
-        one._replace(leads=(*suspects.leads(one), *one.leads))
-        if number < count and not intended(one)
-        else one
-        for number, one in enumerate(causes)
+        cause._replace(leads=(*suspects.hints_for(cause), *cause.leads))
+        if number < count and not intended(cause)
+        else cause
+        for number, cause in enumerate(causes)
     )
     return [first._replace(leads=(*first.leads, *_unread(snapshots))), *others]
 
 
 def intended(cause: Cause) -> bool:
-    """Returns whether a person has set the cause itself, so that no other change or difference explains
-    it."""
+    """Returns whether a person has set the cause on purpose, so that no other change or difference is
+    needed to explain it."""
     return bool(cause.finding.finding.intents) and any(
-        lead.kind is Kind.ORIGIN for lead in cause.leads
+        hint.kind is Kind.ORIGIN for hint in cause.leads
     )
 
 
 def _with_origins(cause: Cause, snapshots: Snapshots) -> Cause:
+    """Returns the cause with hints on who set it and when, if it may be deliberate."""
     if not any(reported.finding.intents for reported in cause.findings):
         return cause
 
-    origins = (lead for reported in cause.findings for lead in leads(reported, snapshots))
+    origins = (hint for reported in cause.findings for hint in leads(reported, snapshots))
     return cause._replace(leads=(*dict.fromkeys(origins), *cause.leads))
 
 
 def _unread(snapshots: Snapshots) -> Iterator[Lead]:
-    """Without these lines, it would seem that nothing has changed."""
+    """Yields a hint for each source of changes that could not be read. Without it, the report would suggest
+    that nothing has changed."""
 
     nodes: dict[str, list[str]] = {}
     for member in snapshots.members:
@@ -79,11 +81,12 @@ def _unread(snapshots: Snapshots) -> Iterator[Lead]:
         yield Lead(Kind.CHANGE, f"not checked{where}: {text}")
 
 
-# Who set what may be intended, and when: maintenance, standby, bans and orderly stops.
+# Who set a state that may be deliberate, and when: maintenance, standby, bans and orderly stops.
 
 
 def leads(reported: Reported, snapshots: Snapshots) -> Iterator[Lead]:
-    """A daemon that was not stopped in an orderly way gets none."""
+    """Yields a hint on the origin of each state in the finding that may be deliberate. There is none for a
+    daemon that was not stopped in an orderly way."""
     for intent in reported.finding.intents:
         known = [
             (member.name, origin, changes.now)
@@ -92,66 +95,77 @@ def leads(reported: Reported, snapshots: Snapshots) -> Iterator[Lead]:
             and (origin := changes.origin(intent))
         ]
         if intent in STOPS.values():
-            for name, origin, now in known:
+            for name, origin, node_time in known:
                 if snapshots.alone or name in reported.on:
                     node = "" if snapshots.alone else name
-                    yield Lead(Kind.ORIGIN, _stop(intent, origin, now), node, time=origin.time)
+                    yield Lead(
+                        Kind.ORIGIN, _stop(intent, origin, node_time), node, time=origin.time
+                    )
         elif known:
             # A node that joined later knows less than one that saw the change.
-            _, origin, now = min(known, key=lambda seen: (not seen[1].user, seen[1].time - seen[2]))
-            yield Lead(Kind.ORIGIN, _setting(intent, origin, now), time=origin.time)
+            _, origin, node_time = min(
+                known, key=lambda entry: (not entry[1].user, entry[1].time - entry[2])
+            )
+            yield Lead(Kind.ORIGIN, _setting(intent, origin, node_time), time=origin.time)
         else:
             yield Lead(Kind.ORIGIN, f"{intent.state}; it is not known who set it or when")
 
 
-def _setting(intent: Intent, origin: Origin, now: float) -> str:
-    since = f"{intent.state} since {_moment(origin, now)}{'' if origin.exact else ' or earlier'}"
+def _setting(intent: Intent, origin: Origin, node_time: float) -> str:
+    """Returns a sentence on who set a state, and when."""
+    since = (
+        f"{intent.state} since {_moment(origin, node_time)}{'' if origin.exact else ' or earlier'}"
+    )
     if not origin.user:
         return f"{since}; it is not known who set it"
     return f"{since}, set by {origin.user}" + (f" on {origin.node}" if origin.node else "")
 
 
-def _stop(intent: Intent, origin: Origin, now: float) -> str:
+def _stop(intent: Intent, origin: Origin, node_time: float) -> str:
+    """Returns a sentence on who stopped a daemon, and when."""
     who = f" by {origin.user}" if origin.user else "; it is not known by whom"
-    return f"{intent.state} was stopped in an orderly way at {_moment(origin, now)}{who}"
+    return f"{intent.state} was stopped in an orderly way at {_moment(origin, node_time)}{who}"
 
 
-def _moment(origin: Origin, now: float) -> str:
+def _moment(origin: Origin, node_time: float) -> str:
+    """Returns the time of `origin` with its age. `node_time` is the current time on the node."""
     try:
-        then, today = time.localtime(origin.time), time.localtime(now)
+        set_at, today = time.localtime(origin.time), time.localtime(node_time)
     except (OverflowError, OSError, ValueError):  # saved facts can hold any number
         return "an unknown time"
-    clock = time.strftime("%H:%M" if then[:3] == today[:3] else "%Y-%m-%d %H:%M", then)
-    return f"{clock} ({ago(now - origin.time)})"
+    clock = time.strftime("%H:%M" if set_at[:3] == today[:3] else "%Y-%m-%d %H:%M", set_at)
+    return f"{clock} ({ago(node_time - origin.time)})"
 
 
-# How a sick node differs from its healthy peers.
+# How a faulty node differs from its healthy peers.
 
 MOST = 20
-"""So many causes get leads."""
+"""The number of causes for which nodes are compared."""
 
 
 def with_differences(causes: list[Cause], snapshots: Snapshots) -> list[Cause]:
-    """Only for problems that exist now. A finding that compares nodes has named the difference."""
+    """Returns the causes with hints on how their nodes differ from the healthy ones.
+
+    Only current problems get such hints. A finding that compares nodes already names the difference."""
     if snapshots.pasted or len(snapshots.members) < 2:
         return causes
-    problems = {n: one for n, one in enumerate(causes[:MOST]) if current(one.findings)}
+    problems = {n: cause for n, cause in enumerate(causes[:MOST]) if current(cause.findings)}
     if not problems:
         return causes
     from hadoctor.diagnosis.compare import Comparer
 
     comparer = Comparer(snapshots, list(problems.values()))
     return [
-        one._replace(leads=(*one.leads, *comparer.leads(one)))
+        cause._replace(leads=(*cause.leads, *comparer.hints_for(cause)))
         if n in problems
-        and not intended(one)
-        and (role(one.finding).shows or not compares(one.finding.code))
-        else one
-        for n, one in enumerate(causes)
+        and not intended(cause)
+        and (role(cause.finding).shows or not compares(cause.finding.code))
+        else cause
+        for n, cause in enumerate(causes)
     ]
 
 
-# The incidents in the logs that a diagnosis has at hand.
+# Past incidents in the logs that were collected for a diagnosis.
 
 SIGNS = {
     "fenced": "{target} was fenced",
@@ -160,13 +174,15 @@ SIGNS = {
     "left": "{node} lost contact with another node",
     "failed": "'{resource}' failed on {where}",
 }
-"""The kinds of events that show an incident, the gravest first."""
+"""The kinds of log events that show an incident, with their descriptions; the most severe first."""
 TROUBLE = {*SIGNS, "decided", "token", "paused", "killed", "out-of-memory", "corosync-lost"}
+"""The kinds of log events that make it worthwhile to search a bundle for incidents."""
 
 
 def in_bundles(snapshots: Snapshots) -> History | None:
-    """What `hadoctor history` finds in them, if their facts give a reason to look. They are read
-    again, as a diagnosis keeps too little of their logs to tell the cause."""
+    """Returns the incidents in the bundles, or None if there are none or their facts show no sign of any.
+
+    The bundles are read again, because a snapshot keeps too little of the logs to find the cause."""
     logs = (member.facts.get(Log) for member in snapshots.members)
     if not any(
         event.kind in TROUBLE for log in logs if isinstance(log, Log) for event in log.events
@@ -176,44 +192,48 @@ def in_bundles(snapshots: Snapshots) -> History | None:
     from hadoctor.collect.logs.hosts import ALL
     from hadoctor.diagnosis.history.run import selected
 
-    found = selected(in_files(bundles(snapshots)), ALL, time.time())
-    return found if found.incidents else None
+    history = selected(in_files(bundles(snapshots)), ALL, time.time())
+    return history if history.incidents else None
 
 
 def bundles(snapshots: Snapshots) -> list[str]:
-    """The paths of those that were used. A pipe cannot be read twice."""
+    """Returns the paths of the bundles that were used, except pipes, which cannot be read twice."""
     paths = dict.fromkeys(origin.path for origin in snapshots.origins if origin.used)
     return [path for path in paths if os.path.isfile(path) or os.path.isdir(path)]
 
 
-def foremost(found: History) -> Incident:
-    """The latest incident, or the latest with fencing in the days before it."""
-    late = [
+def foremost(history: History) -> Incident:
+    """Returns the latest incident, unless one in the days before it involved fencing: then the latest of
+    those."""
+    latest = [
         incident
-        for incident in found.incidents
-        if incident.end >= found.incidents[-1].start - PERIOD
+        for incident in history.incidents
+        if incident.end >= history.incidents[-1].start - PERIOD
     ]
-    return max(reversed(late), key=lambda one: bool(one.fenced))
+    return max(reversed(latest), key=lambda incident: bool(incident.fenced))
 
 
 def recent(members: Sequence[Member]) -> str:
-    """The gravest sign of an incident on live nodes, and its age; empty if there is none. It names
-    no cause, as a diagnosis does not read the lines that would show it."""
-    found = min((sign for member in members for sign in _signs(member)), default=None)
-    return f"{found[2]} {ago(found[1])}" if found else ""
+    """Returns a line with the most severe sign of an incident on live nodes and its age, or an empty
+    string.
+
+    The line names no cause, because a diagnosis does not read the log lines that would show it."""
+    worst = min((sign for member in members for sign in _signs(member)), default=None)
+    return f"{worst[2]} {ago(worst[1])}" if worst else ""
 
 
 def _signs(member: Member) -> Iterator[tuple[int, float, str]]:
-    """Each with its rank and its age."""
+    """Yields the rank, the age in seconds and the description of each recent sign of an incident on a
+    node."""
     log, fencing = member.facts.get(Log), member.facts.get(FenceHistory)
     if not isinstance(log, Log):
         return
-    seen = [(event.kind, event.time, event.values) for event in log.events if event.kind in SIGNS]
-    # A fenced node has no line about that, but gets the history from the others.
-    for one in fencing.events if isinstance(fencing, FenceHistory) else ():
-        if one.took_down:
-            seen.append(("fenced", one.time or 0, {"target": one.target}))
-    for kind, when, values in seen:
-        if when > log.now - PERIOD:
+    events = [(event.kind, event.time, event.values) for event in log.events if event.kind in SIGNS]
+    # A fenced node does not log its own fencing, but gets the fencing history from the other nodes.
+    for fence_event in fencing.events if isinstance(fencing, FenceHistory) else ():
+        if fence_event.took_down:
+            events.append(("fenced", fence_event.time or 0, {"target": fence_event.target}))
+    for kind, event_time, values in events:
+        if event_time > log.now - PERIOD:
             words = SIGNS[kind].format_map(defaultdict(str, values, node=member.name))
-            yield list(SIGNS).index(kind), log.now - when, words
+            yield list(SIGNS).index(kind), log.now - event_time, words

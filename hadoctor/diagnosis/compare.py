@@ -1,9 +1,7 @@
 """Compares two snapshots: of two nodes, or of one node on two days.
 
-* `items` turns all facts of a snapshot into one list of named values, `texts` its texts.
-* `contrast` finds the items that differ, and `relevance` orders them.
-* `peers` compares a sick node with healthy ones, `good_day` a node with its saved facts.
-"""
+Each snapshot is flattened into a list of labelled items. The items that differ are then ordered by their
+relevance to a symptom."""
 
 from __future__ import annotations
 
@@ -38,22 +36,25 @@ from hadoctor.source import shown
 from hadoctor.thing import Kind
 from hadoctor.util.secrets import Masks, is_secret_name, secrets
 
-# All facts of a node as one list of named values, as their records declare (`facts/compared.py`).
+# Flattening the facts of a node, as their records declare it (see `facts/compared.py`).
 
 
 class Item(NamedTuple):
-    what: str
+    """One labelled value of a snapshot, such as a sysctl, a package or a route."""
+
+    label: str
     value: str | None = None
-    """None if it only exists, like a route."""
-    among: str = ""
-    """The collection that it is in. An item without a name marks the collection as complete:
-    anything that is not listed does not exist."""
+    """None for an item that either exists or does not, such as a route."""
+    collection: str = ""
+    """The name of the collection that contains the item. An item without a label marks its collection as
+    complete, which means that anything not listed in it does not exist."""
     nature: Nature = Nature.SETTING
     topic: Topic = Topic.NONE
     moves: bool = False
+    """Whether the item may belong to a resource, and so move between nodes."""
 
-    def below(self, field: Field) -> Item:
-        """With the properties of a field of this item."""
+    def with_field(self, field: Field) -> Item:
+        """Returns this item with the properties of one of its fields."""
         return self._replace(
             nature=max(self.nature, field.nature),
             topic=self.topic if field.topic is None else field.topic,
@@ -62,30 +63,37 @@ class Item(NamedTuple):
 
 
 def of_facts(node: NodeSnapshot) -> Iterator[tuple[str, list[Item]]]:
-    """The items of each fact, with its name. A fact with a gap is left out, as a field may have its
-    default by mistake. So is that of a probe that measures, unless it says what to compare."""
+    """Yields the name and the items of each fact of a node.
+
+    A fact that was only partly collected is left out, as a field may have its default by mistake. So is the
+    result of a measurement, unless its type declares what to compare."""
     gaps = node.facts.get(Gaps)
-    written = json.loads(node.written).get("facts", {}) if node.written else {}
+    saved_facts = json.loads(node.written).get("facts", {}) if node.written else {}
     for kind, fact in node.facts.items():
         probe = _probes().get(kind)
         if isinstance(fact, Unknown) or (isinstance(gaps, Gaps) and gaps.of([kind])):
             continue
         if kind in DECLARED or not (probe and (probe.sends or probe.waits)):
             name = probe.name if probe else _words(kind)
-            top = Item(DECLARED[kind].title if kind in DECLARED else name, among=kind.__name__)
-            yield name, list(_record(fact, top, written.get(kind.__name__)))
+            root = Item(
+                DECLARED[kind].title if kind in DECLARED else name, collection=kind.__name__
+            )
+            yield name, list(_record(fact, root, saved_facts.get(kind.__name__)))
 
 
 @cache
 def _probes() -> dict[type, Probe]:
-    return {one.kind: one for one in probes(sending=True)}
+    return {probe.kind: probe for probe in probes(sending=True)}
 
 
 def _words(kind: type) -> str:
+    """Returns the name of a class as lower-case words: `RunningMap` becomes `running map`."""
     return re.sub(r"(?<=.)([A-Z])", r" \1", kind.__name__).lower()
 
 
 def _declared(kind: Any) -> Compared:
+    """Returns how a record type is compared. By default all its fields are settings, and the first one
+    identifies the record."""
     if kind in DECLARED:
         return DECLARED[kind]
     return Compared(f"{_words(kind)} {{{kind._fields[0]}}}", None, Nature.SETTING, {})
@@ -99,63 +107,75 @@ def _joined(*parts: str) -> str:
     return ", ".join(filter(None, parts))
 
 
-def _record(record: Any, at: Item, written: Any) -> Iterator[Item]:
-    """`written`: the record in a saved file. It lacks the fields that came with later releases."""
+def _record(record: Any, parent: Item, saved_record: Any) -> Iterator[Item]:
+    """Yields the items for the fields of a record, below the item `parent`.
+
+    `saved_record` is the record as JSON, if it was loaded from saved facts. Fields that it lacks were added
+    by a later release, and are not compared."""
     kind = type(record)
     declared = _declared(kind)
-    at = at.below(Field(topic=declared.topic))
+    parent = parent.with_field(Field(topic=declared.topic))
     for name, value in {**dict.fromkeys(declared.fields, record), **record._asdict()}.items():
         field = declared.fields.get(name, Field(nature=declared.nature))
-        here = at.below(field)._replace(among=f"{at.among}/{name}")
-        saved = written.get(name) if isinstance(written, dict) else None
-        identifies = f"{{{name}}}" in declared.title and f"{value}" in at.what
-        if here.nature is Nature.VARYING or identifies or isinstance(value, Unknown):
+        child = parent.with_field(field)._replace(collection=f"{parent.collection}/{name}")
+        saved = saved_record.get(name) if isinstance(saved_record, dict) else None
+        is_in_label = f"{{{name}}}" in declared.title and f"{value}" in parent.label
+        if child.nature is Nature.VARYING or is_in_label or isinstance(value, Unknown):
             continue
-        if isinstance(written, dict) and name in record._fields and name not in written:
+        if isinstance(saved_record, dict) and name in record._fields and name not in saved_record:
             continue
         if field.read:
             value, saved = field.read(value), None
         if hasattr(value, "_fields"):
             title = _filled(_declared(type(value)).title, value)
-            what = _joined(at.what, field.words, title)
-            yield from _record(value, here._replace(what=what), saved)
+            label = _joined(parent.label, field.words, title)
+            yield from _record(value, child._replace(label=label), saved)
         elif isinstance(value, (tuple, Mapping)):
-            yield from collection(value, here, field, name.replace("_", " "), saved)
+            yield from collection(value, child, field, name.replace("_", " "), saved)
         elif value is not None and not _counts(value, kind):
-            what = _joined(at.what, field.words or name.replace("_", " "))
-            yield here._replace(what=what, value=_shown(value), among="")
+            label = _joined(parent.label, field.words or name.replace("_", " "))
+            yield child._replace(label=label, value=_shown(value), collection="")
 
 
 def _counts(value: object, kind: type) -> bool:
+    """Returns whether a value is probably a counter or a measurement, which differs in any two
+    snapshots."""
     return isinstance(value, float) or (type(value) is int and kind not in DECLARED)
 
 
 def collection(
     values: Mapping[str, Any] | tuple[Any, ...],
-    at: Item,
+    parent: Item,
     field: Field,
     name: str = "",
-    written: Any = None,
+    saved_values: Any = None,
 ) -> Iterator[Item]:
+    """Yields the items for the entries of a mapping or tuple, below the item `parent`.
+
+    `saved_values` is the collection as JSON, if it was loaded from saved facts."""
     if not field.partial:
-        yield at._replace(what="")
-    words = field.words or f"{name} {{}}"
+        yield parent._replace(label="")
+    template = field.words or f"{name} {{}}"
     if isinstance(values, Mapping):
         for key, value in values.items():
             if value is not None and not isinstance(value, (float, tuple)):
-                yield at._replace(what=_joined(at.what, words.format(key)), value=_shown(value))
+                yield parent._replace(
+                    label=_joined(parent.label, template.format(key)), value=_shown(value)
+                )
         return
-    saved = written if isinstance(written, list) else [None] * len(values)
-    for one, as_written in zip(values, saved, strict=False):
-        if not hasattr(one, "_fields"):
-            if not isinstance(one, float):
-                yield at._replace(what=_joined(at.what, words.format(_shown(one))))
+    saved = saved_values if isinstance(saved_values, list) else [None] * len(values)
+    for element, saved_element in zip(values, saved, strict=False):
+        if not hasattr(element, "_fields"):
+            if not isinstance(element, float):
+                yield parent._replace(label=_joined(parent.label, template.format(_shown(element))))
         else:
-            declared = _declared(type(one))
-            what = _joined(at.what, field.words, _filled(declared.title, one))
-            entry = at.below(Field(topic=declared.topic))._replace(what=what)
+            declared = _declared(type(element))
+            label = _joined(parent.label, field.words, _filled(declared.title, element))
+            entry = parent.with_field(Field(topic=declared.topic))._replace(label=label)
             yield entry
-            yield from _record(one, entry._replace(among=f"{at.among}/{what}"), as_written)
+            yield from _record(
+                element, entry._replace(collection=f"{parent.collection}/{label}"), saved_element
+            )
 
 
 def _shown(value: object) -> str:
@@ -164,101 +184,108 @@ def _shown(value: object) -> str:
     return str(value.value if isinstance(value, Enum) else value)
 
 
-# The texts of a node as items. Comments, blanks and the order of lines do not count.
+# Flattening the text files of a node. Comments, white space and the order of lines are ignored.
 
 _NETWORK = Topic.NETWORK | Topic.RESOURCES
 _ASSIGNMENT = re.compile(r"(?:export )?(\w+)=(.*)")
 
 
 def of_texts(node: NodeSnapshot, facts: Facts) -> Iterator[tuple[str, list[Item]]]:
-    """The CIB is not a list of values: `good_day` compares it."""
+    """Yields the name and the items of each text of a node, except the CIB, which `good_day` compares as a
+    tree."""
     for name, text in node.texts.items():
         if name == ADDRESSES:
             yield "interfaces", list(_interfaces(facts.get(Interfaces)))
         elif name == CONF:
             yield name, list(_corosync(facts.get(Corosync)))
         elif name != CIB:
-            at = Item("", among=name, topic=_NETWORK if name == HOSTS else Topic.DAEMONS)
+            parent = Item("", collection=name, topic=_NETWORK if name == HOSTS else Topic.DAEMONS)
             if isinstance(text, Text):
-                yield name, list(_lines(text, at))
+                yield name, list(_lines(text, parent))
             elif text.kind is Missing.NO_FILE:
-                yield name, [at]
+                yield name, [parent]
 
 
-def _lines(text: Text, at: Item) -> Iterator[Item]:
-    yield at
+def _lines(text: Text, parent: Item) -> Iterator[Item]:
+    """Yields an item for each line of a file. A shell assignment becomes a label with a value."""
+    yield parent
     for line in shown(text.data).splitlines():
-        said = " ".join(line.partition("#")[0].split())
-        if match := _ASSIGNMENT.fullmatch(said):
-            yield at._replace(what=f"{text.origin}, {match[1]}", value=match[2].strip("\"'"))
-        elif said:
-            yield at._replace(what=f"{text.origin}, line '{said}'")
+        content = " ".join(line.partition("#")[0].split())
+        if match := _ASSIGNMENT.fullmatch(content):
+            yield parent._replace(label=f"{text.origin}, {match[1]}", value=match[2].strip("\"'"))
+        elif content:
+            yield parent._replace(label=f"{text.origin}, line '{content}'")
 
 
 def _corosync(corosync: Corosync | Unknown) -> Iterator[Item]:
-    """Between nodes, rules compare the shared sections, and they know the defaults."""
+    """Yields an item for each key of corosync.conf.
+
+    The sections that all nodes share are not compared between nodes here. Rules do that, as they know the
+    defaults."""
     if isinstance(corosync, Unknown):
         return
-    at = Item("", among=CONF, topic=Topic.NETWORK | Topic.DAEMONS)
-    yield at
+    parent = Item("", collection=CONF, topic=Topic.NETWORK | Topic.DAEMONS)
+    yield parent
     for path, entry in corosync.cmap.entries.items():
         nature = Nature.OWN if path.partition(".")[0] in SHARED else Nature.SETTING
-        yield at._replace(what=f"{CONF}, {path}", value=entry.text, nature=nature)
+        yield parent._replace(label=f"{CONF}, {path}", value=entry.text, nature=nature)
 
 
-def _interfaces(found: Interfaces | Unknown) -> Iterator[Item]:
-    if isinstance(found, Unknown):
+def _interfaces(interfaces: Interfaces | Unknown) -> Iterator[Item]:
+    if isinstance(interfaces, Unknown):
         return
-    among = Item("", among=ADDRESSES, topic=_NETWORK, moves=True)
-    yield among
-    for interface in found.interfaces:
-        at = among._replace(what=f"interface {interface.name}")
-        yield at
-        at = at._replace(among=at.what)
+    parent = Item("", collection=ADDRESSES, topic=_NETWORK, moves=True)
+    yield parent
+    for interface in interfaces.interfaces:
+        item = parent._replace(label=f"interface {interface.name}")
+        yield item
+        item = item._replace(collection=item.label)
         flags = {flag.lower(): flag in interface.flags for flag in ("UP", "NOARP", "MULTICAST")}
         settings = {**flags, "MTU": interface.mtu or None, "part of": interface.master}
-        yield from collection(settings, at, Field("{}", partial=True))
-        # A locally administered one is often drawn at random at each boot.
+        yield from collection(settings, item, Field("{}", partial=True))
+        # A locally administered MAC address is often chosen at random at each boot.
         mac = interface.mac if interface.mac[1:2] in "014589cd" else None
-        own = at._replace(nature=Nature.OWN)
-        yield from collection({"hardware address": mac}, own, Field("{}", partial=True))
-        # The kernel makes up the others, and replaces them.
+        per_node = item._replace(nature=Nature.OWN)
+        yield from collection({"hardware address": mac}, per_node, Field("{}", partial=True))
+        # The kernel generates dynamic IPv6 addresses, and replaces them from time to time.
         lasting = (
             address
             for address in interface.addresses
             if address.literal.family == 4 or not address.dynamic
         )
-        addresses = (f"{a.literal}/{a.length}" for a in lasting)
-        shared = tuple(text for text in addresses if not text.startswith("fe80:"))
-        yield from collection(shared, at, Field("address {}"))
+        addresses = (f"{address.literal}/{address.length}" for address in lasting)
+        routable = tuple(text for text in addresses if not text.startswith("fe80:"))
+        yield from collection(routable, item, Field("address {}"))
 
 
-# The items in which two snapshots differ, without those that always do.
+# Finding the items in which two snapshots differ, apart from those that always differ.
 
 _GUEST = re.compile(r"\b(?:veth|vnet|tap|fwbr|fwln|fwpr|macvtap|cali|br-)[\da-f]\w*")
 """Interfaces that come and go with virtual machines and containers."""
 _CONTRAST_WORD = re.compile(r"[\w.:-]*\w")
 LONGEST = 500
-"""The characters of an item that are compared."""
+"""The number of characters of a label or value that are compared."""
 
 Alias = Callable[[str], str]
+"""A function that replaces the names and addresses of nodes in a text."""
 
 
 class Side(NamedTuple):
-    """A snapshot, ready to be compared."""
+    """A snapshot as a flat list of items, ready to be compared."""
 
     facts: Facts
     items: tuple[Item, ...]
     cib: bytes
     parts: frozenset[str]
-    """The names of the facts and texts that it has."""
+    """The names of the facts and texts in the snapshot."""
 
 
 class Difference(NamedTuple):
-    """One of the two is None if the item only exists on the other side."""
+    """An item that differs between the examined snapshot and the reference, which is a healthy node or
+    saved facts. A field is None if the item exists only in the other snapshot."""
 
-    mine: Item | None
-    other: Item | None
+    actual: Item | None
+    reference: Item | None
 
     @property
     def item(self) -> Item:
@@ -266,121 +293,160 @@ class Difference(NamedTuple):
 
 
 def side(facts: Facts) -> Side:
+    """Returns the snapshot of a node as a flat list of items."""
     node = facts.get(NodeSnapshot)
     if not isinstance(node, NodeSnapshot):
         return Side(facts, (), b"", frozenset())
-    parts = [(name, some) for name, some in (*of_facts(node), *of_texts(node, facts)) if some]
-    items = (one for _, some in parts for one in some)
-    cut = (
-        one._replace(what=one.what[:LONGEST], value=one.value and one.value[:LONGEST])
-        for one in items
+    parts = [(name, items) for name, items in (*of_facts(node), *of_texts(node, facts)) if items]
+    items = (item for _, part_items in parts for item in part_items)
+    truncated = (
+        item._replace(label=item.label[:LONGEST], value=item.value and item.value[:LONGEST])
+        for item in items
     )
-    # Some things are in two facts.
-    once = {(one.what, one.value if one.what else one.among): one for one in cut}
+    # Some items occur in two facts.
+    unique = {
+        (item.label, item.value if item.label else item.collection): item for item in truncated
+    }
     cib = node.texts.get(CIB)
     names = {name for name, _ in parts} | ({"CIB"} if isinstance(cib, Text) else set())
     data = cib.data if isinstance(cib, Text) else b""
-    return Side(facts, tuple(once.values()), data, frozenset(names))
+    return Side(facts, tuple(unique.values()), data, frozenset(names))
 
 
-def over_time(now: Side, then: Side) -> list[Difference]:
-    return _differences(now, then, Nature.STATE, str)
+def over_time(current: Side, saved: Side) -> list[Difference]:
+    """Returns the differences between two snapshots of one node, including those in its state."""
+    return _differences(current, saved, Nature.STATE, str)
 
 
-def between_nodes(mine: Side, other: Side, alias: Alias) -> list[Difference]:
-    return _differences(mine, other, Nature.SETTING, alias)
+def between_nodes(actual: Side, reference: Side, anonymize: Alias) -> list[Difference]:
+    """Returns the differences in the settings of two nodes. `anonymize` masks names and addresses."""
+    return _differences(actual, reference, Nature.SETTING, anonymize)
 
 
 def anonymous(nodes: Iterable[Facts]) -> Alias:
-    """Replaces the names and addresses of all these nodes with one word."""
+    """Returns a function that replaces the names and addresses of these nodes in a text with `NODE`."""
     words: set[str] = set()
     for facts in nodes:
-        node, corosync, own = facts.get(NodeSnapshot), facts.get(Corosync), facts.get(Interfaces)
+        node, corosync, interfaces = (
+            facts.get(NodeSnapshot),
+            facts.get(Corosync),
+            facts.get(Interfaces),
+        )
         if isinstance(node, NodeSnapshot):
             words |= {node.name, node.name.partition(".")[0]}
-        for listed in corosync.nodes if isinstance(corosync, Corosync) else ():
-            words |= {listed.label, *(entry.text for entry in listed.addresses.values())}
-        if isinstance(own, Interfaces):
+        for configured in corosync.nodes if isinstance(corosync, Corosync) else ():
+            words |= {configured.label, *(entry.text for entry in configured.addresses.values())}
+        if isinstance(interfaces, Interfaces):
             words |= {
-                str(address.literal) for address in own.addresses if not address.literal.loopback
+                str(address.literal)
+                for address in interfaces.addresses
+                if not address.literal.loopback
             }
 
-    def word(found: re.Match[str]) -> str:
-        return "NODE" if found[0] in words or found[0].partition(".")[0] in words else found[0]
+    def replace_word(match: re.Match[str]) -> str:
+        return "NODE" if match[0] in words or match[0].partition(".")[0] in words else match[0]
 
-    return cache(lambda text: _CONTRAST_WORD.sub(word, text))
+    return cache(lambda text: _CONTRAST_WORD.sub(replace_word, text))
 
 
-def _differences(mine: Side, other: Side, most: Nature, alias: Alias) -> list[Difference]:
-    moving = _moving(mine) | _moving(other)
+def _differences(
+    actual: Side, reference: Side, max_nature: Nature, anonymize: Alias
+) -> list[Difference]:
+    """Returns the differences in the items whose nature is at most `max_nature`.
 
-    def own(one: Side, but: Side) -> list[Item]:
-        common = {(item.what, item.value) for item in but.items}
-        items = (item for item in one.items if item.what and (item.what, item.value) not in common)
-        return [i for i in items if i.nature <= most and not (i.moves and _names(i.what, moving))]
+    An item that exists in one snapshot only counts if the other snapshot has its complete collection.
+    Secrets are left out, and so is everything that moves with resources."""
+    moving = _moving(actual) | _moving(reference)
 
-    left, right = own(mine, other), own(other, mine)
-    left, right = _without(left, right, alias), _without(right, left, alias)
-    found = _paired(left, right, alias)
-    here, there = ({alias(i.among) for i in one.items if not i.what} for one in (mine, other))
-    known = [
-        one for one in found if all(one) or alias(one.item.among) in (there if one.mine else here)
+    def only_in(snapshot: Side, other: Side) -> list[Item]:
+        common = {(item.label, item.value) for item in other.items}
+        items = (
+            item for item in snapshot.items if item.label and (item.label, item.value) not in common
+        )
+        return [
+            item
+            for item in items
+            if item.nature <= max_nature and not (item.moves and _names(item.label, moving))
+        ]
+
+    left, right = only_in(actual, reference), only_in(reference, actual)
+    left, right = _without(left, right, anonymize), _without(right, left, anonymize)
+    pairs = _paired(left, right, anonymize)
+    complete_in_actual, complete_in_reference = (
+        {anonymize(item.collection) for item in snapshot.items if not item.label}
+        for snapshot in (actual, reference)
+    )
+    certain = [
+        pair
+        for pair in pairs
+        if all(pair)
+        or anonymize(pair.item.collection)
+        in (complete_in_reference if pair.actual else complete_in_actual)
     ]
-    masks = Masks({mine.cib, other.cib}) if known else Masks(())
-    return [one for one in known if not any(_secret(i, masks) for i in one if i)]
+    masks = Masks({actual.cib, reference.cib}) if certain else Masks(())
+    return [pair for pair in certain if not any(_secret(item, masks) for item in pair if item)]
 
 
-def _moving(one: Side) -> set[str]:
-    """What resources bring to their node."""
-    pacemaker = one.facts.get(Pacemaker)
+def _moving(snapshot: Side) -> set[str]:
+    """Returns the addresses and mount points that resources add to the node on which they run."""
+    pacemaker = snapshot.facts.get(Pacemaker)
     if not isinstance(pacemaker, Pacemaker):
         return set()
     addresses = values_of(pacemaker, "ip", "ipaddress", "ipv6addr", "destination")
     parsed = (address.parse(text.partition("/")[0]) for text in addresses)
-    return mount_points(pacemaker) | {str(a) for a in parsed if isinstance(a, address.Literal)}
+    return mount_points(pacemaker) | {
+        str(literal) for literal in parsed if isinstance(literal, address.Literal)
+    }
 
 
 def _names(text: str, moving: set[str]) -> bool:
+    """Returns whether a label names a guest's interface, or one of the addresses and mount points in
+    `moving`."""
     return bool(_GUEST.search(text)) or not moving.isdisjoint(
         (*text.split(), *_CONTRAST_WORD.findall(text))
     )
 
 
-def _without(items: Sequence[Item], others: Sequence[Item], alias: Alias) -> list[Item]:
-    """Each of the others cancels one item that only differs from it in the names of nodes."""
+def _without(items: Sequence[Item], others: Sequence[Item], anonymize: Alias) -> list[Item]:
+    """Returns `items` without those that equal one of `others` apart from node names and addresses. Each of
+    `others` cancels at most one item."""
 
-    def key(one: Item) -> tuple[str, str | None]:
-        return alias(one.what), one.value and alias(one.value)
+    def key(item: Item) -> tuple[str, str | None]:
+        return anonymize(item.label), item.value and anonymize(item.value)
 
-    spare = Counter(map(key, others))
-    left = []
-    for one in items:
-        spare[key(one)] -= 1
-        if spare[key(one)] < 0:
-            left.append(one)
-    return left
+    unmatched = Counter(map(key, others))
+    remaining = []
+    for item in items:
+        unmatched[key(item)] -= 1
+        if unmatched[key(item)] < 0:
+            remaining.append(item)
+    return remaining
 
 
-def _paired(mine: Sequence[Item], others: Sequence[Item], alias: Alias) -> Iterator[Difference]:
-    waiting: dict[str, list[Item]] = {}
-    for one in others:
-        waiting.setdefault(alias(one.what), []).append(one)
-    for one in mine:
-        alike = waiting.get(alias(one.what))
-        yield Difference(one, alike.pop(0) if alike else None)
-    yield from (Difference(None, one) for alike in waiting.values() for one in alike)
+def _paired(
+    actual: Sequence[Item], reference: Sequence[Item], anonymize: Alias
+) -> Iterator[Difference]:
+    """Yields the items in pairs with the same label. An item without a partner is paired with None."""
+    unpaired: dict[str, list[Item]] = {}
+    for item in reference:
+        unpaired.setdefault(anonymize(item.label), []).append(item)
+    for item in actual:
+        partners = unpaired.get(anonymize(item.label))
+        yield Difference(item, partners.pop(0) if partners else None)
+    yield from (Difference(None, item) for partners in unpaired.values() for item in partners)
 
 
 def _secret(item: Item, masks: Masks) -> bool:
-    """Secrets are not compared: saved facts and other nodes only have stars for them."""
-    name, value = item.what.rpartition(" ")[2], item.value or ""
-    text = f"{item.what} {value}".encode("utf-8", "replace")
+    """Returns whether an item may contain a secret. Secrets cannot be compared, as they are masked in saved
+    facts and in the facts of other nodes."""
+    name, value = item.label.rpartition(" ")[2], item.value or ""
+    text = f"{item.label} {value}".encode("utf-8", "replace")
     named = is_secret_name(name.encode("utf-8", "replace")) and not name.endswith("totem.token")
     hidden = b"***" in text or name == "totem.key"
     return named or hidden or bool(secrets(text)) or masks.messages(text) != text
 
 
-# How likely a difference has a part in a symptom.
+# How relevant a difference is to a symptom.
 
 _PATHS = (
     Condition.CUT_OFF
@@ -396,31 +462,47 @@ _RELEVANCE_WORD = re.compile(r"[\w/.:@+-]*\w")
 
 
 class Symptom(NamedTuple):
+    """The topic and the keywords of a problem, by which differences are ranked."""
+
     topic: Topic
     words: frozenset[str]
-    """The names and paths of what it is about."""
+    """The names and paths that the problem is about."""
 
-    def named_in(self, one: Difference) -> bool:
-        return not self.words.isdisjoint(_RELEVANCE_WORD.findall(one.item.what))
+    def is_named_in(self, difference: Difference) -> bool:
+        return not self.words.isdisjoint(_RELEVANCE_WORD.findall(difference.item.label))
 
-    def fits(self, one: Difference) -> bool:
-        return bool(self.topic & one.item.topic)
+    def has_topic_of(self, difference: Difference) -> bool:
+        return bool(self.topic & difference.item.topic)
 
 
 def symptom(causes: Iterable[Cause], facts: Facts) -> Symptom:
+    """Returns the topics and keywords of these causes. For a resource, the keywords are its agent, its
+    parameter values and the paths that it uses."""
     topic, words = Topic.NONE, set()
     pacemaker = facts.get(Pacemaker)
     for cause in causes:
         topic |= _topic(role(cause.finding).shows)
-        for thing in cause.finding.finding.about:
-            if thing.kind is Kind.RESOURCE and isinstance(pacemaker, Pacemaker):
-                for one in pacemaker.named(thing.name):
-                    words |= {word for p in one.primitives() for word in used_paths(p)}
-                    words |= {p.agent.type for p in one.primitives() if p.agent}
-                    values = (s.value for p in one.primitives() for s in p.own_params.all)
+        for component in cause.finding.finding.about:
+            if component.kind is Kind.RESOURCE and isinstance(pacemaker, Pacemaker):
+                for resource in pacemaker.named(component.name):
+                    words |= {
+                        word
+                        for primitive in resource.primitives()
+                        for word in used_paths(primitive)
+                    }
+                    words |= {
+                        primitive.agent.type
+                        for primitive in resource.primitives()
+                        if primitive.agent
+                    }
+                    values = (
+                        parameter.value
+                        for primitive in resource.primitives()
+                        for parameter in primitive.own_params.all
+                    )
                     words |= {value for value in values if value and not value.isdigit()}
-            elif thing.kind not in (Kind.NODE, Kind.LINK, Kind.LOG):
-                words.add(thing.name.removesuffix(".service"))
+            elif component.kind not in (Kind.NODE, Kind.LINK, Kind.LOG):
+                words.add(component.name.removesuffix(".service"))
     return Symptom(topic, frozenset(words))
 
 
@@ -434,98 +516,124 @@ def _topic(shown: Condition) -> Topic:
     return Topic.DAEMONS if shown else Topic.NONE
 
 
-def ordered(found: Sequence[Difference], seen: Symptom) -> list[Difference]:
-    """Of two that fit equally, the one with fewer of its kind says more: one package out of line
-    is a clue, fifty are a pending update."""
-    alike = Counter(one.item.among for one in found if one.item.among)
+def ordered(differences: Sequence[Difference], profile: Symptom) -> list[Difference]:
+    """Returns the differences, the most relevant first.
+
+    Of two equally relevant ones, the one with fewer differences in its collection comes first: one
+    differing package is a clue, but fifty are a pending update."""
+    counts = Counter(
+        difference.item.collection for difference in differences if difference.item.collection
+    )
     return sorted(
-        found,
-        key=lambda one: (
-            one.item.nature is Nature.STATE,
-            not seen.named_in(one),
-            not seen.fits(one),
-            not one.item.topic,
-            not seen.topic & one.item.topic & Topic.NETWORK,
-            max(1, alike[one.item.among]),
+        differences,
+        key=lambda difference: (
+            difference.item.nature is Nature.STATE,
+            not profile.is_named_in(difference),
+            not profile.has_topic_of(difference),
+            not difference.item.topic,
+            not profile.topic & difference.item.topic & Topic.NETWORK,
+            max(1, counts[difference.item.collection]),
         ),
     )
 
 
-# How the nodes that a cause is about differ from the healthy ones.
+# How the nodes of a cause differ from the healthy nodes.
 
 NODES = 4
-"""At most so many sick nodes are compared, each with so many healthy ones."""
+"""The maximum number of faulty nodes to compare, and of healthy nodes to compare each of them with."""
 LEADS = 6
 FEW = 3
-"""Differences that fit no symptom are only shown if there are no more of them."""
+"""Differences without a topic are only shown if there are at most this many."""
 
 
 class Comparer:
-    """Gives each difference to the first cause that it fits."""
+    """Compares faulty nodes with healthy ones. Each difference is reported once, for the first cause that
+    it fits."""
 
     def __init__(self, snapshots: Snapshots, problems: Sequence[Cause]) -> None:
         self._members = {member.name: member for member in snapshots.members}
         self._tools = {origin.node: origin.tool for origin in snapshots.origins if origin.used}
         self._roster = Roster(snapshots.members)
-        self._suspects = {name for problem in problems for name in self._sick(problem)}
-        self._side = cache(self._read)
-        self._of = cache(self._differences)
-        self._told: set[frozenset[object]] = set()
+        self._all_faulty = {name for problem in problems for name in self._faulty_nodes(problem)}
+        self._flat_snapshot = cache(self._flatten)
+        self._cached_differences = cache(self._differences)
+        self._already_hinted: set[frozenset[object]] = set()
 
-    def leads(self, cause: Cause) -> Iterator[Lead]:
-        sick = self._sick(cause)
-        others = [name for name in self._members if name not in sick]
-        healthy = [name for name in others if name not in self._suspects] or others
-        if not healthy and len(sick) == 2:
-            # Nothing shows which of the two is at fault, and a lead names both.
-            sick, healthy = sick[:1], sick[1:]
-        for name in sick[:NODES]:
-            # Each tool collects other things, so that bundles of two tools always differ.
-            peers = [one for one in healthy if self._tools.get(one) == self._tools.get(name)][
+    def hints_for(self, cause: Cause) -> Iterator[Lead]:
+        """Yields hints on how the nodes of `cause` differ from the healthy nodes."""
+        faulty = self._faulty_nodes(cause)
+        others = [name for name in self._members if name not in faulty]
+        healthy = [name for name in others if name not in self._all_faulty] or others
+        if not healthy and len(faulty) == 2:
+            # Nothing shows which of the two nodes is at fault. One comparison is enough, as a hint names
+            # both.
+            faulty, healthy = faulty[:1], faulty[1:]
+        for name in faulty[:NODES]:
+            # Each tool collects different data, so bundles from two tools would always differ.
+            peers = [peer for peer in healthy if self._tools.get(peer) == self._tools.get(name)][
                 :NODES
             ]
-            seen = symptom([cause], self._members[name].facts)
-            found = ordered(self._of(name, tuple(peers)), seen) if peers else []
-            telling = _telling(found, seen, explained=not role(cause.finding).shows)
-            for one in telling[:LEADS]:
-                if (key := frozenset(one)) not in self._told:
-                    self._told.add(key)
-                    yield Lead(LeadKind.DIFFERENCE, _sentence(one, name, listed(peers)))
+            profile = symptom([cause], self._members[name].facts)
+            differences = (
+                ordered(self._cached_differences(name, tuple(peers)), profile) if peers else []
+            )
+            relevant = _telling(differences, profile, explained=not role(cause.finding).shows)
+            for difference in relevant[:LEADS]:
+                if (key := frozenset(difference)) not in self._already_hinted:
+                    self._already_hinted.add(key)
+                    yield Lead(LeadKind.DIFFERENCE, _sentence(difference, name, listed(peers)))
 
-    def _sick(self, cause: Cause) -> list[str]:
+    def _faulty_nodes(self, cause: Cause) -> list[str]:
         blamed = self._roster.named(cause.finding) or cause.finding.on
         return [name for name in self._members if name in blamed]
 
-    def _read(self, name: str) -> Side:
+    def _flatten(self, name: str) -> Side:
         return side(self._members[name].facts)
 
     @cached_property
-    def _alias(self) -> Alias:
-        return anonymous(one.facts for one in self._members.values())
+    def _anonymizer(self) -> Alias:
+        return anonymous(member.facts for member in self._members.values())
 
     def _differences(self, name: str, peers: tuple[str, ...]) -> list[Difference]:
-        """What also differs among the peers says nothing."""
-        alias = self._alias
+        """Returns the differences between a node and all of `peers`. A value in which the peers also differ
+        from each other is left out."""
+        anonymize = self._anonymizer
 
-        def key(one: Difference) -> object:
-            return one.mine, one.other and (alias(one.other.what), alias(one.other.value or ""))
+        def key(difference: Difference) -> object:
+            return difference.actual, difference.reference and (
+                anonymize(difference.reference.label),
+                anonymize(difference.reference.value or ""),
+            )
 
-        first, *more = (between_nodes(self._side(name), self._side(peer), alias) for peer in peers)
-        common = set(map(key, first)).intersection(*(map(key, one) for one in more))
-        return [one for one in first if key(one) in common]
+        first, *more = (
+            between_nodes(self._flat_snapshot(name), self._flat_snapshot(peer), anonymize)
+            for peer in peers
+        )
+        common = set(map(key, first)).intersection(*(map(key, differences) for differences in more))
+        return [difference for difference in first if key(difference) in common]
 
 
-def _telling(found: Sequence[Difference], seen: Symptom, *, explained: bool) -> list[Difference]:
+def _telling(
+    differences: Sequence[Difference], profile: Symptom, *, explained: bool
+) -> list[Difference]:
+    """Returns the differences that are worth a hint. If the problem is already `explained`, only those that
+    name its subject are."""
     if explained:
-        return [one for one in found if seen.named_in(one)]
-    loose = sum(not one.item.topic for one in found) <= FEW
-    return [o for o in found if seen.named_in(o) or seen.fits(o) or (loose and not o.item.topic)]
+        return [difference for difference in differences if profile.is_named_in(difference)]
+    few_without_topic = sum(not difference.item.topic for difference in differences) <= FEW
+    return [
+        difference
+        for difference in differences
+        if profile.is_named_in(difference)
+        or profile.has_topic_of(difference)
+        or (few_without_topic and not difference.item.topic)
+    ]
 
 
-def _sentence(found: Difference, node: str, peers: str) -> str:
-    what = found.item.what
-    if found.item.value is None:
-        here, there = (node, peers) if found.mine else (peers, node)
-        return f"{what}: on {here}, but not on {there}"
-    mine, other = ((one.value or "empty") if one else "none" for one in found)
-    return f"{what}: {mine} on {node}, but {other} on {peers}"
+def _sentence(difference: Difference, node: str, peers: str) -> str:
+    label = difference.item.label
+    if difference.item.value is None:
+        present, missing = (node, peers) if difference.actual else (peers, node)
+        return f"{label}: on {present}, but not on {missing}"
+    actual, reference = ((item.value or "empty") if item else "none" for item in difference)
+    return f"{label}: {actual} on {node}, but {reference} on {peers}"

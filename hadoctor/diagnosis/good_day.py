@@ -1,4 +1,4 @@
-"""How nodes differ from their own saved facts: `diagnose --compare`."""
+"""Compares nodes with facts that were saved while they were healthy: `diagnose --compare`."""
 
 from __future__ import annotations
 
@@ -27,76 +27,96 @@ class MismatchError(Exception):
     """The saved facts are not those of these nodes. The text is for the user."""
 
 
-def compare(found: Diagnosis, saved: Mapping[str, NodeSnapshot]) -> tuple[Comparison, ...]:
-    """`saved`: by path. Raises MismatchError."""
-    members = found.snapshots.members
-    results = tuple(_compared(found, member, saved) for member in members)
+def compare(diagnosis: Diagnosis, saved: Mapping[str, NodeSnapshot]) -> tuple[Comparison, ...]:
+    """Returns the comparison of each node with its saved facts.
+
+    `saved` maps the path of each file to its snapshot. Raises MismatchError if the files do not match the
+    nodes."""
+    members = diagnosis.snapshots.members
+    results = tuple(_compared(diagnosis, member, saved) for member in members)
     if not any(result.path for result in results):
-        theirs, ours = (
-            listed(o.name for o in saved.values()),
+        saved_names, live_names = (
+            listed(snapshot.name for snapshot in saved.values()),
             listed(member.name for member in members),
         )
-        raise MismatchError(f"these are the facts of {theirs}, not of {ours}")
+        raise MismatchError(f"these are the facts of {saved_names}, not of {live_names}")
     return results
 
 
-def _compared(found: Diagnosis, now: Member, saved: Mapping[str, NodeSnapshot]) -> Comparison:
-    node = now.facts.get(NodeSnapshot)
+def _compared(diagnosis: Diagnosis, live: Member, saved: Mapping[str, NodeSnapshot]) -> Comparison:
+    """Returns the comparison of one node with its saved facts, which is empty if there are none."""
+    node = live.facts.get(NodeSnapshot)
     paths = _own(node, saved) if isinstance(node, NodeSnapshot) else []
     if not paths:
-        return Comparison(now.name)
+        return Comparison(live.name)
     if paths[1:]:
-        raise MismatchError(f"{listed(paths)} are all facts of {now.name}; name one of them")
+        raise MismatchError(f"{listed(paths)} are all facts of {live.name}; name one of them")
     (path,) = paths
-    then = member(path, saved[path], now.targets)
-    if _elsewhere(now.facts, then.facts):
-        raise MismatchError(f"these are the facts of a node {now.name} in another cluster")
-    sides = side(now.facts), side(then.facts)
-    seen = symptom((cause for cause in found.report.causes if current(cause.findings)), now.facts)
-    every = [*_edits(*sides, now.targets), *over_time(*sides)]
-    differences = tuple(map(_changed, ordered(every, seen)))
-    one_sided = tuple(sorted(sides[0].parts ^ sides[1].parts))
-    return Comparison(now.name, path, saved[path].taken, differences, one_sided)
+    earlier = member(path, saved[path], live.targets)
+    if _elsewhere(live.facts, earlier.facts):
+        raise MismatchError(f"these are the facts of a node {live.name} in another cluster")
+    flattened = side(live.facts), side(earlier.facts)
+    profile = symptom(
+        (cause for cause in diagnosis.report.causes if current(cause.findings)), live.facts
+    )
+    unsorted = [*_edits(*flattened, live.targets), *over_time(*flattened)]
+    differences = tuple(map(_changed, ordered(unsorted, profile)))
+    one_sided = tuple(sorted(flattened[0].parts ^ flattened[1].parts))
+    return Comparison(live.name, path, saved[path].taken, differences, one_sided)
 
 
 def _own(node: NodeSnapshot, saved: Mapping[str, NodeSnapshot]) -> list[str]:
+    """Returns the paths of the saved facts that have the same short host name as `node`."""
     name = node.name.partition(".")[0]
-    return [path for path, one in saved.items() if one.name.partition(".")[0] == name]
+    return [path for path, snapshot in saved.items() if snapshot.name.partition(".")[0] == name]
 
 
-def _elsewhere(now: Facts, then: Facts) -> bool:
-    """Many clusters have a node1. On the same machine, another name or nodelist is a difference."""
-    machines = {i.machine for one in (now, then) if isinstance(i := one.get(Identity), Identity)}
-    new, old = now.get(Corosync), then.get(Corosync)
+def _elsewhere(live: Facts, saved: Facts) -> bool:
+    """Returns whether saved facts come from a node with the same name in another cluster.
+
+    Many clusters have a node1. If the machine is the same, another cluster name or nodelist is only a
+    difference to report."""
+    machines = {
+        identity.machine
+        for facts in (live, saved)
+        if isinstance(identity := facts.get(Identity), Identity)
+    }
+    new, old = live.get(Corosync), saved.get(Corosync)
     if len(machines) < 2 or isinstance(new, Unknown) or isinstance(old, Unknown):
         return False
-    one, other = Cluster([new]), Cluster([old])
-    return one.name != other.name or bool(one.hosts and one.hosts.isdisjoint(other.hosts))
+    new_cluster, old_cluster = Cluster([new]), Cluster([old])
+    return new_cluster.name != old_cluster.name or bool(
+        new_cluster.hosts and new_cluster.hosts.isdisjoint(old_cluster.hosts)
+    )
 
 
-def _edits(now: Side, then: Side, targets: Targets) -> Iterator[Difference]:
-    """Of the CIB. Its passwords are masked as in the saved facts, or they would all differ."""
-    new, old = (_objects(Masks([one.cib]).text(one.cib), targets) for one in (now, then))
+def _edits(live: Side, saved: Side, targets: Targets) -> Iterator[Difference]:
+    """Yields the differences between the two CIBs. Passwords are masked as in saved facts, or they would
+    all differ."""
+    new, old = (
+        _objects(Masks([snapshot.cib]).text(snapshot.cib), targets) for snapshot in (live, saved)
+    )
     if new is None or old is None:
         return
     for parts in split(old, new):
         if not all(part.name in _BY_PACEMAKER for part in parts):
             text = f"CIB, {describe(parts, old, new)}"
-            yield Difference(Item(text, among=CIB, topic=Topic.RESOURCES), None)
+            yield Difference(Item(text, collection=CIB, topic=Topic.RESOURCES), None)
 
 
 def _objects(cib: bytes, targets: Targets) -> Objects | None:
-    found = pacemaker_of(Text(CIB, cib), targets) if cib else None
-    return objects(found.configuration) if found else None
+    """Returns the objects in the configuration section of a CIB, or None if it cannot be read."""
+    pacemaker = pacemaker_of(Text(CIB, cib), targets) if cib else None
+    return objects(pacemaker.configuration) if pacemaker else None
 
 
-def _changed(found: Difference) -> Changed:
-    item = found.item
-    if item.among == CIB:
-        text = item.what
+def _changed(difference: Difference) -> Changed:
+    item = difference.item
+    if item.collection == CIB:
+        text = item.label
     elif item.value is None:
-        text = f"{item.what}: {'new' if found.mine else 'gone'}"
+        text = f"{item.label}: {'new' if difference.actual else 'gone'}"
     else:
-        now, then = ((one.value or "empty") if one else "none" for one in found)
-        text = f"{item.what}: {now} (was {then})"
+        new, old = ((version.value or "empty") if version else "none" for version in difference)
+        text = f"{item.label}: {new} (was {old})"
     return Changed(text, item.nature is Nature.STATE)

@@ -1,4 +1,5 @@
-"""Places findings on their nodes and in the graph of conditions, and ranks them by urgency."""
+"""The graph of which condition leads to which. Also places findings on their nodes and in that graph, and
+ranks them by urgency."""
 
 from __future__ import annotations
 
@@ -19,78 +20,100 @@ from hadoctor.finding import Note, Reported, Severity
 from hadoctor.rule import FAMILIES, LAYERS, When
 from hadoctor.thing import Kind, Thing
 
-# Which condition leads to which, and how far it reaches.
-#
-# Only direct steps count. A blocked port explains a stopped resource only by way of a finding that
-# shows a missing node, as the cluster may well be using another link.
+# The graph has only direct steps. For example, a blocked port explains a stopped resource only by way of a
+# finding that shows a missing node, because the cluster may be using another link.
 
-C = Condition
-UNSEEN = C.CUT_OFF | C.COROSYNC_HANGS | C.PACEMAKER_HANGS
-"""Hardly any finding shows these, so their causes directly explain what they lead to."""
+UNSEEN = Condition.CUT_OFF | Condition.COROSYNC_HANGS | Condition.PACEMAKER_HANGS
+"""The conditions that hardly any finding can show. A finding that causes one of them therefore directly
+explains the conditions that follow from it."""
 
-_NO_COROSYNC = C.COROSYNC_DOWN | C.COROSYNC_HANGS
-_NO_PACEMAKER = C.PACEMAKER_DOWN | C.PACEMAKER_FAILING | C.PACEMAKER_HANGS
+_NO_COROSYNC = Condition.COROSYNC_DOWN | Condition.COROSYNC_HANGS
+_NO_PACEMAKER = Condition.PACEMAKER_DOWN | Condition.PACEMAKER_FAILING | Condition.PACEMAKER_HANGS
 _NO_STACK = _NO_COROSYNC | _NO_PACEMAKER
-_APART = C.NO_RING | C.NODE_ABSENT
+_APART = Condition.NO_RING | Condition.NODE_ABSENT
 
-LEADS: tuple[tuple[C, C], ...] = (
-    (C.CUT_OFF | _NO_COROSYNC, C.MEMBER_LOST | C.LINK_DOWN | C.PACKETS_LOST | C.NO_QUORUM),
-    (C.CUT_OFF, C.COROSYNC_SILENT | C.DIVERGING | C.FENCING_FAILED | C.FENCED),
-    (C.LINK_DOWN | C.LARGE_PACKETS_LOST | _APART | C.FENCED, C.PACKETS_LOST),
-    (_NO_COROSYNC, C.COROSYNC_LOST | C.STALE_SETTINGS),
-    (_NO_PACEMAKER, C.NO_DC | C.NOT_JOINED | C.NODE_UNCLEAN),
-    (_NO_STACK, C.RESOURCE_DOWN | C.DIVERGING),
-    (_NO_STACK | C.SBD_DOWN, C.FENCING_BROKEN | C.FENCED),
-    (C.SBD_DOWN, C.PACEMAKER_DOWN),
-    (C.NO_RING, C.MEMBER_LOST),
-    (_APART, C.NO_QUORUM | C.NODE_UNCLEAN),
-    (C.FENCED, C.NODE_ABSENT | C.NOT_JOINED | C.NODE_UNCLEAN),
+LEADS: tuple[tuple[Condition, Condition], ...] = (
     (
-        _APART | C.NO_DC | C.NODE_UNCLEAN | C.FENCED,
-        C.DIVERGING | C.FENCING_PENDING | C.RESOURCE_STOPPED,
+        Condition.CUT_OFF | _NO_COROSYNC,
+        Condition.MEMBER_LOST | Condition.LINK_DOWN | Condition.PACKETS_LOST | Condition.NO_QUORUM,
     ),
-    (C.NO_FENCE_DEVICE | C.FENCE_DEVICE_FAILED, C.FENCING_FAILED),
-    (C.FENCING_FAILED, C.NODE_UNCLEAN),
-    (C.NO_QUORUM | C.NOT_JOINED | C.FENCING_FAILED | C.STANDBY, C.RESOURCE_STOPPED),
+    (
+        Condition.CUT_OFF,
+        Condition.COROSYNC_SILENT
+        | Condition.DIVERGING
+        | Condition.FENCING_FAILED
+        | Condition.FENCED,
+    ),
+    (
+        Condition.LINK_DOWN | Condition.LARGE_PACKETS_LOST | _APART | Condition.FENCED,
+        Condition.PACKETS_LOST,
+    ),
+    (_NO_COROSYNC, Condition.COROSYNC_LOST | Condition.STALE_SETTINGS),
+    (_NO_PACEMAKER, Condition.NO_DC | Condition.NOT_JOINED | Condition.NODE_UNCLEAN),
+    (_NO_STACK, Condition.RESOURCE_DOWN | Condition.DIVERGING),
+    (_NO_STACK | Condition.SBD_DOWN, Condition.FENCING_BROKEN | Condition.FENCED),
+    (Condition.SBD_DOWN, Condition.PACEMAKER_DOWN),
+    (Condition.NO_RING, Condition.MEMBER_LOST),
+    (_APART, Condition.NO_QUORUM | Condition.NODE_UNCLEAN),
+    (Condition.FENCED, Condition.NODE_ABSENT | Condition.NOT_JOINED | Condition.NODE_UNCLEAN),
+    (
+        _APART | Condition.NO_DC | Condition.NODE_UNCLEAN | Condition.FENCED,
+        Condition.DIVERGING | Condition.FENCING_PENDING | Condition.RESOURCE_STOPPED,
+    ),
+    (Condition.NO_FENCE_DEVICE | Condition.FENCE_DEVICE_FAILED, Condition.FENCING_FAILED),
+    (Condition.FENCING_FAILED, Condition.NODE_UNCLEAN),
+    (
+        Condition.NO_QUORUM | Condition.NOT_JOINED | Condition.FENCING_FAILED | Condition.STANDBY,
+        Condition.RESOURCE_STOPPED,
+    ),
 )
-"""Each condition on the left can lead to each one on the right."""
+"""Pairs of causes and effects: each of the causes can lead to each of the effects."""
 
 FROM_PEERS = (
-    C.LINK_DOWN
-    | C.PACKETS_LOST
-    | C.LARGE_PACKETS_LOST
-    | C.PACKETS_REJECTED
-    | C.RING_UNSTABLE
-    | C.MEMBER_LOST
-    | C.NO_QUORUM
-    | C.DIVERGING
-    | C.FENCING_PENDING
-    | C.FENCED
+    Condition.LINK_DOWN
+    | Condition.PACKETS_LOST
+    | Condition.LARGE_PACKETS_LOST
+    | Condition.PACKETS_REJECTED
+    | Condition.RING_UNSTABLE
+    | Condition.MEMBER_LOST
+    | Condition.NO_QUORUM
+    | Condition.DIVERGING
+    | Condition.FENCING_PENDING
+    | Condition.FENCED
 )
-"""What a node notices of a defect on another node, or on the way there. All other conditions have
-their cause on the same node."""
-SHARED = C.NOT_JOINED | C.NODE_UNCLEAN | C.FENCING_BROKEN | C.FENCED | C.RESOURCE_DOWN | C.STANDBY
-"""Pacemaker's state, which all nodes report alike: what explains it on one explains it on all."""
-ELSEWHERE = SHARED | C.NODE_ABSENT | C.QDEVICE_LOST | C.MAINTENANCE
-"""The defect is on the nodes that the finding names, not on the one that reports it."""
+"""The conditions that may be caused by a defect on another node, or in the network. All other conditions
+have their cause on the node that shows them."""
+SHARED = (
+    Condition.NOT_JOINED
+    | Condition.NODE_UNCLEAN
+    | Condition.FENCING_BROKEN
+    | Condition.FENCED
+    | Condition.RESOURCE_DOWN
+    | Condition.STANDBY
+)
+"""The conditions of Pacemaker's state, which all nodes report alike. A finding that explains one of them on
+one node explains it on all nodes."""
+ELSEWHERE = SHARED | Condition.NODE_ABSENT | Condition.QDEVICE_LOST | Condition.MAINTENANCE
+"""The conditions whose defect is on the nodes that the finding names, not on the node that reports it."""
 
 
 @cache
-def leads_to(conditions: C) -> C:
-    return reduce(or_, (effects for causes, effects in LEADS if causes & conditions), C.NONE)
+def leads_to(conditions: Condition) -> Condition:
+    """Returns the conditions that follow directly from any of `conditions`."""
+    return reduce(
+        or_, (effects for causes, effects in LEADS if causes & conditions), Condition.NONE
+    )
 
 
-# How urgent a finding is.
-#
-# Current problems come before future risks, oversights before choices, errors before warnings, and
-# then lower layers first.
+# Ranking findings. Current problems come before future risks, oversights before deliberate choices, errors
+# before warnings, and then lower layers before higher ones.
 
 TIMES = (When.NOW, When.STATE, When.SETUP, When.PAST)
-"""The most urgent first."""
+"""The times that a finding can be about, the most urgent first."""
 
 
 def layer(code: str) -> str:
-    """The layer of the rule with this code."""
+    """Returns the layer of the rule with this code."""
     rule = rule_of(code)
     return rule.layer if rule is not None else FAMILIES.get(code.rstrip("0123456789"), LAYERS[0])
 
@@ -100,49 +123,64 @@ def layer_of(reported: Reported) -> str:
 
 
 def when(reported: Reported) -> When:
-    """The time that a finding is about."""
+    """Returns the time that a finding is about: the present, the setup or the past, for example."""
     rule = rule_of(reported.code)
     return When.SETUP if rule is None else rule.when
 
 
 def deliberate(reported: Reported) -> bool:
+    """Returns whether a finding is about a state that people usually choose on purpose."""
     rule = rule_of(reported.code)
     return rule is not None and rule.deliberate
 
 
 def current(findings: Iterable[Reported]) -> bool:
-    """Returns whether a cause or one of its consequences is a problem now: something is down or cannot
-    start again."""
-    return any(one.finding.blocks is not None or when(one) is When.NOW for one in findings)
+    """Returns whether any of the findings is a current problem: something is down, or would not start
+    again."""
+    return any(
+        reported.finding.blocks is not None or when(reported) is When.NOW for reported in findings
+    )
 
 
 def section(findings: Sequence[Reported]) -> When:
-    """Where a report lists a cause, which is given with its consequences."""
+    """Returns the section of the report for a cause. `findings` is the root finding followed by its
+    consequences."""
     return When.NOW if current(findings) else when(findings[0])
 
 
 def pressing(causes: Sequence[Sequence[Reported]]) -> int:
-    """How many of the ranked causes are current problems, or were put before one."""
+    """Returns the number of ranked causes up to and including the last current problem."""
     return max((n for n, findings in enumerate(causes, 1) if current(findings)), default=0)
 
 
-def urgency(cause: Cause, doubt: tuple[int, bool]) -> tuple[object, ...]:
-    """The sort key of a cause. `doubt`: higher if the real defect is probably elsewhere."""
-    one = cause.finding
-    # An error in the configuration is only as urgent as what it does now.
-    now = max((reported.severity for reported in cause.findings if current((reported,))), default=0)
-    last = not now and (deliberate(one) or when(one) is When.PAST)
-    harm = max((follow.severity for follow in cause.follows), default=0)
-    return not now, last, doubt, -now, -one.severity, -harm, rank(one)
+def urgency(cause: Cause, indirectness: tuple[int, bool]) -> tuple[object, ...]:
+    """Returns the sort key of a cause. `indirectness` is higher if the real defect is probably
+    elsewhere."""
+    root = cause.finding
+    # An error in the configuration is only as urgent as its current effects.
+    current_severity = max(
+        (reported.severity for reported in cause.findings if current((reported,))), default=0
+    )
+    goes_last = not current_severity and (deliberate(root) or when(root) is When.PAST)
+    worst_consequence = max((consequence.severity for consequence in cause.follows), default=0)
+    return (
+        not current_severity,
+        goes_last,
+        indirectness,
+        -current_severity,
+        -root.severity,
+        -worst_consequence,
+        rank(root),
+    )
 
 
 def rank(reported: Reported) -> tuple[int, int, int, bool, str]:
-    """The sort key of a finding by itself."""
+    """Returns the sort key of a finding, without regard to its consequences."""
     return (
         -reported.severity,
         TIMES.index(when(reported)),
         LAYERS.index(layer_of(reported)),
-        # A failed action says more than the move that revealed it.
+        # A failed action is more informative than the move that revealed it.
         not isinstance(reported.finding.data, FailedOn),
         reported.code,
     )
@@ -151,64 +189,72 @@ def rank(reported: Reported) -> tuple[int, int, int, bool, str]:
 # Findings with their nodes, and with the conditions that they show and cause.
 
 LOGGED, OBSERVED, COMPARED = range(3)
-"""How much a finding knows. Of two that show the same condition, the better informed one explains
-the other."""
+"""The levels of evidence for a finding: a log message, the state of one node, or a comparison of several
+nodes. If two findings show the same condition, the one with the higher level explains the other."""
 
 
 class Role(NamedTuple):
-    """What a finding means to the others."""
+    """The place of a finding in the graph: the conditions that it shows, and those that it causes."""
 
     evidence: int = OBSERVED
+    """LOGGED, OBSERVED or COMPARED."""
     shows: Condition = Condition.NONE
     causes: Condition = Condition.NONE
-    """What it causes or may cause."""
+    """The conditions that the finding causes or may cause."""
     effects: Condition = Condition.NONE
-    """That, and what follows from it by the graph."""
+    """`causes`, plus the conditions that follow according to the graph."""
     certain: Condition = Condition.NONE
-    """The effects that may be more severe than the finding itself."""
+    """The effects that are certain. Only these can explain a finding that is more severe than this one."""
     explains: tuple[str, ...] = ()
+    """The codes of the rules whose findings this finding explains, regardless of the graph."""
 
     @property
     def compares(self) -> bool:
+        """Returns whether the finding comes from a comparison of several nodes."""
         return self.evidence == COMPARED
 
     @property
     def hearsay(self) -> bool:
-        """Returns whether it is only what one node notices of a defect that may be anywhere."""
+        """Returns whether the finding is only one node's view of a defect that may be anywhere in the
+        cluster."""
         return not self.compares and bool(self.shows & FROM_PEERS)
 
 
 def role(reported: Reported) -> Role:
-    rule, found = rule_of(reported.code), reported.finding
+    """Returns the conditions that a finding shows and causes, according to its rule and its own fields."""
+    rule, finding = rule_of(reported.code), reported.finding
     if rule is None:
         return Role()
-    if found.shows:
-        effects = found.causes | leads_to(found.shows)
-        certain = effects if found.causes else Condition.NONE
-        return Role(LOGGED, found.shows & ~found.causes, found.causes, effects, certain)
+    if finding.shows:
+        effects = finding.causes | leads_to(finding.shows)
+        certain = effects if finding.causes else Condition.NONE
+        return Role(LOGGED, finding.shows & ~finding.causes, finding.causes, effects, certain)
     if rule.when is When.PAST:
         return Role(LOGGED, rule.shows, explains=rule.explains)
-    sure = rule.causes | found.causes
-    causes = sure | rule.may_cause
-    harmless = (found.severity or rule.severity) < rule.severity
+    certain_causes = rule.causes | finding.causes
+    causes = certain_causes | rule.may_cause
+    downgraded = (finding.severity or rule.severity) < rule.severity
     return Role(
         COMPARED if compares(rule.code) else OBSERVED,
         rule.shows,
         causes,
         causes | leads_to(rule.shows | causes & UNSEEN),
-        Condition.NONE if harmless else sure | leads_to(sure & UNSEEN),
+        Condition.NONE if downgraded else certain_causes | leads_to(certain_causes & UNSEEN),
         rule.explains,
     )
 
 
 class Located(NamedTuple):
+    """A finding with its place in the graph, and the nodes that it concerns."""
+
     reported: Reported
     role: Role
     on: frozenset[str]
-    """The node that reports it; for a comparison, the nodes that it blames."""
+    """The node that reports the finding; for a comparison, the nodes that it blames."""
     named: frozenset[str]
-    """The nodes that it is about."""
+    """The nodes that the finding is about."""
     paths: Paths | None
+    """The failing network paths, if the finding names any."""
     clues: tuple[int, ...] = ()
     """For a comparison: the positions of the findings that show the defect on the blamed nodes."""
 
@@ -218,14 +264,15 @@ class Located(NamedTuple):
 
     @property
     def matters(self) -> bool:
-        """An info finding is neither a cause nor a consequence."""
+        """Returns whether this is a warning or an error. An info finding is neither a cause nor a
+        consequence."""
         return self.reported.severity > Severity.INFO
 
 
 def key(reported: Reported) -> Hashable:
-    """Equal for the same finding on different nodes."""
-    found = reported.finding
-    return reported.code, reported.severity, found.common or found.message, found.about
+    """Returns a key that is equal for the same finding on different nodes."""
+    finding = reported.finding
+    return reported.code, reported.severity, finding.common or finding.message, finding.about
 
 
 @cache
@@ -235,122 +282,170 @@ def compares(code: str) -> bool:
 
 
 def located(findings: Iterable[Reported], roster: Roster) -> list[Located]:
-    """A finding that several nodes share comes once for each of them."""
-    found, measured = [], []
+    """Returns the findings with their nodes and conditions.
+
+    A finding that several nodes share appears once for each of them. Measurements of the same network fault
+    are merged."""
+    placed, measured = [], []
     for reported in findings:
         if is_measured(reported) and roster.names[1:]:
             measured.append(reported)
             continue
-        meaning, named, paths = role(reported), roster.named(reported), roster.paths(reported)
+        finding_role, named, paths = role(reported), roster.named(reported), roster.paths(reported)
         for at in (reported.finding.at, *reported.copies):
-            found.append(Located(reported, meaning, frozenset({roster.owner(at)}), named, paths))
-    comparisons = [one.reported for one in found if one.role.compares]
+            placed.append(
+                Located(reported, finding_role, frozenset({roster.owner(at)}), named, paths)
+            )
+    comparisons = [finding.reported for finding in placed if finding.role.compares]
     for reported, blamed, paths in joined(measured, comparisons, roster):
-        found.append(Located(reported, role(reported), blamed, roster.named(reported), paths))
-    seen: dict[Hashable, set[str]] = {}
-    for one in found:
-        seen.setdefault(one.key, set()).update(one.on)
-    everyone = frozenset(roster.asked)
-    peculiar = [
-        (number, one)
-        for number, one in enumerate(found)
-        if not one.role.compares and one.matters and seen[one.key] != everyone
+        placed.append(Located(reported, role(reported), blamed, roster.named(reported), paths))
+    reporters: dict[Hashable, set[str]] = {}
+    for finding in placed:
+        reporters.setdefault(finding.key, set()).update(finding.on)
+    all_nodes = frozenset(roster.asked)
+    not_on_all = [
+        (number, finding)
+        for number, finding in enumerate(placed)
+        if not finding.role.compares and finding.matters and reporters[finding.key] != all_nodes
     ]
-    for number, one in enumerate(found):
-        if one.role.compares:
-            minority = 2 * len(seen[one.key]) < len(everyone)
-            blamed = one.named or (one.on if minority else everyone)
-            found[number] = _narrowed(one._replace(on=blamed), peculiar, roster)
-    return found
+    for number, finding in enumerate(placed):
+        if finding.role.compares:
+            minority = 2 * len(reporters[finding.key]) < len(all_nodes)
+            blamed = finding.named or (finding.on if minority else all_nodes)
+            placed[number] = _narrowed(finding._replace(on=blamed), not_on_all, roster)
+    return placed
 
 
 def _narrowed(
-    comparison: Located, peculiar: Sequence[tuple[int, Located]], roster: Roster
+    comparison: Located, not_on_all: Sequence[tuple[int, Located]], roster: Roster
 ) -> Located:
-    """Two nodes have no majority, but often one of them has a finding of its own."""
+    """Returns a comparison with its blame narrowed to the nodes that have a related finding of their own.
+
+    This matters with two nodes, where there is no majority. `not_on_all` has the findings that only some
+    nodes report, with their positions."""
     reported, rule = comparison.reported, rule_of(comparison.reported.code)
     codes = rule.clues if rule else ()
     clues = {
-        n: one for n, one in peculiar if one.reported.within(codes) and one.on <= comparison.on
+        n: clue
+        for n, clue in not_on_all
+        if clue.reported.within(codes) and clue.on <= comparison.on
     }
-    # A file that changed under a running daemon is the best clue: the edit may well have
-    # cured what the other nodes still report.
-    best = [one for one in clues.values() if one.role.shows & Condition.STALE_SETTINGS]
-    blamed = frozenset(name for one in best or clues.values() for name in one.on) or comparison.on
+    # A file that changed under a running daemon is the best clue. The edit may already have fixed what the
+    # other nodes still report.
+    best = [clue for clue in clues.values() if clue.role.shows & Condition.STALE_SETTINGS]
+    blamed = frozenset(name for clue in best or clues.values() for name in clue.on) or comparison.on
     if not clues and comparison.role.causes == Condition.COROSYNC_DOWN:
         # A file can only stop the daemon that reads it.
         blamed = frozenset({roster.owner(reported.finding.at)})
     mirror = reported.finding.mirror
     if mirror and roster.owner(reported.finding.at) not in blamed:
         reported = reported._replace(finding=mirror)
-    shown = tuple(number for number, one in clues.items() if one.on <= blamed)
-    return comparison._replace(reported=reported, on=blamed, clues=shown)
+    positions = tuple(number for number, clue in clues.items() if clue.on <= blamed)
+    return comparison._replace(reported=reported, on=blamed, clues=positions)
 
 
-# Joins what several nodes have measured of one fault. Each reports the paths from its own end.
+# Merging measurements. Several nodes report the same network fault, each from its own end of the paths.
 
 
 class _Seen(NamedTuple):
+    """A finding about network paths, with the node that reports it and the nodes that it names."""
+
     reported: Reported
     on: frozenset[str]
     named: frozenset[str]
 
 
 def is_measured(reported: Reported) -> bool:
+    """Returns whether a finding is the result of measuring the paths to other nodes."""
     return isinstance(reported.finding.data, OnPath)
 
 
 def joined(
     measured: Sequence[Reported], comparisons: Sequence[Reported], roster: Roster
 ) -> Iterator[tuple[Reported, frozenset[str], Paths]]:
-    """One finding for each rule and link, with the nodes that it blames. None if a comparison of
-    both ends reports the same."""
+    """Yields one finding for each rule and link, with the nodes that it blames and the faulty paths.
 
-    def seen(one: Reported) -> _Seen:
-        return _Seen(one, frozenset({roster.owner(one.finding.at)}), roster.named(one))
+    A measurement is left out if a comparison of both ends reports the same fault."""
 
-    alike: dict[tuple[str, tuple[Thing, ...]], list[_Seen]] = {}
-    for one in map(seen, measured):
-        # A node that was asked has looked for a second host with its address itself.
-        refuted = one.reported.finding.data == OnPath(owner=True) and one.named <= set(roster.asked)
-        if not refuted and not any(_repeats(one, seen(other)) for other in comparisons):
-            alike.setdefault((one.reported.code, _places(one)), []).append(one)
-    return (_as_one(some, roster) for some in alike.values())
+    def with_nodes(reported: Reported) -> _Seen:
+        return _Seen(
+            reported, frozenset({roster.owner(reported.finding.at)}), roster.named(reported)
+        )
+
+    groups: dict[tuple[str, tuple[Thing, ...]], list[_Seen]] = {}
+    for measurement in map(with_nodes, measured):
+        # An examined node has itself checked whether a second host uses its address, which is more
+        # reliable.
+        refuted = measurement.reported.finding.data == OnPath(
+            owner=True
+        ) and measurement.named <= set(roster.asked)
+        if not refuted and not any(
+            _repeats(measurement, with_nodes(other)) for other in comparisons
+        ):
+            groups.setdefault((measurement.reported.code, _places(measurement)), []).append(
+                measurement
+            )
+    return (_as_one(group, roster) for group in groups.values())
 
 
-def _places(one: _Seen) -> tuple[Thing, ...]:
-    return tuple(t for t in one.reported.finding.about if t.kind in (Kind.LINK, Kind.ADDRESS))
+def _places(measurement: _Seen) -> tuple[Thing, ...]:
+    return tuple(
+        component
+        for component in measurement.reported.finding.about
+        if component.kind in (Kind.LINK, Kind.ADDRESS)
+    )
 
 
-def _repeats(one: _Seen, comparison: _Seen) -> bool:
+def _repeats(measurement: _Seen, comparison: _Seen) -> bool:
+    """Returns whether `comparison` already reports the fault that `measurement` has found."""
     rule = rule_of(comparison.reported.code)
     return (
-        one.reported.within(rule.explains if rule else ())
-        and _places(one) == _places(comparison)
-        and not comparison.named.isdisjoint(one.on | one.named)
+        measurement.reported.within(rule.explains if rule else ())
+        and _places(measurement) == _places(comparison)
+        and not comparison.named.isdisjoint(measurement.on | measurement.named)
     )
 
 
-def _pairs(one: _Seen, roster: Roster) -> Iterator[frozenset[str]]:
-    """A finding about the node's own address names no other node."""
-    return (one.on | {name} for name in one.named or set(roster.names) - one.on)
+def _pairs(measurement: _Seen, roster: Roster) -> Iterator[frozenset[str]]:
+    """Yields the pairs of nodes that a measurement is about. A finding about the node's own address names
+    no other node, and concerns the paths to all of them."""
+    return (
+        measurement.on | {name} for name in measurement.named or set(roster.names) - measurement.on
+    )
 
 
-def _as_one(some: Sequence[_Seen], roster: Roster) -> tuple[Reported, frozenset[str], Paths]:
-    pairs = frozenset(pair for one in some for pair in _pairs(one, roster))
+def _as_one(group: Sequence[_Seen], roster: Roster) -> tuple[Reported, frozenset[str], Paths]:
+    """Returns one finding for a group of measurements, with the nodes that it blames and the faulty
+    paths."""
+    pairs = frozenset(pair for measurement in group for pair in _pairs(measurement, roster))
     # The node that all faulty paths have in common; both ends if there is only one path.
     blamed = frozenset.intersection(*pairs) or frozenset().union(*pairs)
-    if any(thing.kind is Kind.ADDRESS for thing in _places(some[0])):
-        blamed = some[0].named or some[0].on
-    first, *others = sorted(some, key=lambda one: (-one.reported.severity, not one.on <= blamed))
+    if any(component.kind is Kind.ADDRESS for component in _places(group[0])):
+        blamed = group[0].named or group[0].on
+    first, *others = sorted(
+        group,
+        key=lambda measurement: (-measurement.reported.severity, not measurement.on <= blamed),
+    )
     finding = first.reported.finding
     # The opposite direction of a path adds nothing.
-    told = set(_pairs(first, roster))
-    more = (one.reported.finding for one in others if not told.issuperset(_pairs(one, roster)))
+    reported_pairs = set(_pairs(first, roster))
+    additional = (
+        measurement.reported.finding
+        for measurement in others
+        if not reported_pairs.issuperset(_pairs(measurement, roster))
+    )
     finding = finding._replace(
-        notes=(*finding.notes, *(Note(one.at, one.message) for one in more)),
-        about=tuple(dict.fromkeys(t for one in some for t in one.reported.finding.about)),
+        notes=(*finding.notes, *(Note(other.at, other.message) for other in additional)),
+        about=tuple(
+            dict.fromkeys(
+                component
+                for measurement in group
+                for component in measurement.reported.finding.about
+            )
+        ),
     )
     # A ring needs all paths, so a blamed node may lose the others as well.
-    apart = frozenset(frozenset((a, name)) for a in blamed for name in roster.names if a != name)
-    return first.reported._replace(finding=finding), blamed, Paths(pairs, separated=apart)
+    separated = frozenset(
+        frozenset((node, name)) for node in blamed for name in roster.names if node != name
+    )
+    return first.reported._replace(finding=finding), blamed, Paths(pairs, separated=separated)

@@ -1,4 +1,4 @@
-"""The nodes that a pasted text tells about."""
+"""Reads the files given to `diagnose`, and builds snapshots of the nodes that pasted text describes."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ from hadoctor.collect.inputs.snapshot import (
 )
 from hadoctor.collect.pasted.excerpts import Excerpt, excerpts
 from hadoctor.collect.pasted.part import FENCE, Answers, Found, Part, Prompt, prompt
-from hadoctor.collect.pasted.part import plain as lines_plain
+from hadoctor.collect.pasted.part import plain as plain_lines
 from hadoctor.collect.pasted.readers import READERS
 from hadoctor.collect.pasted.readers.log import logged, pasted_log
 from hadoctor.collect.pasted.split import split
@@ -72,28 +72,31 @@ Key = TypeVar("Key")
 NOT_PASTED = Unknown("not in the pasted text")
 UNNAMED = "an unnamed node"
 MOST_NODES = 32
-"""As many as a cluster can have. Further hosts in a log are left out."""
+"""The largest size of a cluster. Further hosts in a log are ignored."""
 _OF_CLUSTER: tuple[type, ...] = (ClusterState, FenceHistory)
 _PATHS = {CONF: CONF_FILE, HOSTS: "etc/hosts", SBD: SBD_PATHS[0].lstrip("/")}
 _CIB = command_name("cibadmin --query"), command_name("cibadmin -Q")
 
 
 class Told(NamedTuple):
-    """What one part says about one node."""
+    """What one part of a pasted text, such as the output of one command, says about one node."""
 
-    found: Found
+    source: Found
+    """The text of the part, with its file and its reader."""
     answers: Answers
+    """The data that the reader has extracted from the text."""
 
     @property
     def node(self) -> str:
-        """Its short name, if the text has one."""
-        own, prompt = self.answers.node, known_host(self.found.part.node)
-        name = prompt if prompt and _is_address(own) else own or prompt
+        """Returns the short name or the address of the node, or an empty string if the text has neither."""
+        stated, prompt = self.answers.node, known_host(self.source.part.node)
+        name = prompt if prompt and _is_address(stated) else stated or prompt
         return name if _is_address(name) else name.partition(".")[0][:64]
 
     @property
     def offline(self) -> set[str]:
-        """If it is a status: the nodes that it cannot be from, and says nothing about."""
+        """Returns the nodes that this part lists as offline, if it is a cluster status. The status cannot
+        come from those nodes, and does not apply to them."""
         state = self.answers.facts.get(ClusterState)
         nodes = state.nodes if state else ()
         return {node.name.partition(".")[0] for node in nodes if not node.online}
@@ -108,6 +111,8 @@ def _is_address(name: str) -> bool:
 
 
 def told(parts: Sequence[Found]) -> list[Told]:
+    """Returns what the parts say, with one result for each part and node. Configuration files are parsed
+    later."""
     return [
         Told(part, answers)
         for part in parts
@@ -115,77 +120,88 @@ def told(parts: Sequence[Found]) -> list[Told]:
     ]
 
 
-def by_node(every: Sequence[Told]) -> dict[str, list[Told]]:
-    """What has no node belongs to the only one, or else to one without a name."""
-    found: dict[str, list[Told]] = {}
-    for one in every:
-        if one.node in found or len(found) < MOST_NODES:
-            found.setdefault(one.node, []).append(one)
-    named = [name for name in found if name]
-    if named and any(one.offline.issuperset(named) for one in found.get("", ())):
-        return found
+def by_node(parts: Sequence[Told]) -> dict[str, list[Told]]:
+    """Returns the parts by the name of their node.
+
+    Parts that name no node belong to the only named node, if there is exactly one. Otherwise they are
+    listed under the empty name."""
+    groups: dict[str, list[Told]] = {}
+    for part in parts:
+        if part.node in groups or len(groups) < MOST_NODES:
+            groups.setdefault(part.node, []).append(part)
+    named = [name for name in groups if name]
+    if named and any(part.offline.issuperset(named) for part in groups.get("", ())):
+        return groups
     if len(named) == 1:
-        return {named[0]: list(every)}
-    if named and all(map(_is_shared, found.get("", ()))):
-        found.pop("", None)
-    return found
+        return {named[0]: list(parts)}
+    if named and all(map(_is_shared, groups.get("", ()))):
+        groups.pop("", None)
+    return groups
 
 
-def _is_shared(one: Told) -> bool:
-    """Returns whether it is the same on all nodes."""
-    return bool(one.found.reader.notation) or one.has_cib or ClusterState in one.answers.facts
+def _is_shared(part: Told) -> bool:
+    """Returns whether a part is valid for all nodes: a configuration, a CIB or a cluster status."""
+    return bool(part.source.reader.notation) or part.has_cib or ClusterState in part.answers.facts
 
 
 def members(
-    every: Sequence[Told], targets: Callable[[Targets], Targets], now: float
+    parts: Sequence[Told], targets: Callable[[Targets], Targets], current_time: float
 ) -> Iterator[Member]:
-    """`targets`: the releases to judge for, given those that the text shows."""
-    nodes = by_node(every)
-    shared = [one for one in every if _is_shared(one)]
-    latest = max(one.answers.taken for one in every) or now
-    for name, own in nodes.items():
-        mine = set(map(id, own))
+    """Yields the nodes that the parts describe. `targets` maps the releases that the text shows to the
+    releases to check against."""
+    nodes = by_node(parts)
+    shared = [part for part in parts if _is_shared(part)]
+    latest = max(part.answers.taken for part in parts) or current_time
+    for name, node_parts in nodes.items():
+        node_part_ids = set(map(id, node_parts))
         others = [
-            _for_others(one) for one in shared if id(one) not in mine and name not in one.offline
+            _for_others(part)
+            for part in shared
+            if id(part) not in node_part_ids and name not in part.offline
         ]
         configurations = {
-            **excerpts([one.found for one in others]),
-            **excerpts([one.found for one in own]),
+            **excerpts([part.source for part in others]),
+            **excerpts([part.source for part in node_parts]),
         }
-        taken = max(one.answers.taken for one in own) or latest
-        collected = _collected(name, [*others, *own], configurations, taken)
-        # With several nodes, each finding begins with its own. Otherwise its message names it.
-        saved = (name or UNNAMED) if len(nodes) > 1 else ""
-        node = _snapshot(collected, [*others, *own], configurations, "" if saved else name)
-        found = _member(node, saved, configurations, targets(installed(node)))
+        taken = max(part.answers.taken for part in node_parts) or latest
+        collected = _collected(name, [*others, *node_parts], configurations, taken)
+        # With several nodes, each finding is prefixed with its node. With one node, the message names it.
+        prefix = (name or UNNAMED) if len(nodes) > 1 else ""
+        node = _snapshot(collected, [*others, *node_parts], configurations, "" if prefix else name)
+        member = _member(node, prefix, configurations, targets(installed(node)))
         codes = dict.fromkeys((*undecided(collected), "names"), NOT_PASTED.why)
-        yield found._replace(undecided=codes)
+        yield member._replace(undecided=codes)
 
 
-def logs(every: Sequence[Told], now: float) -> Iterator[NodeLog]:
-    for name, own in by_node(every).items():
-        if text := "".join(one.answers.log for one in own):
-            yield logged(name or UNNAMED, text, max(one.answers.taken for one in every) or now)
+def logs(parts: Sequence[Told], current_time: float) -> Iterator[NodeLog]:
+    """Yields the pasted log lines of each node."""
+    for name, node_parts in by_node(parts).items():
+        if text := "".join(part.answers.log for part in node_parts):
+            yield logged(
+                name or UNNAMED, text, max(part.answers.taken for part in parts) or current_time
+            )
 
 
-def _for_others(one: Told) -> Told:
-    facts = {kind: one.answers.facts[kind] for kind in _OF_CLUSTER if kind in one.answers.facts}
-    outputs = one.answers.outputs if one.has_cib else {}
-    return one._replace(answers=Answers(outputs=outputs, facts=facts))
+def _for_others(part: Told) -> Told:
+    """Returns a part reduced to what is also valid for the other nodes."""
+    facts = {kind: part.answers.facts[kind] for kind in _OF_CLUSTER if kind in part.answers.facts}
+    outputs = part.answers.outputs if part.has_cib else {}
+    return part._replace(answers=Answers(outputs=outputs, facts=facts))
 
 
 def _collected(
-    name: str, every: Sequence[Told], configurations: Mapping[str, Excerpt], taken: float
+    name: str, parts: Sequence[Told], configurations: Mapping[str, Excerpt], taken: float
 ) -> Collected:
-    answers = [one.answers for one in every]
+    """Returns the parts of a node in the form of a bundle, so that the probes for bundles can read them."""
+    answers = [part.answers for part in parts]
     files = {
         path.lstrip("/"): File(text.encode())
         for answer in answers
         for path, text in answer.files.items()
     }
-    for notation, one in configurations.items():
-        if notation in _PATHS and one.whole:
-            files[_PATHS[notation]] = File(one.data)
+    for notation, excerpt in configurations.items():
+        if notation in _PATHS and excerpt.whole:
+            files[_PATHS[notation]] = File(excerpt.data)
     outputs = {
         command_name(line): text for answer in answers for line, text in answer.outputs.items()
     }
@@ -194,42 +210,43 @@ def _collected(
 
 
 def _snapshot(
-    node: Collected, every: Sequence[Told], configurations: Mapping[str, Excerpt], called: str
+    node: Collected, parts: Sequence[Told], configurations: Mapping[str, Excerpt], log_name: str
 ) -> NodeSnapshot:
-    """Configurations are named after the pasted file, whose line numbers they have."""
-    log = pasted_log(node.journal, node.taken, called) if node.journal else None
-    found = snapshot(node, log.events if log else ())
+    """Returns the snapshot of a node. Its configurations keep the name and the line numbers of the pasted
+    file."""
+    log = pasted_log(node.journal, node.taken, log_name) if node.journal else None
+    base = snapshot(node, log.events if log else ())
     facts: dict[type, Any] = {}
-    for kind, fact in (pair for one in every for pair in one.answers.facts.items()):
-        # Some tools are asked once for each unit or disk.
-        adds = kind in facts and hasattr(kind, "merged")
-        facts[kind] = facts[kind].merged(fact) if adds else fact
+    for kind, fact in (pair for parsed in parts for pair in parsed.answers.facts.items()):
+        # Some tools are run once for each unit or disk, so their outputs add up.
+        mergeable = kind in facts and hasattr(kind, "merged")
+        facts[kind] = facts[kind].merged(fact) if mergeable else fact
     if log:
-        running = facts.get(RunningMap, found.facts.get(RunningMap))
+        running = facts.get(RunningMap, base.facts.get(RunningMap))
         facts[Log] = log._replace(names=_names(node, configurations.get(CONF), running))
     if log and any(complaint.kind == "shared-memory-full" for complaint in log.complaints):
-        # Then the tools cannot connect to a daemon that runs, either.
+        # With full shared memory, the tools cannot connect even to a running daemon.
         facts.pop(NoCluster, None)
         if Daemons in facts:
             facts[Daemons] = facts[Daemons]._replace(unreachable=())
-    texts = dict(found.texts)
-    for name, one in configurations.items():
-        if name in _PATHS and one.whole:
-            texts[name] = Text(one.path, one.data)
+    texts = dict(base.texts)
+    for name, excerpt in configurations.items():
+        if name in _PATHS and excerpt.whole:
+            texts[name] = Text(excerpt.path, excerpt.data)
     cib = texts[CIB]
     if isinstance(cib, Text):
-        if isinstance(state := found.facts.get(ClusterState), ClusterState):
+        if isinstance(state := base.facts.get(ClusterState), ClusterState):
             facts.setdefault(ClusterState, simulated(cib.data, state))
-        for path, _, part, _ in (one.found for one in every if one.has_cib):
-            above = 0 if cib.data.startswith(b"<?") else part.line - 1
-            texts[CIB] = Text(path, b"\n" * above + cib.data)
+        for path, _, part, _ in (parsed.source for parsed in parts if parsed.has_cib):
+            lines_above = 0 if cib.data.startswith(b"<?") else part.line - 1
+            texts[CIB] = Text(path, b"\n" * lines_above + cib.data)
     elif other := _of_pacemaker(configurations):
         texts[CIB] = Text(other.path, other.data)
-    return found._replace(texts=_reworded(texts), facts=_reworded({**found.facts, **facts}))
+    return base._replace(texts=_reworded(texts), facts=_reworded({**base.facts, **facts}))
 
 
 def _names(node: Collected, conf: Excerpt | None, running: object) -> dict[str, str]:
-    """Of the nodes, by ID: from Pacemaker's lines, corosync.conf or the running daemon."""
+    """Returns the node names by ID, from Pacemaker's log lines, corosync.conf or the running daemon."""
     nodes = running.nodes if isinstance(running, RunningMap) else ()
     file = conf and corosync.subject(Source(conf.path, conf.data), DEFAULTS.corosync)
     return {
@@ -240,51 +257,64 @@ def _names(node: Collected, conf: Excerpt | None, running: object) -> dict[str, 
 
 
 def _of_pacemaker(configurations: Mapping[str, Excerpt]) -> Excerpt | None:
+    """Returns the pasted Pacemaker configuration in crm or pcs syntax, if there is one."""
     return next((configurations[n] for n in (CRM, PCS_CONFIG, PCS) if n in configurations), None)
 
 
 def _reworded(known: Mapping[Key, Any]) -> dict[Key, Any]:
-    return {key: NOT_PASTED if one is NOT_COLLECTED else one for key, one in known.items()}
+    """Returns the mapping with "not pasted" in place of "not collected" as the reason for missing
+    values."""
+    return {key: NOT_PASTED if value is NOT_COLLECTED else value for key, value in known.items()}
 
 
 def _member(
-    node: NodeSnapshot, saved: str, configurations: Mapping[str, Excerpt], targets: Targets
+    node: NodeSnapshot, prefix: str, configurations: Mapping[str, Excerpt], targets: Targets
 ) -> Member:
+    """Returns a node with the subjects that the rules check. `prefix` precedes the names of its files,
+    unless it is empty."""
     conf, pacemaker = configurations.get(CONF), _of_pacemaker(configurations)
-    apart = []
+    partial = []
     if conf:
-        source = Source(f"{saved}:{conf.path}" if saved else conf.path, conf.data)
+        source = Source(f"{prefix}:{conf.path}" if prefix else conf.path, conf.data)
         older = as_corosync_2(corosync.subject(source, targets.corosync), targets)
         targets = (older and older.targets) or targets
-        # The rules about the node would take an excerpt for the whole file.
+        # The rules about the node would treat an excerpt as the whole file, so it is checked separately.
         if not conf.whole:
-            one = conf.read(source, targets)
-            apart.append(one._replace(saved=saved) if isinstance(one, Subject) else one)
+            excerpt = conf.read(source, targets)
+            partial.append(
+                excerpt._replace(saved=prefix) if isinstance(excerpt, Subject) else excerpt
+            )
     in_use = pacemaker and node.texts[CIB] == Text(pacemaker.path, pacemaker.data)
     readers = {CIB: pacemaker.read} if pacemaker and in_use else {}
-    return Member(saved or node.name, (*apart, *subjects(node, targets, saved, readers)), targets)
+    return Member(
+        prefix or node.name, (*partial, *subjects(node, targets, prefix, readers)), targets
+    )
 
 
-# The state in a CIB according to Pacemaker itself, where that is installed.
+# If Pacemaker is installed, crm_simulate derives the cluster state from a pasted CIB.
 
 LIMIT = 10.0
+"""The timeout for crm_simulate, in seconds."""
 
 
-def simulated(cib: bytes, own: ClusterState) -> ClusterState:
-    """`own`: our reading of the same CIB. It has the failures and options, and is all that there is if
-    crm_simulate is missing or rejects the CIB."""
-    if (found := _asked(cib)) is None:
-        return own
-    state, actions = found
-    # The scheduler saves its input before it acts, so these are not stuck.
-    next_ = (plain(action.resource) for action in actions if action.task in ("start", "promote"))
-    pending = tuple(dict.fromkeys((*own.pending, *next_)))
-    return own._replace(nodes=state.nodes, resources=state.resources, pending=pending)
+def simulated(cib: bytes, parsed: ClusterState) -> ClusterState:
+    """Returns the cluster state in a CIB, with the nodes and resources as crm_simulate sees them.
+
+    `parsed` is hadoctor's own reading of the same CIB. It provides the failures and options, and is
+    returned unchanged if crm_simulate is missing or rejects the CIB."""
+    if (simulation := _asked(cib)) is None:
+        return parsed
+    state, actions = simulation
+    # The scheduler saves its input before it acts, so resources that it is about to start are not stuck.
+    starting = (plain(action.resource) for action in actions if action.task in ("start", "promote"))
+    pending = tuple(dict.fromkeys((*parsed.pending, *starting)))
+    return parsed._replace(nodes=state.nodes, resources=state.resources, pending=pending)
 
 
 @lru_cache(maxsize=1)
 def _asked(cib: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
-    """All nodes of a text usually share one CIB."""
+    """Returns the state and the planned actions according to crm_simulate, or None if it fails. The result
+    is cached, as all nodes of a text usually share one CIB."""
     try:
         with Scheduler(LIMIT) as scheduler:
             return scheduler.now(cib)
@@ -292,7 +322,7 @@ def _asked(cib: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
         return None
 
 
-# What is given to `diagnose`: bundles and saved facts, or else any text.
+# Reading the arguments of `diagnose`: bundles and saved facts, or else any text.
 
 STDIN = "<stdin>"
 NOTHING = (
@@ -312,43 +342,47 @@ _CHANGE = re.compile(
 
 
 class Given(NamedTuple):
+    """The contents of the files given to `diagnose`: either nodes from bundles, or parts of pasted text."""
+
     captures: Sequence[Capture]
     parts: Sequence[Told]
     unreadable: Sequence[Input]
 
 
 def read(paths: Sequence[str], stdin: bytes) -> Given:
-    """Next to a bundle, other files are not read: they may be from any time."""
+    """Reads the files at `paths`, where `-` is standard input. If any of them is a bundle, plain text files
+    are ignored, because they may be from another time."""
     inputs = [
-        one
+        entry
         for path in paths
-        for one in (
+        for entry in (
             [Input(path, "unknown", bundles.NO_BUNDLE)] if path == "-" else bundles.read(path)
         )
     ]
-    unreadable = [one for one in inputs if isinstance(one, Input)]
-    if captures := [one for one in inputs if isinstance(one, Capture)]:
+    unreadable = [entry for entry in inputs if isinstance(entry, Input)]
+    if captures := [entry for entry in inputs if isinstance(entry, Capture)]:
         return Given(captures, (), unreadable)
-    found: list[Told | Input] = []
-    for one in unreadable:
-        if one.error != bundles.NO_BUNDLE:
-            found.append(one)
-        elif one.path == "-":
-            found += _of_file(STDIN, stdin)
-        elif os.path.isdir(one.path):
-            found += _of_folder(one.path)
+    results: list[Told | Input] = []
+    for entry in unreadable:
+        if entry.error != bundles.NO_BUNDLE:
+            results.append(entry)
+        elif entry.path == "-":
+            results += _of_file(STDIN, stdin)
+        elif os.path.isdir(entry.path):
+            results += _of_folder(entry.path)
         else:
-            found += _of_file(one.path, read_bytes(one.path))
-    parts = [one for one in found if isinstance(one, Told)]
-    return Given((), parts, [one for one in found if isinstance(one, Input)])
+            results += _of_file(entry.path, read_bytes(entry.path))
+    parts = [entry for entry in results if isinstance(entry, Told)]
+    return Given((), parts, [entry for entry in results if isinstance(entry, Input)])
 
 
 def parts_of(path: str, data: bytes) -> list[Found]:
-    return [Found(path, reader, part) for reader, part in split(lines_plain(data))]
+    """Returns the parts of a pasted text, each with the reader that recognises it."""
+    return [Found(path, reader, part) for reader, part in split(plain_lines(data))]
 
 
 def _of_folder(folder: str) -> Sequence[Told | Input]:
-    """Its own files, without those that are something else."""
+    """Reads the files directly in a folder, and skips those that it does not recognise."""
     try:
         paths = [os.path.join(folder, name) for name in sorted(os.listdir(folder))]
     except OSError as error:
@@ -356,12 +390,13 @@ def _of_folder(folder: str) -> Sequence[Told | Input]:
     paths = [path for path in paths if os.path.isfile(path) and not os.path.islink(path)]
     if len(paths) > MOST_FILES or sum(map(os.path.getsize, paths)) > SIZE_MAX:
         return [Input(folder, "unknown", "not a support bundle, and too large; name the files")]
-    found = (one for path in paths for one in _of_file(path, read_bytes(path)))
-    known: list[Told | Input] = [one for one in found if isinstance(one, Told)]
-    return known or [Input(folder, "unknown", NOTHING)]
+    results = (result for path in paths for result in _of_file(path, read_bytes(path)))
+    parts: list[Told | Input] = [result for result in results if isinstance(result, Told)]
+    return parts or [Input(folder, "unknown", NOTHING)]
 
 
 def _of_file(path: str, data: bytes | Input) -> Sequence[Told | Input]:
+    """Returns the parts of a text file, or one `Input` that says why the file cannot be used."""
     if isinstance(data, Input):
         return [data]
     try:
@@ -374,18 +409,18 @@ def _of_file(path: str, data: bytes | Input) -> Sequence[Told | Input]:
         return [Input(path, "unknown", NOTHING)]
     if why := too_large("", data):
         return [Input(path, "unknown", why)]
-    named = by_name(os.path.basename(path))
-    if named in (LANGUAGE_CONF, CRM):
-        reader = next(reader for reader in READERS if reader.notation == named)
+    notation = by_name(os.path.basename(path))
+    if notation in (LANGUAGE_CONF, CRM):
+        reader = next(reader for reader in READERS if reader.notation == notation)
         return told([Found(path, reader, Part(data.decode(errors="surrogateescape")), file=True)])
-    known: Sequence[Told | Input] = told(parts_of(path, data))
-    return known or [Input(path, "unknown", ONLY_COMMANDS if _only_commands(data) else NOTHING)]
+    parts: Sequence[Told | Input] = told(parts_of(path, data))
+    return parts or [Input(path, "unknown", ONLY_COMMANDS if _only_commands(data) else NOTHING)]
 
 
 def _only_commands(data: bytes) -> bool:
     """Returns whether a text is just crm or pcs commands, of which one changes something."""
-    lines = "\n".join(lines_plain(data)).replace("\\\n", " ").split("\n")
+    lines = "\n".join(plain_lines(data)).replace("\\\n", " ").split("\n")
     typed = [prompt(line, lambda _: False) or line for line in lines]
-    commands = [one.command for one in typed if isinstance(one, Prompt)]
-    rest = (one for one in typed if isinstance(one, str) and one not in ("", FENCE))
-    return any(map(_CHANGE.match, commands)) and all(one.startswith("#") for one in rest)
+    commands = [line.command for line in typed if isinstance(line, Prompt)]
+    other_lines = (line for line in typed if isinstance(line, str) and line not in ("", FENCE))
+    return any(map(_CHANGE.match, commands)) and all(line.startswith("#") for line in other_lines)

@@ -1,4 +1,4 @@
-"""From the snapshots of the nodes to the diagnosis of their cluster."""
+"""Runs the rules on the snapshots of a cluster's nodes, and finds the root causes among the findings."""
 
 from __future__ import annotations
 
@@ -32,39 +32,44 @@ OUTDATED = "this copy of the CIB is outdated, and will be replaced when the node
 
 
 class Diagnosis(NamedTuple):
+    """The result of diagnosing one cluster."""
+
     report: Report
-    """With the tree of causes."""
+    """The findings, with the tree of causes."""
     snapshots: Snapshots
     history: History | None = None
-    """Of bundles and pasted logs, if they show an incident."""
+    """The incidents in bundles or pasted logs, if there are any."""
     recent: str = ""
     """For live nodes: a line about their latest incident."""
 
     @property
     def facts(self) -> Facts:
-        """Those of the first node."""
+        """Returns the facts of the first node."""
         return self.snapshots.members[0].facts
 
 
 def diagnose(snapshots: Snapshots, rules: RuleSet, settings: Settings) -> Diagnosis:
-    """An unreachable node is an input that could not be read."""
+    """Returns the diagnosis of a cluster. An unreachable node is reported as an input that could not be
+    read."""
     members = snapshots.members
-    inputs = [one for node in members for one in node.inputs]
-    inputs += (Input(one.name, "node", one.why) for one in snapshots.unreachable)
-    routes = {} if snapshots.asked_from else {visit.name: visit.route for visit in snapshots.visits}
-    how = rules, members[0].targets, settings
-    report = run(inputs, *how, per_node=True, routes=routes, source=_source(snapshots))
+    inputs = [source for node in members for source in node.inputs]
+    inputs += (Input(host.name, "node", host.why) for host in snapshots.unreachable)
+    routes = (
+        {} if snapshots.asked_from else {result.name: result.route for result in snapshots.visits}
+    )
+    options = rules, members[0].targets, settings
+    report = run(inputs, *options, per_node=True, routes=routes, source=_source(snapshots))
     report = explained(without_outdated(report, members), snapshots)
     report = report._replace(
         inputs=(*report.inputs, *snapshots.unreadable),
         skipped=(*report.skipped, *_undecided(report, members)),
-        subjects=tuple(one for one in inputs if isinstance(one, Subject)),
+        subjects=tuple(source for source in inputs if isinstance(source, Subject)),
     )
     return Diagnosis(report, with_ssh_explained(snapshots, report.causes))
 
 
 def _source(snapshots: Snapshots) -> tuple[str, ...]:
-    """The arguments with which another command looks at the same cluster."""
+    """Returns the command line arguments with which another hadoctor command examines the same cluster."""
     if snapshots.visits:
         return () if snapshots.asked_from else ("--on", snapshots.visits[0].route.destination)
     return snapshots.paths or tuple(
@@ -73,8 +78,8 @@ def _source(snapshots: Snapshots) -> tuple[str, ...]:
 
 
 def explained(report: Report, snapshots: Snapshots) -> Report:
-    """A report on these nodes, with its causes."""
-    roster = Roster(snapshots.members, [one.name for one in snapshots.unreachable])
+    """Returns the report with its findings arranged as causes, including advice and hints."""
+    roster = Roster(snapshots.members, [host.name for host in snapshots.unreachable])
     causes, infos = by_cause(report.findings, roster)
     causes = [advised(cause, snapshots) for cause in causes]
     causes = with_differences(with_changes(causes, snapshots), snapshots)
@@ -84,7 +89,8 @@ def explained(report: Report, snapshots: Snapshots) -> Report:
 
 
 def without_outdated(report: Report, members: Sequence[Member]) -> Report:
-    """A stopped node's CIB may have defects that the cluster has corrected since."""
+    """Returns the report with the findings about outdated CIBs moved to the skipped checks. The CIB of a
+    stopped node may have defects that the cluster has since corrected."""
     versions = [
         (node, cib_version(file))
         for node in members
@@ -92,11 +98,11 @@ def without_outdated(report: Report, members: Sequence[Member]) -> Report:
     ]
     newest = max((version for _, version in versions), default=())
     paths = {
-        one.input.path
+        source.input.path
         for node, version in versions
         if version < newest and not isinstance(node.facts.get(ClusterState), ClusterState)
-        for one in node.inputs
-        if isinstance(one, Subject) and one.input.kind == "cib"
+        for source in node.inputs
+        if isinstance(source, Subject) and source.input.kind == "cib"
     }
     if not paths:
         return report
@@ -121,30 +127,35 @@ def without_outdated(report: Report, members: Sequence[Member]) -> Report:
 
 
 def _undecided(report: Report, members: Sequence[Member]) -> Iterator[Skipped]:
-    silent = sorted(report.checked - {reported.code for reported in report.findings})
+    """Yields a skipped check for each rule that found nothing, but had too little data on a node to be
+    sure."""
+    without_findings = sorted(report.checked - {reported.code for reported in report.findings})
     for member in members:
-        for code in silent if member.undecided else ():
+        for code in without_findings if member.undecided else ():
             why = member.undecided.get(layer(code)) or member.undecided.get(code)
             if why and (rule := rule_of(code)):
                 yield Skipped(code, rule.name, why, member.subject.input.path)
 
 
-# The causes in a report of `check`, which may be about several clusters and other files.
+# Causes for the report of `check`, which may cover several clusters as well as plain files.
 
 
 def with_causes(report: Report) -> Report:
-    """The findings on saved nodes are diagnosed cluster by cluster; the others follow unchanged."""
-    clusters = [_named(one) for one in by_cluster(list(_members(report))) if one]
-    numbers = {one.subject.saved: n for n, cluster in enumerate(clusters) for one in cluster}
-    found: dict[int | None, list[Reported]] = {}
+    """Returns the report with the findings about saved nodes arranged as causes, cluster by cluster. The
+    other findings follow unchanged."""
+    clusters = [_named(cluster) for cluster in by_cluster(list(_members(report))) if cluster]
+    numbers = {member.subject.saved: n for n, cluster in enumerate(clusters) for member in cluster}
+    per_cluster: dict[int | None, list[Reported]] = {}
     for reported in report.findings:
-        found.setdefault(numbers.get(saved_in(reported.finding.at, numbers)), []).append(reported)
+        per_cluster.setdefault(numbers.get(saved_in(reported.finding.at, numbers)), []).append(
+            reported
+        )
     parts, skipped = [], report.skipped
     for number, members in enumerate(clusters):
-        whole = report._replace(findings=tuple(found.get(number, ())), skipped=())
-        part = without_outdated(whole, members)
-        # The exit code of `check` counts every file that it was given.
-        part = part if _worst(part) == _worst(whole) else whole
+        unfiltered = report._replace(findings=tuple(per_cluster.get(number, ())), skipped=())
+        part = without_outdated(unfiltered, members)
+        # The exit code of `check` must reflect every file that it was given, even an outdated CIB.
+        part = part if _worst(part) == _worst(unfiltered) else unfiltered
         parts.append(explained(part, Snapshots(members)))
         skipped += part.skipped
     causes = tuple(cause for part in parts for cause in part.causes)
@@ -157,12 +168,13 @@ def with_causes(report: Report) -> Report:
     findings = (
         *(reported for cause in causes for reported in cause.findings),
         *infos,
-        *found.get(None, ()),
+        *per_cluster.get(None, ()),
     )
     return report._replace(findings=findings, causes=causes, skipped=skipped)
 
 
 def _members(report: Report) -> Iterator[Member]:
+    """Yields the nodes whose saved facts the report covers."""
     files: dict[str, list[Subject]] = {}
     for subject in report.subjects:
         files.setdefault(subject.saved, []).append(subject)
@@ -173,7 +185,7 @@ def _members(report: Report) -> Iterator[Member]:
 
 
 def _named(members: Sequence[Member]) -> tuple[Member, ...]:
-    """Nodes with the same host name go by their files."""
+    """Returns the members with unique names. Nodes with the same host name are named after their files."""
     counts = Counter(member.name for member in members)
     return tuple(
         member if counts[member.name] == 1 else member._replace(name=member.subject.saved)
@@ -189,7 +201,7 @@ def _worst(report: Report) -> Severity | None:
 
 
 def strangers(members: Sequence[Member]) -> tuple[str, str] | None:
-    """Two nodes that know their clusters, if these have no node in common."""
+    """Returns the names of two nodes whose clusters have no node in common, or None."""
     first, *others = [(member.name, names) for member in members if (names := _names(member))] or [
         ("", set())
     ]
@@ -197,9 +209,10 @@ def strangers(members: Sequence[Member]) -> tuple[str, str] | None:
 
 
 def by_cluster(members: Sequence[Member]) -> list[list[Member]]:
-    """A node whose file has drifted too far for a comparison still belongs to its cluster."""
+    """Returns the members grouped by cluster. A node whose corosync.conf differs too much from the others
+    to be compared still joins its cluster, by the node names."""
     by_file = {member.subject.saved: member for member in members}
-    found = [
+    clusters = [
         [
             by_file.pop(peer.file)
             for peer in (*cluster.members, *cluster.unconfigured)
@@ -207,19 +220,22 @@ def by_cluster(members: Sequence[Member]) -> list[list[Member]]:
         ]
         for cluster in gather(member.subject for member in members).clusters
     ]
-    for one in by_file.values():
-        fits = (
-            c for c in found if one.name not in (m.name for m in c) and not strangers([*c, one])
+    for member in by_file.values():
+        candidates = (
+            group
+            for group in clusters
+            if member.name not in (other.name for other in group)
+            and not strangers([*group, member])
         )
-        if cluster := next(fits, None):
-            cluster.append(one)
+        if cluster := next(candidates, None):
+            cluster.append(member)
         else:
-            found.append([one])
-    return found
+            clusters.append([member])
+    return clusters
 
 
 def absent(members: Sequence[Member]) -> tuple[str, ...]:
-    """The nodes that the members list besides themselves."""
+    """Returns the nodes that are configured in the cluster but are not among `members`."""
     listed = {name for member in members for name in _listed(member)}
     if len(listed) <= len(members):
         return ()
@@ -228,17 +244,18 @@ def absent(members: Sequence[Member]) -> tuple[str, ...]:
 
 
 def _names(node: Member) -> set[str]:
+    """Returns the short names of all nodes in a node's cluster, or an empty set if it lists no peers."""
     listed = _listed(node)
     return set(map(_short, {node.name, *listed})) if len(listed) > 1 else set()
 
 
 def _listed(node: Member) -> set[str]:
-    """The nodes of its cluster, as Pacemaker or else corosync names them."""
+    """Returns the nodes of a node's cluster, according to the CIB or else corosync.conf."""
     cib, conf = node.facts.get(Pacemaker), node.facts.get(Corosync)
     if isinstance(cib, Pacemaker) and cib.members:
-        both = lists(conf, cib) if isinstance(conf, Corosync) else None
-        gone = both.forgotten if both else []  # a rule reports them
-        return {member.name for member in cib.members if member.name and member not in gone}
+        node_lists = lists(conf, cib) if isinstance(conf, Corosync) else None
+        removed = node_lists.forgotten if node_lists else []  # a rule reports them
+        return {member.name for member in cib.members if member.name and member not in removed}
     return (
         {node.name.text for node in conf.nodes if node.name}
         if isinstance(conf, Corosync)

@@ -57,7 +57,7 @@ def test_a_fact_without_a_declaration_is_compared_without_its_numbers():
         faults: int
 
     ((_, items),) = of_facts(NodeSnapshot("n1", 0, {}, {HugePages: HugePages("always", 7)}))
-    assert [(one.what, one.value) for one in items] == [("huge pages, defrag mode", "always")]
+    assert [(one.label, one.value) for one in items] == [("huge pages, defrag mode", "always")]
 
 
 @pytest.mark.parametrize(

@@ -1,8 +1,7 @@
-"""What happened in a cluster and why, according to the logs of its nodes.
+"""Reconstructs what happened in a cluster, and why, from the logs of its nodes.
 
-* `logged` is what is known from the logs of one node.
-* `incident` is the result.
-* `run` leads from one to the other: `clocks` aligns the logs, `losses` (with `nodes/`) tells what
-  became of the nodes, and `resources/` joins that with what became of the resources.
-* `evidence` and `commands` are views of the events that both use.
-"""
+* `run` is the entry point.
+* `incident` defines the result, and merges the events of all nodes.
+* `clocks` puts the logs on one clock, and gives each node one name.
+* `nodes/` explains why nodes left the cluster or were fenced.
+* `resources/` explains why resources failed or moved, and links that to the lost nodes."""

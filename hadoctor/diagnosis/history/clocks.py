@@ -10,68 +10,75 @@ from typing import NamedTuple
 from hadoctor.diagnosis.history.incident import ROUNDED, Line, Seen, Skew, between, merged
 from hadoctor.facts.logs.events import Event, NodeLog
 
-# Puts the logs of all nodes on one clock.
-#
-# All members log a new ring, a version of the CIB or the result of a fencing at the same moment. The
+# All members log a new ring, a new version of the CIB or the result of a fencing at the same moment. So the
 # difference between their time stamps is the difference between their clocks.
 
 ZONE_STEP = 900
+"""All time zones differ by a multiple of this many seconds."""
 ZONE_MAX = 26 * 3600
 TOLERATED = 1.5
-"""Seconds. Smaller differences can come from rounding, and from delays in logging."""
+"""The clock offset in seconds that is ignored, as it can come from rounding and from delays in logging."""
 SPLIT_APART = 10.0
 """Seconds by which the two sides of a split may differ in forming their rings."""
 PLAUSIBLE = 600.0
-"""The largest skew that is believed without an identifier."""
+"""The largest offset in seconds that is accepted from events that match only approximately."""
 _JUMPS = ("boot", "clock-stepped")
 
 _Key = tuple[str, ...]
 _ALIKE = "alike"
-"""Begins the keys of events that have no identifier, or need not be simultaneous."""
+"""The first element of the key of an event that has no unique identifier, or that nodes need not log at the
+same moment."""
 
 
 class Aligned(NamedTuple):
+    """The logs of all nodes on one clock, and the clock offsets that were corrected."""
+
     logs: tuple[NodeLog, ...]
     clock: str = ""
     """The node whose clock is used."""
     zone: int | None = None
+    """The time zone of that node, in seconds east of UTC."""
     skews: tuple[Skew, ...] = ()
 
 
 class _Reading(NamedTuple):
-    """A comparison of a node's clock with the common one."""
+    """One measurement of the offset between a node's clock and the common clock."""
 
     time: float
-    """By the node's clock."""
-    ahead: float
+    """The time of the measurement, by the node's clock."""
+    offset: float
+    """Seconds by which the node's clock is ahead."""
     exact: bool = True
+    """Whether the compared events are certainly the same event."""
     lines: tuple[Line, ...] = ()
 
 
 def aligned(logs: Sequence[NodeLog]) -> Aligned:
+    """Returns the logs with their times converted to the clock of one reference node."""
     if not logs:
         return Aligned(())
     shared = {log.node: _shared(log) for log in logs}
     reference = _reference(logs, shared)
-    common, done = dict(shared[reference.node]), {reference.node: reference}
+    common, corrected = dict(shared[reference.node]), {reference.node: reference}
     waiting = [log for log in logs if log is not reference]
     skews = []
     while waiting:
         # A node may share events only with one that is not the reference.
-        log = max(waiting, key=lambda one: len(shared[one.node].keys() & common.keys()))
+        log = max(waiting, key=lambda other: len(shared[other.node].keys() & common.keys()))
         waiting.remove(log)
         readings = _readings(shared[log.node], common)
         clock = _Clock(log, readings, zoned=None not in (log.zone, reference.zone))
-        done[log.node] = clock.corrected(log)
-        for key, seen in shared[log.node].items():
-            common.setdefault(key, seen._replace(event=clock.event(seen.event)))
+        corrected[log.node] = clock.correct_log(log)
+        for key, entry in shared[log.node].items():
+            common.setdefault(key, entry._replace(event=clock.correct_event(entry.event)))
         skews += clock.skews(log.node)
     return Aligned(
-        tuple(done[log.node] for log in logs), reference.node, reference.zone, tuple(skews)
+        tuple(corrected[log.node] for log in logs), reference.node, reference.zone, tuple(skews)
     )
 
 
 def _keys(event: Event) -> Iterator[_Key]:
+    """Yields the keys by which the same event can be recognised in the logs of other nodes."""
     values = event.values
     if event.kind == "ring":
         yield ("ring", values["ring"])
@@ -90,46 +97,53 @@ def _keys(event: Event) -> Iterator[_Key]:
 
 
 def _shared(log: NodeLog) -> dict[_Key, Seen]:
-    """The events that other nodes log too, without those that this node logged at several times."""
-    found: dict[_Key, list[Event]] = defaultdict(list)
+    """Returns the events that other nodes log too, by key. An event that this node logged at several
+    different times is left out."""
+    by_key: dict[_Key, list[Event]] = defaultdict(list)
     pauses = [event.time for event in log.events if event.kind == "paused"]
     for event in log.events:
         for key in _keys(event):
-            # A node that stood still learns late that the others went on without it.
+            # A node that was paused learns of changes late, so its time stamps for them are useless.
             paused = bisect_right(pauses, event.time + 1) > bisect_left(pauses, event.time - 60)
             if key[0] == "ring" or not paused:
-                found[key].append(event)
+                by_key[key].append(event)
     return {
-        key: Seen(log.node, next((one for one in same if one.time % 1), same[0]))
-        for key, same in found.items()
-        if same[0].time and same[-1].time - same[0].time <= ROUNDED
+        key: Seen(log.node, next((event for event in copies if event.time % 1), copies[0]))
+        for key, copies in by_key.items()
+        if copies[0].time and copies[-1].time - copies[0].time <= ROUNDED
     }
 
 
-def _readings(own: dict[_Key, Seen], common: dict[_Key, Seen]) -> list[_Reading]:
-    found = []
-    for key in own.keys() & common.keys():
-        ahead, exact = own[key].time - common[key].time, key[0] != _ALIKE
-        if exact or abs(ahead) < PLAUSIBLE or abs(ahead - _zone(ahead)) < SPLIT_APART:
-            found.append(_Reading(own[key].time, ahead, exact, (own[key].line, common[key].line)))
-    return sorted(found)
+def _readings(local: dict[_Key, Seen], common: dict[_Key, Seen]) -> list[_Reading]:
+    """Returns one measurement of the clock offset for each event that is in both `local` and `common`."""
+    readings = []
+    for key in local.keys() & common.keys():
+        offset, exact = local[key].time - common[key].time, key[0] != _ALIKE
+        if exact or abs(offset) < PLAUSIBLE or abs(offset - _zone(offset)) < SPLIT_APART:
+            readings.append(
+                _Reading(local[key].time, offset, exact, (local[key].line, common[key].line))
+            )
+    return sorted(readings)
 
 
-def _zone(ahead: float) -> int:
-    return round(ahead / ZONE_STEP) * ZONE_STEP if abs(ahead) <= ZONE_MAX else 0
+def _zone(offset: float) -> int:
+    """Returns the part of a clock offset that a time zone can explain."""
+    return round(offset / ZONE_STEP) * ZONE_STEP if abs(offset) <= ZONE_MAX else 0
 
 
 def _reference(logs: Sequence[NodeLog], shared: dict[str, dict[_Key, Seen]]) -> NodeLog:
-    """The node whose clock agrees with most others, and which was interrupted least."""
+    """Returns the log of the node whose clock agrees with most others, and which was interrupted least."""
     zones = Counter(log.zone for log in logs)
 
     def merit(log: NodeLog) -> tuple[int, ...]:
-        others = (_readings(shared[log.node], one) for one in shared.values())
-        usual = [_median(reading.ahead for reading in readings) for readings in others if readings]
+        others = (_readings(shared[log.node], events) for events in shared.values())
+        offsets = [
+            _median(reading.offset for reading in readings) for readings in others if readings
+        ]
         return (
-            sum(abs(ahead - _zone(ahead)) <= TOLERATED for ahead in usual),
+            sum(abs(offset - _zone(offset)) <= TOLERATED for offset in offsets),
             log.zone is not None,
-            sum(abs(ahead) <= TOLERATED for ahead in usual),
+            sum(abs(offset) <= TOLERATED for offset in offsets),
             zones[log.zone],
             -sum(event.kind in (*_JUMPS, "corosync", "pacemakerd") for event in log.events),
         )
@@ -138,74 +152,91 @@ def _reference(logs: Sequence[NodeLog], shared: dict[str, dict[_Key, Seen]]) -> 
 
 
 class _Clock:
-    """The clock of one node. It may jump at a boot, or when the time service steps it."""
+    """Converts the times of one node to the common clock.
+
+    The node's clock may jump at a boot, or when the time service steps it. The jumps divide the log into
+    segments, each with its own offset."""
 
     def __init__(self, log: NodeLog, readings: list[_Reading], *, zoned: bool) -> None:
-        usual = _median(reading.ahead for reading in readings) if readings else 0.0
-        self.zone = 0 if zoned else _zone(usual)
+        """Assigns the readings to the segments. `zoned` is true if the time zones of both logs are
+        known."""
+        median = _median(reading.offset for reading in readings) if readings else 0.0
+        self.zone = 0 if zoned else _zone(median)
         self.jumps = [event for event in log.events if event.kind in _JUMPS]
-        self.starts = [jump.time for jump in self.jumps]
-        self.stretches: list[list[_Reading]] = [[] for _ in range(len(self.jumps) + 1)]
+        self.jump_times = [jump.time for jump in self.jumps]
+        self.segments: list[list[_Reading]] = [[] for _ in range(len(self.jumps) + 1)]
         for reading in readings:
-            self.stretches[bisect_right(self.starts, reading.time)].append(reading)
-        for index, stretch in enumerate(self.stretches):
-            self.stretches[index] = [one for one in stretch if one.exact] or stretch
+            self.segments[bisect_right(self.jump_times, reading.time)].append(reading)
+        for index, segment in enumerate(self.segments):
+            self.segments[index] = [reading for reading in segment if reading.exact] or segment
         exact = [reading for reading in readings if reading.exact]
-        for index, stretch in enumerate(self.stretches):
-            if not stretch or not stretch[0].exact:
-                self.stretches[index] = [self._estimate(index, exact, stretch)]
+        for index, segment in enumerate(self.segments):
+            if not segment or not segment[0].exact:
+                self.segments[index] = [self._estimate(index, exact, segment)]
 
     def _estimate(self, index: int, exact: list[_Reading], rough: list[_Reading]) -> _Reading:
-        """For a stretch without an exact reading: the last one before it, or else the next."""
-        begin = self.starts[index - 1] if index else float("-inf")
-        guess = _Reading(begin, self.zone)
+        """Returns a reading for a segment that has no exact one.
+
+        That is the last exact reading before the segment, or else the next one, adjusted for the clock
+        steps in between. The median of the `rough` readings is used instead if it clearly disagrees."""
+        begin = self.jump_times[index - 1] if index else float("-inf")
+        estimate = _Reading(begin, self.zone)
         if exact:
-            guess = exact[max(0, bisect_left(exact, begin, key=lambda one: one.time) - 1)]
-            there = bisect_right(self.starts, guess.time)
-            jumps = self.jumps[min(index, there) : max(index, there)]
+            estimate = exact[
+                max(0, bisect_left(exact, begin, key=lambda reading: reading.time) - 1)
+            ]
+            source_index = bisect_right(self.jump_times, estimate.time)
+            jumps = self.jumps[min(index, source_index) : max(index, source_index)]
             steps = sum(float(jump.values.get("seconds", 0)) for jump in jumps)
-            guess = guess._replace(ahead=guess.ahead + (steps if there < index else -steps))
+            estimate = estimate._replace(
+                offset=estimate.offset + (steps if source_index < index else -steps)
+            )
         if rough:
-            usual = sorted(rough, key=lambda one: one.ahead)[len(rough) // 2]
-            return usual if abs(usual.ahead - guess.ahead) > SPLIT_APART else guess
-        return guess
+            median = sorted(rough, key=lambda reading: reading.offset)[len(rough) // 2]
+            return median if abs(median.offset - estimate.offset) > SPLIT_APART else estimate
+        return estimate
 
-    def time(self, time: float) -> float:
-        stretch = self.stretches[bisect_right(self.starts, time)]
-        at = bisect_left(stretch, time, key=lambda one: one.time)
-        ahead = min(stretch[max(0, at - 1) : at + 1], key=lambda one: abs(one.time - time)).ahead
-        return time - (ahead if abs(ahead - self.zone) > TOLERATED else self.zone)
+    def correct_time(self, time: float) -> float:
+        segment = self.segments[bisect_right(self.jump_times, time)]
+        at = bisect_left(segment, time, key=lambda reading: reading.time)
+        offset = min(
+            segment[max(0, at - 1) : at + 1], key=lambda reading: abs(reading.time - time)
+        ).offset
+        return time - (offset if abs(offset - self.zone) > TOLERATED else self.zone)
 
-    def event(self, event: Event) -> Event:
-        return event._replace(time=self.time(event.time)) if event.time else event
+    def correct_event(self, event: Event) -> Event:
+        return event._replace(time=self.correct_time(event.time)) if event.time else event
 
-    def corrected(self, log: NodeLog) -> NodeLog:
+    def correct_log(self, log: NodeLog) -> NodeLog:
         if not self.zone and not self.skews(log.node):
             return log
-        events = sorted(map(self.event, log.events), key=lambda one: one.time)
+        events = sorted(map(self.correct_event, log.events), key=lambda event: event.time)
         covered = (
-            one._replace(first=self.time(one.first), last=self.time(one.last))
-            for one in log.covered
+            stretch._replace(
+                first=self.correct_time(stretch.first), last=self.correct_time(stretch.last)
+            )
+            for stretch in log.covered
         )
         return log._replace(events=tuple(events), covered=tuple(covered))
 
     def skews(self, node: str) -> list[Skew]:
-        """The largest one, if there is any."""
-        usual = (
-            sorted(stretch, key=lambda r: r.ahead)[len(stretch) // 2] for stretch in self.stretches
+        """Returns a list with the largest offset of this clock, or an empty list if that is negligible."""
+        medians = (
+            sorted(segment, key=lambda reading: reading.offset)[len(segment) // 2]
+            for segment in self.segments
         )
-        worst = max(usual, key=lambda one: abs(one.ahead - self.zone))
-        seconds = worst.ahead - self.zone
+        worst = max(medians, key=lambda reading: abs(reading.offset - self.zone))
+        seconds = worst.offset - self.zone
         return [Skew(node, seconds, worst.lines)] if abs(seconds) > TOLERATED else []
 
 
 def _median(values: Iterable[float]) -> float:
-    """The lower one of two. Importing `statistics` takes longer than aligning the clocks."""
+    """Returns the lower median. Importing `statistics` would take longer than aligning the clocks."""
     ordered = sorted(values)
     return ordered[(len(ordered) - 1) // 2]
 
 
-# Corosync logs node IDs, Pacemaker logs node names, and syslog logs host names.
+# Node names. Corosync logs node IDs, Pacemaker logs node names, and syslog logs host names.
 
 _NAMING = {
     "lost": "peer",
@@ -215,43 +246,44 @@ _NAMING = {
     "fenced": "target",
     "started": "where",
 }
-"""The values that hold the name of a node, by kind."""
+"""For each kind of event, the field that holds the name of a node."""
 _MISSED = {"lost": "peer", "ha-node-unknown": "peer", "decided": "target"}
 NOTICED = 30.0
 """Seconds within which a resource manager notices that a node has left the ring."""
 
 
 def renamed(logs: Sequence[NodeLog]) -> list[NodeLog]:
-    """The logs under the names that the cluster uses, where those differ from the host names."""
+    """Returns the logs under the node names that the cluster uses, where those differ from the host
+    names."""
     used = {
         event.values.get(_NAMING[event.kind], "")
         for log in logs
         for event in log.events
         if event.kind in _NAMING
     }
-    stated, taken, found = stated_names(logs), {log.node for log in logs}, []
+    stated, taken, result = stated_names(logs), {log.node for log in logs}, []
     for log in logs:
-        alike = [name for name in sorted(used) if _short(name) == _short(log.node)]
-        name = stated.get(_own_id(log)) or next(iter(alike), "")
+        same_host = [name for name in sorted(used) if _short(name) == _short(log.node)]
+        name = stated.get(_own_id(log)) or next(iter(same_host), "")
         if log.node not in used and name in used and name not in taken:
             taken.add(name)
-            found.append(log._replace(node=name))
+            result.append(log._replace(node=name))
         else:
-            found.append(log)
-    return found
+            result.append(log)
+    return result
 
 
 def by_id(logs: Sequence[NodeLog]) -> dict[str, str]:
-    """The names of the nodes, as far as the logs tell."""
+    """Returns the node names by ID, as far as the logs state them or allow inferring them."""
     stated = stated_names(logs)
     known = {_short(log.node): log.node for log in logs}
     names = {number: known.get(_short(name), name) for number, name in stated.items()}
     names |= {number: log.node for log in logs if (number := _own_id(log))}
-    missed = merged(logs, _MISSED)
+    losses = merged(logs, _MISSED)
     for ring in merged(logs, {"ring"}):
         numbers = set(ring.get("left").split()) - names.keys()
-        after = between(missed, ring.time - 1, ring.time + NOTICED)
-        peers = {one.get(_MISSED[one.kind]) for one in after if one.node == ring.node}
+        after = between(losses, ring.time - 1, ring.time + NOTICED)
+        peers = {event.get(_MISSED[event.kind]) for event in after if event.node == ring.node}
         peers -= set(names.values())
         if len(numbers) == len(peers) == 1:
             names[numbers.pop()] = peers.pop()
@@ -259,6 +291,7 @@ def by_id(logs: Sequence[NodeLog]) -> dict[str, str]:
 
 
 def unnamed(number: str) -> str:
+    """Returns the placeholder for a node of which only the ID is known."""
     return f"node ID {number}"
 
 
@@ -267,7 +300,7 @@ def _short(name: str) -> str:
 
 
 def stated_names(logs: Sequence[NodeLog]) -> dict[str, str]:
-    """By ID, without guesses."""
+    """Returns the node names by ID that the logs or corosync.conf state explicitly."""
     names = {number: name for log in logs for number, name in log.names.items()}
     for log in logs:
         names |= {
@@ -279,7 +312,8 @@ def stated_names(logs: Sequence[NodeLog]) -> dict[str, str]:
 
 
 def _own_id(log: NodeLog) -> str:
-    """The ID that is in all rings of a node, and that it never loses. Empty if there are several."""
+    """Returns the node's own ID: the one that is in all its rings, and that it never logs as a peer.
+    Returns an empty string if that is ambiguous."""
     rings: Counter[str] = Counter()
     others: set[str] = set()
     count = 0
@@ -289,6 +323,10 @@ def _own_id(log: NodeLog) -> str:
             count += 1
         elif event.kind in ("link", "link-up", "left"):
             others.update(event.values.get("id", "").split())
-    own = [number for number, times in rings.items() if times == count]
-    own = own if len(own) == 1 else [number for number in own if number not in others]
-    return own[0] if len(own) == 1 else ""
+    candidates = [number for number, times in rings.items() if times == count]
+    candidates = (
+        candidates
+        if len(candidates) == 1
+        else [number for number in candidates if number not in others]
+    )
+    return candidates[0] if len(candidates) == 1 else ""

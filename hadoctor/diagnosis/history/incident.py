@@ -1,5 +1,6 @@
-"""Incidents and their evidence: the events of all nodes in one order. Times are seconds since the
-epoch."""
+"""The data types for incidents, and the merged log events from which they are built.
+
+All times are seconds since the epoch, on one common clock."""
 
 from __future__ import annotations
 
@@ -11,8 +12,6 @@ from typing import NamedTuple
 
 from hadoctor.facts.logs.events import Event, NodeLog
 
-# Incidents, as all reports read them. Times are seconds since the epoch, by one clock.
-
 
 class Trigger(Enum):
     """What began an incident. The values appear in JSON."""
@@ -20,7 +19,9 @@ class Trigger(Enum):
     FAILURE = "failure"
     """An operation of a resource failed."""
     CUT_OFF = "cut-off"
+    """The node kept running, but lost its network connection to the others."""
     STOOD_STILL = "stood-still"
+    """The node or its corosync was paused or hung."""
     DAEMON_DIED = "daemon-died"
     CRASHED = "crashed"
     """The node went down, and its log says why: a panic or a watchdog."""
@@ -34,95 +35,106 @@ class Trigger(Enum):
 
 
 class Line(NamedTuple):
-    """Evidence."""
+    """A log line that is quoted as evidence."""
 
     node: str
     origin: str
-    """The file, or the command."""
+    """The log file, or the command that printed the line."""
     number: int
     """0 if the log has no line numbers."""
     text: str
-    """Without passwords."""
+    """The text of the line, without passwords."""
 
 
 class Step(NamedTuple):
-    """One link in the chain of an incident."""
+    """One entry in the timeline of an incident."""
 
     time: float
     node: str
-    """Where it happened."""
+    """The node on which the step happened."""
     kind: str
     text: str
-    """Follows the name of the node: "decided to fence node3"."""
+    """A phrase that follows the name of the node: "decided to fence node3"."""
     lines: tuple[Line, ...]
     decisive: bool = False
-    """Whether its lines show the cause."""
+    """Whether the lines of this step show the cause of the incident."""
 
 
 class Outage(NamedTuple):
+    """A period in which a resource was not available."""
+
     resource: str
     earliest: float
     latest: float
-    """It began between these two times."""
+    """The outage began between `earliest` and `latest`."""
     end: float | None
     """None if the logs show no start afterwards."""
     before: str = ""
     after: str = ""
-    """The nodes on which the resource ran."""
+    """`before` and `after` are the nodes on which the resource ran before and after the outage."""
 
 
 class Incident(NamedTuple):
+    """One trigger and everything that followed from it."""
+
     trigger: Trigger
     cause: str
     """One sentence, without the time."""
     node: str | None
-    """The node that was at fault or aimed at."""
+    """The node that was at fault, or that a command was aimed at."""
     start: float
     end: float
     steps: tuple[Step, ...]
     outages: tuple[Outage, ...] = ()
     unknown: tuple[str, ...] = ()
-    """What the logs cannot show."""
+    """The questions that the logs cannot answer."""
     wanted: tuple[str, ...] = ()
-    """The nodes whose logs would decide."""
+    """The nodes whose missing logs would answer those questions."""
     advice: tuple[str, ...] = ()
     fenced: tuple[str, ...] = ()
     resources: tuple[str, ...] = ()
-    """All that failed, stopped or moved, with their groups and clones; first the one that began it."""
+    """The resources that failed, stopped or moved, with their groups and clones. The one that began the
+    incident comes first."""
 
 
 class Skew(NamedTuple):
+    """The offset of a node's clock."""
+
     node: str
     seconds: float
-    """How far its clock was ahead of the one that the report uses."""
+    """How far the node's clock was ahead of the clock that the report uses."""
     lines: tuple[Line, ...] = ()
 
 
 class History(NamedTuple):
+    """The incidents in the logs of a cluster."""
+
     incidents: tuple[Incident, ...]
-    """The oldest first."""
+    """The incidents, the oldest first."""
     nodes: tuple[str, ...]
-    """Those whose logs were read."""
+    """The nodes whose logs were read."""
     first: float
     last: float
-    """The period that the logs cover."""
+    """The logs cover the period from `first` to `last`."""
     clock: str = ""
     """The node whose clock is used."""
     zone: int | None = None
+    """The time zone of that node, in seconds east of UTC; None if it is unknown."""
     skews: tuple[Skew, ...] = ()
 
 
-# The events of all nodes in one order, and the steps that quote them.
+# Merging the log events of all nodes.
 
 ROUNDED = 1.1
-"""Seconds by which the stamps of one message differ, as some logs have no fractions."""
+"""Seconds by which the time stamps of one message may differ, as some logs have only whole seconds."""
 _COMPARED = 200
-"""How far back to look for the copy of a message."""
+"""The number of recent events of a kind that are searched for a duplicate."""
 
 
 class Seen(NamedTuple):
+    """A log event, together with the node that logged it."""
+
     node: str
-    """Whose log it is."""
     event: Event
 
     @property
@@ -138,25 +150,29 @@ class Seen(NamedTuple):
         return Line(self.node, self.event.origin, self.event.number, self.event.line)
 
     def get(self, name: str) -> str:
+        """Returns a field of the event, or an empty string."""
         return self.event.values.get(name, "")
 
     def step(self, text: str, node: str = "", *, decisive: bool = False) -> Step:
+        """Returns a step that quotes this event. `node` defaults to the node that logged it."""
         return Step(self.time, node or self.node, self.kind, text, (self.line,), decisive)
 
 
 def merged(logs: Sequence[NodeLog], kinds: Container[str]) -> list[Seen]:
-    """In order of time. A message that is in several logs of a node appears once."""
-    found = [Seen(log.node, one) for log in logs for one in _once(log.events, kinds)]
-    return sorted(found, key=lambda one: one.event.time)
+    """Returns the events of these kinds from all nodes, in order of time. A message that is in several logs
+    of a node appears once."""
+    entries = [Seen(log.node, event) for log in logs for event in _once(log.events, kinds)]
+    return sorted(entries, key=lambda entry: entry.event.time)
 
 
-def between(seen: Sequence[Seen], first: float, last: float) -> Sequence[Seen]:
-    """A part of what `merged` returns."""
-    begin = bisect_left(seen, first, key=lambda one: one.event.time)
-    return seen[begin : bisect_right(seen, last, key=lambda one: one.event.time)]
+def between(entries: Sequence[Seen], first: float, last: float) -> Sequence[Seen]:
+    """Returns the entries from `first` to `last` inclusive. `entries` must be in order of time."""
+    begin = bisect_left(entries, first, key=lambda entry: entry.event.time)
+    return entries[begin : bisect_right(entries, last, key=lambda entry: entry.event.time)]
 
 
 def _once(events: Iterable[Event], kinds: Container[str]) -> list[Event]:
+    """Returns the events of these kinds, with copies of one message from different logs merged."""
     kept: list[Event] = []
     recent: dict[str, deque[tuple[int, set[str]]]] = defaultdict(lambda: deque(maxlen=_COMPARED))
     for event in (event for event in events if event.kind in kinds):
@@ -174,13 +190,14 @@ def _once(events: Iterable[Event], kinds: Container[str]) -> list[Event]:
     return kept
 
 
-def _agree(one: Mapping[str, str], other: Mapping[str, str]) -> bool:
-    """Returns whether the names that both have also have the same values."""
-    return {**one, **other} == {**other, **one}
+def _agree(first: Mapping[str, str], second: Mapping[str, str]) -> bool:
+    """Returns whether the fields that both events have also have the same values."""
+    return {**first, **second} == {**second, **first}
 
 
 def _both(first: Event, second: Event) -> Event:
-    """The line with more details, at the more precise time."""
+    """Returns one event for two copies of a message: the line with more details, at the more precise
+    time."""
     best = second if len(second.values) > len(first.values) else first
     time = first.time if first.time % 1 else second.time
     return best._replace(time=time, values={**first.values, **second.values})
@@ -200,14 +217,15 @@ _READING = "status list --help --version --query -Q -G --locate -W --list -L --w
 
 
 class Typed(NamedTuple):
-    """A command that a person typed."""
+    """A command that a person ran with sudo."""
 
     time: float
     node: str
     user: str
     text: str
-    """Without the folder of the program, and without passwords."""
+    """The command line, without the directory of the program and without passwords."""
     tool: str
+    """The name of the program."""
     line: Line
 
     @property
@@ -220,7 +238,7 @@ class Typed(NamedTuple):
 
 
 def changes_cluster(command: str) -> bool:
-    """Returns whether it may change the CIB or a node attribute."""
+    """Returns whether a command line may change the CIB or a node attribute."""
     tool, words = command.partition(" ")[0], set(command.replace("=", " ").split())
     if tool in _SHELLS:
         return bool(words & set(_CHANGING.split())) and not words & {"show", "config", "help"}
@@ -228,11 +246,11 @@ def changes_cluster(command: str) -> bool:
 
 
 def commands(logs: Sequence[NodeLog]) -> list[Typed]:
-    """In order of time."""
-    found = []
-    for one in merged(logs, {"sudo"}):
-        path, blank, arguments = one.get("command").partition(" ")
+    """Returns the commands that were run with sudo, in order of time."""
+    parsed = []
+    for event in merged(logs, {"sudo"}):
+        path, blank, arguments = event.get("command").partition(" ")
         tool = path.rpartition("/")[2]
         text = tool + blank + arguments
-        found.append(Typed(one.time, one.node, one.get("user"), text, tool, one.line))
-    return found
+        parsed.append(Typed(event.time, event.node, event.get("user"), text, tool, event.line))
+    return parsed

@@ -1,4 +1,4 @@
-"""From the logs of the nodes to their incidents."""
+"""Finds the incidents in the logs of a cluster's nodes."""
 
 from __future__ import annotations
 
@@ -17,29 +17,41 @@ from hadoctor.diagnosis.history.resources.operations import operations, plans
 from hadoctor.facts.logs.events import NodeLog
 
 _DEVICE_NAMES = ("fenc", "stonith", "sbd", "ipmi")
-"""For fence devices that the logs do not name as such."""
+"""Parts of resource names that suggest a fence device, for devices that the logs do not identify as
+such."""
 
 
 def history(logs: Sequence[NodeLog]) -> History:
+    """Returns all incidents in the logs, on one common clock."""
     logs, clock, zone, skews = aligned(renamed(logs))
-    times = [time for log in logs for one in log.covered for time in (one.first, one.last)]
-    found = sorted(_incidents(logs), key=lambda one: one.start)
+    times = [
+        time for log in logs for stretch in log.covered for time in (stretch.first, stretch.last)
+    ]
+    incidents = sorted(_incidents(logs), key=lambda incident: incident.start)
     period = min(times, default=0.0), max(times, default=0.0)
-    return History(tuple(found), tuple(log.node for log in logs), *period, clock, zone, skews)
+    return History(tuple(incidents), tuple(log.node for log in logs), *period, clock, zone, skews)
 
 
 def _incidents(logs: Sequence[NodeLog]) -> list[Incident]:
-    typed, done = commands(logs), operations(logs)
-    planned, changes, witnesses = plans(logs, done), Changes(logs, typed), Witnesses(logs, typed)
-    names = {action.resource for plan in planned for action in plan.actions}
+    user_commands, resource_operations = commands(logs), operations(logs)
+    scheduler_plans, changes, evidence = (
+        plans(logs, resource_operations),
+        Changes(logs, user_commands),
+        Witnesses(logs, user_commands),
+    )
+    names = {action.resource for plan in scheduler_plans for action in plan.actions}
     devices = {name for name in names if any(part in name.lower() for part in _DEVICE_NAMES)}
-    devices |= {one.get("device") for one in merged(logs, ("fence-device", "fence-device-result"))}
+    devices |= {
+        event.get("device") for event in merged(logs, ("fence-device", "fence-device-result"))
+    }
     differences = merged(logs, ("cib-difference",))
-    shell = next((one.tool for one in reversed(typed) if one.tool in ("pcs", "crm")), "")
-    teller = Teller(
-        Services(done, planned, devices),
-        witnesses,
-        Adviser(changes, witnesses, shell),
+    shell = next(
+        (command.tool for command in reversed(user_commands) if command.tool in ("pcs", "crm")), ""
+    )
+    formatter = Teller(
+        Services(resource_operations, scheduler_plans, devices),
+        evidence,
+        Adviser(changes, evidence, shell),
         {
             difference.get("owner"): difference.get("parent")
             for difference in differences
@@ -48,46 +60,60 @@ def _incidents(logs: Sequence[NodeLog]) -> list[Incident]:
         frozenset(log.node for log in logs),
     )
     index = Index(logs)
-    lost = losses(index)
-    found = map(teller.incident, chains(lost, done, planned, changes, devices))
-    return [*filter(None, found), *without_loss(index, lost)]
+    node_losses = losses(index)
+    incidents = map(
+        formatter.to_incident,
+        chains(node_losses, resource_operations, scheduler_plans, changes, devices),
+    )
+    return [*filter(None, incidents), *without_loss(index, node_losses)]
 
 
-# The incidents of a period, as far as their evidence was kept.
+# Selecting the incidents of a period.
 
 _LEAD = 120
 """Seconds before an incident in which its cause may have been logged."""
 
 
 class OutsideError(Exception):
-    """No log reaches into the period."""
+    """The logs do not overlap the requested period. `whole` is the history of all that they cover."""
 
-    def __init__(self, whole: History) -> None:
-        self.whole = whole
+    def __init__(self, full_history: History) -> None:
+        self.whole = full_history
 
 
-def selected(logs: Logs, period: Period, now: float) -> History:
-    """An incident that reaches into the period is told from its beginning."""
-    found = history(logs.nodes)
+def selected(logs: Logs, period: Period, current_time: float) -> History:
+    """Returns the incidents that overlap `period`, each from its beginning.
+
+    Incidents whose evidence was partly skipped are left out. Raises OutsideError if the logs do not overlap
+    the period."""
+    full_history = history(logs.nodes)
     live = bool(period.length)
-    since, until = period.limits(now, found.zone or 0, now if live else found.last or now)
+    since, until = period.limits(
+        current_time,
+        full_history.zone or 0,
+        current_time if live else full_history.last or current_time,
+    )
     until = until or float("inf")
-    first, last = max(found.first, since), min(now if live else found.last, until)
+    first, last = (
+        max(full_history.first, since),
+        min(current_time if live else full_history.last, until),
+    )
     if first > last:
-        raise OutsideError(found)
+        raise OutsideError(full_history)
     within = (
         incident
-        for incident in found.incidents
+        for incident in full_history.incidents
         if incident.end >= since and incident.start <= until
     )
-    incidents = tuple(one for one in within if _is_whole(one, logs))
-    return found._replace(incidents=incidents, first=first, last=last)
+    incidents = tuple(incident for incident in within if _is_whole(incident, logs))
+    return full_history._replace(incidents=incidents, first=first, last=last)
 
 
 def _is_whole(incident: Incident, logs: Logs) -> bool:
-    """A part of its node's log that was left out must not pass for silence."""
+    """Returns whether the relevant logs of the incident's node were read in full. A skipped part of a log
+    must not be mistaken for a silent node."""
     parts = logs.skipped.get(incident.node or "", ())
-    cut = {
+    incomplete = {
         part.origin
         for part in parts
         if part.first <= incident.end and incident.start - _LEAD <= part.last
@@ -95,4 +121,4 @@ def _is_whole(incident: Incident, logs: Logs) -> bool:
     quoted = {
         line.origin for step in incident.steps for line in step.lines if line.node == incident.node
     }
-    return not cut or (bool(quoted) and cut.isdisjoint(quoted))
+    return not incomplete or (bool(quoted) and incomplete.isdisjoint(quoted))

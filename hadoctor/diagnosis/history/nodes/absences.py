@@ -1,4 +1,7 @@
-"""An absence lasts from the first sign of trouble with a node until it is a member again."""
+"""Finds the absences of nodes, and what happened to their Proxmox VE guests.
+
+An absence lasts from the first sign of trouble with a node until it is a member again. The signs are called
+marks."""
 
 from __future__ import annotations
 
@@ -29,19 +32,20 @@ from hadoctor.diagnosis.history.nodes.splits import (
 
 STOPS = ("host-stopping", "ha-shutdown", "pacemaker-stopping", "peer-stopping", "corosync-ending")
 DEATHS = ("out-of-memory", "killed", "corosync-expelled", "daemon-died", "corosync-lost")
-"""The most telling first."""
+"""The kinds of events that show the death of a daemon, the most informative first."""
 RESETS = ("kernel-panic", "watchdog-reset", "sbd")
 DECISIONS = ("decided", "fence-scheduled", "ha-fencing")
 SUCCESSES = ("fenced", "fence-announced", "ha-fenced")
 ATTEMPTS = (*DECISIONS, "fence-requested", "fence-device-result", "not fenced")
 STARTS = ("boot", "corosync", "pacemakerd")
-"""As marks: without an orderly stop before them."""
+"""The kinds of events that show a start. A start is a mark only if no orderly stop came before it."""
 AFTERMATH = 15.0
 """Seconds after a restart in which the other nodes may still notice the loss."""
 RESPAWN = 10.0
-"""Seconds after which a daemon's death is over, unless the node has been given up."""
+"""Seconds after the death of a daemon in which further marks still belong to it, if the node stays a
+member."""
 UNSTEADY = 120.0
-"""A node that is lost again within so many seconds has the same trouble."""
+"""A node that is lost again within this many seconds is assumed to have the same fault."""
 _LAYERS = (
     (
         "corosync",
@@ -54,35 +58,39 @@ _LAYERS = (
         ("pacemaker-stopping", "corosync-lost", "fenced-alive", "host-stopping"),
     ),
 )
-"""The start of a daemon, the signs that it is running, and its announced ends."""
+"""For corosync and Pacemaker: the kind of event for its start, the kinds that show it running, and the
+kinds that announce its end."""
 
 
 class Mark(NamedTuple):
-    """A sign that a node is gone, or is about to go."""
+    """An event that shows that a node has left the cluster, or is about to."""
 
-    seen: Seen
+    event: Seen
     until: float
-    """Whatever happens to the node before this time belongs to it, even after a return."""
+    """Marks before this time belong to the same absence, even if the node has rejoined in between."""
     split: Split | None = None
 
     @property
     def time(self) -> float:
-        return self.split.time if self.split else self.seen.time
+        return self.split.time if self.split else self.event.time
 
     @property
     def kind(self) -> str:
-        if (self.seen.kind, self.seen.get("daemon")) == ("killed", "pacemaker"):
+        if (self.event.kind, self.event.get("daemon")) == ("killed", "pacemaker"):
             # The other daemons go on without pacemakerd, and the node stays a member.
             return "daemon-died"
-        return "split" if self.split else self.seen.kind
+        return "split" if self.split else self.event.kind
 
 
 class Absence(NamedTuple):
+    """One period in which a node was out of the cluster or in trouble."""
+
     node: str
     marks: tuple[Mark, ...]
-    back: Seen | None
-    limit: float
-    """The start of the node's next absence."""
+    rejoin: Seen | None
+    """The event that shows the node as a member again, if there is one."""
+    next_absence_at: float
+    """The start of the node's next absence, or infinity."""
 
     @property
     def splits(self) -> list[Split]:
@@ -90,120 +98,141 @@ class Absence(NamedTuple):
 
     @property
     def end(self) -> float:
-        return max(self.marks[-1].time, self.back.time if self.back else 0)
+        return max(self.marks[-1].time, self.rejoin.time if self.rejoin else 0)
 
     def find(self, *kinds: str) -> list[Seen]:
-        return [mark.seen for mark in self.marks if mark.kind in kinds]
+        """Returns the events of the marks of these kinds."""
+        return [mark.event for mark in self.marks if mark.kind in kinds]
 
     def first(self, *kinds: str) -> Seen | None:
         return next(iter(self.find(*kinds)), None)
 
 
 def find_absences(index: Index) -> list[Absence]:
-    back = returns(index)
+    """Returns the absences of all nodes, in order of time."""
+    rejoins = returns(index)
     marks: dict[str, list[Mark]] = defaultdict(list)
-    for node, mark in sorted([*_announced(index), *_restarts(index)], key=lambda m: m[1].time):
+    for node, mark in sorted(
+        [*_announced(index), *_restarts(index)], key=lambda pair: pair[1].time
+    ):
         marks[node].append(mark)
     lost: list[tuple[str, Mark]] = []
-    void: set[int] = set()
+    ignored: set[int] = set()
     for split in splits(index):
         expected = {
-            n for n in split.lost if _is_expected(index, n, marks[n], back.get(n, ()), split)
+            node
+            for node in split.lost
+            if _is_expected(index, node, marks[node], rejoins.get(node, ()), split)
         }
         gone = victims(index, split, expected)
         for node in sorted(gone):
-            lost.append((node, Mark(split.views[0].seen, split.time, split)))
-            rejoined = between(back.get(node, ()), split.time, split.time + FENCING)
+            lost.append((node, Mark(split.views[0].event, split.time, split)))
+            rejoined = between(rejoins.get(node, ()), split.time, split.time + FENCING)
             until = rejoined[0].time + TOGETHER if rejoined else split.time + FENCING
-            # What a victim tries to do to the others is not the work of the cluster.
-            void |= {
-                id(one)
-                for one in index.find(*ATTEMPTS, since=split.time - ROUNDED, until=until)
-                if (one.get("asker") or one.node) == node and one.get("target") not in gone
+            # Ignore the attempts of a node that dropped out to fence the others: it does not act for the
+            # cluster.
+            ignored |= {
+                id(attempt)
+                for attempt in index.find(*ATTEMPTS, since=split.time - ROUNDED, until=until)
+                if (attempt.get("asker") or attempt.node) == node
+                and attempt.get("target") not in gone
             }
     for node, mark in lost:
         marks[node].append(mark)
-    found: list[Absence] = []
+    absences: list[Absence] = []
     for node, all_marks in marks.items():
-        valid = [one for one in all_marks if id(one.seen) not in void]
-        # Without fractions, a request and its result can have the same time.
-        valid.sort(key=lambda one: (one.time, one.kind in ("fence-device-result", *SUCCESSES)))
-        found += _absences(index, node, valid, back.get(node, ()))
-    return sorted(found, key=lambda one: one.marks[0].time)
+        valid = [mark for mark in all_marks if id(mark.event) not in ignored]
+        # With time stamps in whole seconds, a request and its result can have the same time.
+        valid.sort(key=lambda mark: (mark.time, mark.kind in ("fence-device-result", *SUCCESSES)))
+        absences += _absences(index, node, valid, rejoins.get(node, ()))
+    return sorted(absences, key=lambda absence: absence.marks[0].time)
 
 
 def _announced(index: Index) -> Iterator[tuple[str, Mark]]:
-    for one in index.find("fenced-alive", *DEATHS, *STOPS, *RESETS, "ha-node-unknown"):
-        aftermath = AFTERMATH if one.kind in ("fenced-alive", "corosync-lost") else 0
-        yield one.get("peer") or one.node, Mark(one, one.time + aftermath)
+    """Yields the marks for logged stops, deaths, resets and fencing, each with the node that it is
+    about."""
+    for event in index.find("fenced-alive", *DEATHS, *STOPS, *RESETS, "ha-node-unknown"):
+        grace = AFTERMATH if event.kind in ("fenced-alive", "corosync-lost") else 0
+        yield event.get("peer") or event.node, Mark(event, event.time + grace)
     results: dict[str, float] = {}
-    for one in reversed(index.find(*ATTEMPTS, *SUCCESSES)):
-        target = one.get("target")
-        if one.kind in (*SUCCESSES, "not fenced"):
-            results[target] = one.time
+    for event in reversed(index.find(*ATTEMPTS, *SUCCESSES)):
+        target = event.get("target")
+        if event.kind in (*SUCCESSES, "not fenced"):
+            results[target] = event.time
         # A fencing that has been ordered goes ahead even if the node returns.
         result = results.get(target, NEVER)
-        yield target, Mark(one, (result if result - one.time < FENCING else one.time) + ROUNDED)
+        yield (
+            target,
+            Mark(event, (result if result - event.time < FENCING else event.time) + ROUNDED),
+        )
 
 
 def _restarts(index: Index) -> Iterator[tuple[str, Mark]]:
-    """Each log is read by itself, because another one may not go back as far."""
-    for start, alive, ends in _LAYERS:
+    """Yields a mark, with its node, for each start of a daemon or host that was running and had not
+    announced a stop.
+
+    Each log of a node is read separately, because they may not go back equally far."""
+    for start, running_kinds, end_kinds in _LAYERS:
         running: dict[tuple[str, str], bool] = {}
         for node, log in index.logs.items():
-            # A selection of lines may lack the stop.
+            # A log that is only a selection of lines may lack the stop, so it is skipped.
             for event in log.events if log.covered else ():
                 key = (node, event.origin)
                 # The journal also starts when only journald is restarted.
                 if event.kind == start or (event.kind == "boot" and event.program == "kernel"):
                     if running.pop(key, False) and not _took_over(index, node, event.time):
                         yield node, Mark(Seen(node, event), event.time + AFTERMATH)
-                elif event.kind in alive:
+                elif event.kind in running_kinds:
                     running.setdefault(key, True)
-                elif event.kind in ends:
+                elif event.kind in end_kinds:
                     running[key] = False
 
 
 def _took_over(index: Index, node: str, start: float) -> bool:
     """Returns whether a new pacemakerd found the other daemons running."""
-    found = index.find("daemon-died", on=node, since=start, until=start + ROUNDED)
-    return any(one.get("daemon") == "pacemakerd" for one in found)
+    deaths = index.find("daemon-died", on=node, since=start, until=start + ROUNDED)
+    return any(death.get("daemon") == "pacemakerd" for death in deaths)
 
 
 def _is_expected(
-    index: Index, node: str, marks: Sequence[Mark], back: Sequence[Seen], split: Split
+    index: Index, node: str, marks: Sequence[Mark], rejoins: Sequence[Seen], split: Split
 ) -> bool:
     """Returns whether the node was being stopped or fenced, or had died, before it was lost."""
     begin, end = (
-        bisect_left(marks, time, key=lambda one: one.time)
+        bisect_left(marks, time, key=lambda mark: mark.time)
         for time in (split.time - FENCING, split.time - 0.001)
     )
     for mark in marks[begin:end]:
         if mark.kind in (*ATTEMPTS, *SUCCESSES):
-            counts = mark.time < split.onset + TOGETHER and mark.time < split.time - ROUNDED
+            is_relevant = mark.time < split.onset + TOGETHER and mark.time < split.time - ROUNDED
         else:
-            counts = mark.kind in (*STOPS, *DEATHS, *RESETS) and mark.kind != "daemon-died"
-        is_over = between(back, mark.time, split.time - 2) or _has_started(
+            is_relevant = mark.kind in (*STOPS, *DEATHS, *RESETS) and mark.kind != "daemon-died"
+        is_over = between(rejoins, mark.time, split.time - 2) or _has_started(
             index, node, mark.time, split.time
         )
-        if counts and (mark.until >= split.time or not is_over):
+        if is_relevant and (mark.until >= split.time or not is_over):
             return True
     return False
 
 
 def _absences(
-    index: Index, node: str, marks: Sequence[Mark], back: Sequence[Seen]
+    index: Index, node: str, marks: Sequence[Mark], rejoins: Sequence[Seen]
 ) -> Iterator[Absence]:
+    """Yields the absences of one node, by grouping its marks. Both `marks` and `rejoins` are in order of
+    time."""
     groups: list[list[Mark]] = []
     kinds: set[str] = set()
     until = -NEVER
     for mark in marks:
-        if groups and _is_lost_anew(groups[-1], mark, back):
+        if groups and _is_lost_anew(groups[-1], mark, rejoins):
             until = -NEVER
         if (
             not groups
             or _dies_after_restart(index, node, groups[-1], mark)
-            or (mark.time > until and not _goes_on(index, node, kinds, groups[-1][-1], mark, back))
+            or (
+                mark.time > until
+                and not _goes_on(index, node, kinds, groups[-1][-1], mark, rejoins)
+            )
         ):
             groups.append([])
             kinds = set()
@@ -212,23 +241,24 @@ def _absences(
         until = max(until, mark.until)
     limits = [group[0].time for group in groups[1:]]
     for group, limit in zip(groups, [*limits, NEVER], strict=False):
-        gone = [one.time for one in group if one.kind in ("split", *STOPS, *DEATHS, *RESETS)]
-        restart = next((one.time for one in group if one.kind in STARTS), -NEVER)
+        gone = [mark.time for mark in group if mark.kind in ("split", *STOPS, *DEATHS, *RESETS)]
+        restart = next((mark.time for mark in group if mark.kind in STARTS), -NEVER)
         since = max(restart, gone[-1] if gone else group[0].time)
-        yield Absence(node, tuple(group), next(iter(between(back, since, limit)), None), limit)
+        yield Absence(node, tuple(group), next(iter(between(rejoins, since, limit)), None), limit)
 
 
-def _is_lost_anew(group: Sequence[Mark], mark: Mark, back: Sequence[Seen]) -> bool:
-    """Returns whether a loss soon after a restart began only when the node had rejoined."""
+def _is_lost_anew(group: Sequence[Mark], mark: Mark, rejoins: Sequence[Seen]) -> bool:
+    """Returns whether a loss soon after a restart began only after the node had rejoined, and so is a new
+    absence."""
     last, split = group[-1], mark.split
     if not split or last.kind not in STARTS:
         return False
-    return bool(between(back, last.time, split.onset if split.token else split.time - TOGETHER))
+    return bool(between(rejoins, last.time, split.onset if split.token else split.time - TOGETHER))
 
 
 def _dies_after_restart(index: Index, node: str, group: Sequence[Mark], mark: Mark) -> bool:
-    """Returns whether a corosync is killed that started after an orderly stop. The stop cannot explain
-    that."""
+    """Returns whether `mark` is the death of a corosync that was started after an orderly stop. The stop
+    cannot explain that death."""
     if mark.kind not in DEATHS:
         return False
     # Pacemaker may be the first to notice.
@@ -237,35 +267,36 @@ def _dies_after_restart(index: Index, node: str, group: Sequence[Mark], mark: Ma
     )
     if not any(kill.get("daemon") == "corosync" for kill in kills):
         return False
-    stop = next((one for one in reversed(group) if one.kind == "corosync-ending"), None)
+    stop = next((earlier for earlier in reversed(group) if earlier.kind == "corosync-ending"), None)
     return bool(
         stop and index.first("corosync", on=node, since=stop.time, until=mark.time - ROUNDED)
     )
 
 
 def _goes_on(
-    index: Index, node: str, kinds: set[str], last: Mark, mark: Mark, back: Sequence[Seen]
+    index: Index, node: str, kinds: set[str], last: Mark, mark: Mark, rejoins: Sequence[Seen]
 ) -> bool:
-    """Returns whether `mark` belongs to the absence that has these kinds of marks, and ends with `last`."""
-    apart = mark.time - last.time
-    if apart <= ROUNDED:
+    """Returns whether `mark` continues the absence that has these `kinds` of marks, and ends with
+    `last`."""
+    gap = mark.time - last.time
+    if gap <= ROUNDED:
         return True
     if kinds <= {"daemon-died", *ATTEMPTS} and "not fenced" not in kinds:
         # Nothing says that the node has left, so nothing will say that it is back.
         if kinds == {"daemon-died"} and mark.kind not in STARTS:
-            again = mark.seen.get("daemon") == last.seen.get("daemon")
-            return apart < (UNSTEADY / 2 if again else RESPAWN)
-        return apart < (FENCING if mark.kind in STARTS else UNSTEADY) / 2
+            same_daemon = mark.event.get("daemon") == last.event.get("daemon")
+            return gap < (UNSTEADY / 2 if same_daemon else RESPAWN)
+        return gap < (FENCING if mark.kind in STARTS else UNSTEADY) / 2
     if mark.kind == "fenced-alive":
-        return apart < FENCING
-    if not between(back, last.time, mark.time - ROUNDED):
+        return gap < FENCING
+    if not between(rejoins, last.time, mark.time - ROUNDED):
         is_retry = mark.kind in (*ATTEMPTS, *SUCCESSES) and not kinds & set(SUCCESSES)
         if is_retry and kinds & set(ATTEMPTS):
             return True
-        is_new = apart > FENCING and mark.kind in kinds
+        is_new = gap > FENCING and mark.kind in kinds
         return not is_new and not _has_started(index, node, last.time, mark.time)
     return (
-        apart < UNSTEADY
+        gap < UNSTEADY
         and "split" in kinds
         and mark.kind in ("split", "fence-device-result", *STARTS, *RESETS, *SUCCESSES)
         and not kinds & {*STARTS, *STOPS, *SUCCESSES}
@@ -275,43 +306,49 @@ def _goes_on(
 
 
 def _has_started(index: Index, node: str, since: float, until: float) -> bool:
+    """Returns whether corosync or Pacemaker started on the node in this period, early enough for its peers
+    to notice."""
     return bool(index.find("corosync", "pacemakerd", on=node, since=since, until=until - AFTERMATH))
 
 
 # The guests that the HA manager of Proxmox VE recovers and moves.
 
 RECOVERY = 600.0
-"""Seconds within which the manager acts, and a guest is started."""
+"""Seconds within which the HA manager recovers a guest and the guest starts."""
 REQUEST = 60.0
-"""Seconds from a request to the round of the manager that carries it out."""
+"""The maximum seconds from a migration request to the round of the HA manager that carries it out."""
 
 
-def with_guests(index: Index, absence: Absence, incident: Incident, off: float) -> Incident:
-    """`off`: when the node was down at the latest."""
-    node, until = absence.node, min(absence.limit, absence.end + RECOVERY)
+def with_guests(index: Index, absence: Absence, incident: Incident, down_by: float) -> Incident:
+    """Returns the incident with the steps and outages of the node's guests. `down_by` is the time by which
+    the node was certainly down."""
+    node, until = absence.node, min(absence.next_absence_at, absence.end + RECOVERY)
     steps: list[Step] = []
     outages: dict[str, Outage] = {}
     if shutdown := absence.first("ha-shutdown"):
-        for one in index.find("guest-stopping", on=node, since=shutdown.time, until=absence.end):
-            guest = one.get("guest")
-            outages.setdefault(guest, Outage(guest, one.time, one.time, None, node))
-    for one in index.find("guest-recovered", "guest-stranded", since=incident.start, until=until):
-        if one.get("source") == node:
-            guest = one.get("guest")
-            if one.kind == "guest-stranded" and guest not in outages:
-                steps.append(one.step(f"found no node for '{guest}'"))
-            outage = outages.get(guest, Outage(guest, incident.start, off, None, node))
-            outages[guest] = outage._replace(after=one.get("to"))
-            if one.get("to"):
-                steps.append(one.step(f"moved '{guest}' to {one.get('to')}"))
+        for event in index.find("guest-stopping", on=node, since=shutdown.time, until=absence.end):
+            guest = event.get("guest")
+            outages.setdefault(guest, Outage(guest, event.time, event.time, None, node))
+    for event in index.find("guest-recovered", "guest-stranded", since=incident.start, until=until):
+        if event.get("source") == node:
+            guest = event.get("guest")
+            if event.kind == "guest-stranded" and guest not in outages:
+                steps.append(event.step(f"found no node for '{guest}'"))
+            outage = outages.get(guest, Outage(guest, incident.start, down_by, None, node))
+            outages[guest] = outage._replace(after=event.get("to"))
+            if event.get("to"):
+                steps.append(event.step(f"moved '{guest}' to {event.get('to')}"))
     for guest, outage in outages.items():
         if started := _started(index, guest, outage.latest, until):
             outages[guest] = outage._replace(end=started.time, after=started.node)
             steps.append(started.step(f"started '{guest}'"))
     # The log of the node that took a guest over may be missing.
-    missing = {one.after for one in outages.values() if one.end is None} - {"", *index.logs}
+    missing = {outage.after for outage in outages.values() if outage.end is None} - {
+        "",
+        *index.logs,
+    }
     return incident._replace(
-        steps=tuple(sorted((*incident.steps, *steps), key=lambda one: one.time)),
+        steps=tuple(sorted((*incident.steps, *steps), key=lambda step: step.time)),
         end=max([incident.end, *(step.time for step in steps)]),
         outages=(*incident.outages, *outages.values()),
         resources=(*incident.resources, *outages),
@@ -320,9 +357,9 @@ def with_guests(index: Index, absence: Absence, incident: Incident, off: float) 
 
 
 def migrations(index: Index) -> Iterator[Incident]:
-    """Those that a user asked for."""
+    """Yields an incident for each migration of a guest that a user requested."""
     for move in index.find("guest-moving"):
-        guest, to = move.get("guest"), move.get("to")
+        guest, target = move.get("guest"), move.get("to")
         tasks = index.find("pve-task", since=move.time - REQUEST, until=move.time + 1)
         number = guest.partition(":")[2]
         task = next(
@@ -337,16 +374,16 @@ def migrations(index: Index) -> Iterator[Incident]:
             continue
         steps = [
             task.step(f"{task.get('user')} asked to migrate '{guest}'", decisive=True),
-            move.step(f"began to move '{guest}' to {to}"),
+            move.step(f"began to move '{guest}' to {target}"),
         ]
         outages = []
         started = _started(index, guest, move.time, move.time + RECOVERY)
-        if started and started.node == to:
+        if started and started.node == target:
             steps.append(started.step(f"started '{guest}'"))
-            outages.append(Outage(guest, move.time, started.time, started.time, task.node, to))
+            outages.append(Outage(guest, move.time, started.time, started.time, task.node, target))
         yield Incident(
             Trigger.COMMAND,
-            f"'{guest}' was moved to {to} because {task.get('user')} requested it; nothing failed",
+            f"'{guest}' was moved to {target} because {task.get('user')} requested it; nothing failed",
             task.node,
             task.time,
             steps[-1].time,

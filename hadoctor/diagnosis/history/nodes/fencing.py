@@ -1,4 +1,7 @@
-"""The fencing of one node: who requested it and why, and how it went."""
+"""Reads the fencing of a node from the logs: who requested it, why, and with what result.
+
+Also defines the input and the result of the functions that explain an absence, and has those functions for
+which fencing is the cause."""
 
 from __future__ import annotations
 
@@ -18,305 +21,359 @@ from hadoctor.diagnosis.history.nodes.absences import (
 from hadoctor.diagnosis.history.nodes.splits import FENCING, NEVER, TOGETHER, Index, Split, duration
 
 CONTROLLERS = ("pacemaker-controld", "crmd", "")
-"""The clients that act for the scheduler."""
+"""The clients of the fencer that act for the scheduler."""
 
 
 class Fencing(NamedTuple):
+    """The log events about the fencing of a node during one absence. All are empty if it was not fenced."""
+
     target: str
-    decided: Seen | None
+    decision: Seen | None
+    """The scheduler's decision to fence the node."""
     reason: Seen | None
-    """The same line as `fence-reason`, if the reason is a known one."""
+    """The line of `decision` as an event of kind `fence-reason`, if it gives a known reason."""
     request: Seen | None
-    done: Seen | None
-    """The announcement of its success, which may be much later than `off`."""
-    off: Seen | None
-    """The device's report of its success."""
+    announcement: Seen | None
+    """The announcement of the success, which may come much later than `device_success`."""
+    device_success: Seen | None
+    """The fence device's own report of its success."""
     failures: tuple[Seen, ...]
     details: tuple[Seen, ...]
+    """Further events, such as a delay, a manual confirmation or the agent's error message."""
 
     @property
-    def ordered(self) -> float | None:
-        first = self.request or self.decided or next(iter(self.failures), self.success)
+    def ordered_at(self) -> float | None:
+        """Returns the time of the first sign that fencing was ordered, or None if it was not."""
+        first = self.request or self.decision or next(iter(self.failures), self.success)
         return first.time if first else None
 
     @property
     def success(self) -> Seen | None:
-        return self.off or self.done
+        return self.device_success or self.announcement
 
     @property
     def client(self) -> str:
-        """The program that asked for it, unless that was the scheduler."""
-        first = self.request or self.done
+        """Returns the program that requested the fencing, or an empty string if that was the scheduler."""
+        first = self.request or self.announcement
         client = first.get("client") if first else ""
         return "" if client in CONTROLLERS else client
 
     @property
-    def asker(self) -> str:
-        first = self.request or self.decided
-        return first.node if first else self.done.get("asker") if self.done else ""
+    def requester(self) -> str:
+        """Returns the node on which the fencing was requested, or an empty string."""
+        first = self.request or self.decision
+        return first.node if first else self.announcement.get("asker") if self.announcement else ""
 
-    def because(self, branch: str) -> str:
-        return self.reason.get(branch) if self.reason else ""
+    def reason_part(self, field: str) -> str:
+        """Returns a field of the scheduler's reason, such as `resource` or `unseen`. It is empty unless the
+        reason is of that kind."""
+        return self.reason.get(field) if self.reason else ""
 
     def detail(self, kind: str) -> Seen | None:
         return next((detail for detail in self.details if detail.kind == kind), None)
 
 
 def fencing(index: Index, absence: Absence) -> Fencing:
+    """Returns the events about the fencing of a node during an absence."""
     node, since = absence.node, absence.marks[0].time - ROUNDED
-    done = absence.first("fenced") or absence.first(*SUCCESSES)
-    until = done.time + ROUNDED if done else min(absence.limit, absence.end + FENCING)
-    attempts = [one for one in absence.find(*ATTEMPTS) if one.time <= until]
+    announcement = absence.first("fenced") or absence.first(*SUCCESSES)
+    until = (
+        announcement.time + ROUNDED
+        if announcement
+        else min(absence.next_absence_at, absence.end + FENCING)
+    )
+    attempts = [attempt for attempt in absence.find(*ATTEMPTS) if attempt.time <= until]
     results = [attempt for attempt in attempts if attempt.kind == "fence-device-result"]
-    off = next((result for result in reversed(results) if result.get("status") == "0"), None)
+    device_success = next(
+        (result for result in reversed(results) if result.get("status") == "0"), None
+    )
     failures = [
         attempt for attempt in attempts if attempt.kind in ("not fenced", "fence-device-result")
     ]
     failures = [failure for failure in failures if failure.get("status") != "0"]
     kinds = ("fence-reason", "fence-delayed", "fence-confirmed", "fence-abandoned")
     details = [
-        one
-        for one in index.find(
+        event
+        for event in index.find(
             *kinds, "fence-impossible", "self-fence-awaited", since=since, until=until
         )
-        if one.get("target") == node
+        if event.get("target") == node
     ]
     for failure in failures[:1]:
-        said = index.find("fence-agent", since=since, until=failure.time + ROUNDED)
-        details += [one for one in said if one.node != node and one.get("text")][-1:]
-    decided = absence.first("decided") or absence.first(*DECISIONS)
-    at = decided.time if decided else NEVER
+        messages = index.find("fence-agent", since=since, until=failure.time + ROUNDED)
+        details += [
+            message for message in messages if message.node != node and message.get("text")
+        ][-1:]
+    decision = absence.first("decided") or absence.first(*DECISIONS)
+    decided_at = decision.time if decision else NEVER
     reason = next(
         (
             detail
             for detail in details
-            if detail.kind == "fence-reason" and abs(detail.time - at) < 1
+            if detail.kind == "fence-reason" and abs(detail.time - decided_at) < 1
         ),
         None,
     )
     request = absence.first("fence-requested")
     # With fencing levels, one device may succeed although the fencing fails.
-    off = off if done or not absence.first("not fenced") else None
-    return Fencing(node, decided, reason, request, done, off, tuple(failures), tuple(details))
+    device_success = device_success if announcement or not absence.first("not fenced") else None
+    return Fencing(
+        node,
+        decision,
+        reason,
+        request,
+        announcement,
+        device_success,
+        tuple(failures),
+        tuple(details),
+    )
 
 
-def steps(one: Fencing) -> Iterator[Step]:
-    target = one.target
-    if one.decided:
-        reason = one.decided.get("cause").removeprefix("because ")
-        yield one.decided.step(f"decided to fence {target}" + (reason and f": {reason}"))
-    if one.request and (one.client or not one.decided):
-        text = f"{one.client} asked" if one.client else "asked"
-        yield one.request.step(f"{text} for the fencing of {target}", decisive=bool(one.client))
-    if one.failures:
-        failure, said = one.failures[0], one.detail("fence-agent")
-        results = sum(failure.kind == "fence-device-result" for failure in one.failures)
-        text = f"could not fence {target}{_device(failure)}{_complaint(one)}"
+def steps(record: Fencing) -> Iterator[Step]:
+    """Yields the steps of a fencing: the decision, the request, any failures, and the result."""
+    target = record.target
+    if record.decision:
+        reason = record.decision.get("cause").removeprefix("because ")
+        yield record.decision.step(f"decided to fence {target}" + (reason and f": {reason}"))
+    if record.request and (record.client or not record.decision):
+        text = f"{record.client} asked" if record.client else "asked"
+        yield record.request.step(
+            f"{text} for the fencing of {target}", decisive=bool(record.client)
+        )
+    if record.failures:
+        failure, agent_message = record.failures[0], record.detail("fence-agent")
+        results = sum(failure.kind == "fence-device-result" for failure in record.failures)
+        text = f"could not fence {target}{_device(failure)}{_complaint(record)}"
         step = failure.step(text + (f"; {results} attempts failed" if results > 1 else ""))
-        yield step._replace(lines=((said or failure).line,), decisive=True)
-    if given_up := one.detail("fence-abandoned"):
+        yield step._replace(lines=((agent_message or failure).line,), decisive=True)
+    if given_up := record.detail("fence-abandoned"):
         yield given_up.step(f"gave up fencing {target}")
-    if waiting := one.detail("self-fence-awaited"):
+    if waiting := record.detail("self-fence-awaited"):
         yield waiting.step(f"waited {waiting.get('wait')} for the watchdog of {target}")
-    if confirmed := one.detail("fence-confirmed"):
+    if confirmed := record.detail("fence-confirmed"):
         yield confirmed.step(f"somebody confirmed by hand that {target} is off")
-    elif one.success and (waiting or one.success.kind == "ha-fenced"):
-        yield one.success.step(f"considered {target} fenced by its watchdog")
-    elif one.success:
-        delay = one.detail("fence-delayed")
-        late = f", after a delay of {delayed(delay)}" if delay else ""
-        if one.failures and one.ordered:
-            late = f", {duration(one.success.time - one.ordered)} after the first attempt"
-        actor = one.off.node if one.off else one.success.get("by")
-        yield one.success.step(f"fenced {target}{_device(one.success)}{late}", actor)
+    elif record.success and (waiting or record.success.kind == "ha-fenced"):
+        yield record.success.step(f"considered {target} fenced by its watchdog")
+    elif record.success:
+        delay = record.detail("fence-delayed")
+        timing = f", after a delay of {delayed(delay)}" if delay else ""
+        if record.failures and record.ordered_at:
+            timing = (
+                f", {duration(record.success.time - record.ordered_at)} after the first attempt"
+            )
+        actor = record.device_success.node if record.device_success else record.success.get("by")
+        yield record.success.step(f"fenced {target}{_device(record.success)}{timing}", actor)
 
 
 def delayed(delay: Seen) -> str:
+    """Returns the length of a fencing delay as text."""
     return duration(float(delay.get("seconds") or 0) + float(delay.get("ms") or 0) / 1000)
 
 
-def trouble(one: Fencing) -> str:
-    """The end of the sentence with the cause, if the fencing did not go smoothly."""
-    if one.failures and one.success:
-        lost = duration(one.success.time - (one.ordered or one.failures[0].time))
-        if one.detail("fence-confirmed"):
-            return f"; fencing failed{_complaint(one)} until it was confirmed by hand after {lost}"
-        return f"; fencing failed at first{_complaint(one)}"
-    if one.failures:
-        return f"; fencing failed{_complaint(one)}"
+def trouble(record: Fencing) -> str:
+    """Returns the end of the incident's sentence if the fencing failed at least once, or else an empty
+    string."""
+    if record.failures and record.success:
+        elapsed = duration(record.success.time - (record.ordered_at or record.failures[0].time))
+        if record.detail("fence-confirmed"):
+            return f"; fencing failed{_complaint(record)} until it was confirmed by hand after {elapsed}"
+        return f"; fencing failed at first{_complaint(record)}"
+    if record.failures:
+        return f"; fencing failed{_complaint(record)}"
     return ""
 
 
-def advice(one: Fencing) -> Iterator[str]:
-    if any(failure.get("missing") for failure in one.failures):
-        listing = sh("stonith_admin --list {}", one.target)
-        yield f"make sure that a working fence device covers {one.target}: {listing}"
-    elif one.failures:
+def advice(record: Fencing) -> Iterator[str]:
+    """Yields advice for a fencing that failed."""
+    if any(failure.get("missing") for failure in record.failures):
+        listing = sh("stonith_admin --list {}", record.target)
+        yield f"make sure that a working fence device covers {record.target}: {listing}"
+    elif record.failures:
         yield "check the fence device, and add a second fencing level"
-    if one.failures and not one.success:
-        confirm = sh("stonith_admin --confirm {}", one.target)
-        yield f"if recovery is still blocked, switch {one.target} off, and only then run: {confirm}"
+    if record.failures and not record.success:
+        confirm = sh("stonith_admin --confirm {}", record.target)
+        yield f"if recovery is still blocked, switch {record.target} off, and only then run: {confirm}"
 
 
-def _device(seen: Seen) -> str:
-    return f" with '{seen.get('device')}'" if seen.get("device") else ""
+def _device(event: Seen) -> str:
+    return f" with '{event.get('device')}'" if event.get("device") else ""
 
 
-def _complaint(one: Fencing) -> str:
-    if said := one.detail("fence-agent"):
-        return f' ("{said.get("text")}")'
+def _complaint(record: Fencing) -> str:
+    """Returns the reason for a failed fencing in parentheses, or an empty string if none was logged."""
+    if agent_message := record.detail("fence-agent"):
+        return f' ("{agent_message.get("text")}")'
     return (
         " (no device can fence it)"
-        if any(failure.get("missing") for failure in one.failures)
+        if any(failure.get("missing") for failure in record.failures)
         else ""
     )
 
 
-# An absence that is to be explained, and the form of an explanation.
+# The input and the result of the functions that explain an absence.
 
 
 class Fate(NamedTuple):
+    """The cause of an absence. `unknown`, `advice` and `wanted` have the same meaning as in `Incident`."""
+
     trigger: Trigger
     text: str
-    """A clause about `Case.it`."""
+    """A clause that describes the cause, and refers to the node as `AbsenceCase.subject`."""
     start: float
     steps: tuple[Step, ...] = ()
     unknown: tuple[str, ...] = ()
     advice: tuple[str, ...] = ()
     wanted: tuple[str, ...] = ()
-    down: float | None = None
-    """From when the node surely did nothing."""
+    down_at: float | None = None
+    """The time from which the node was certainly down."""
     blamed: str | None = ""
-    """The node at fault, if it is not the victim; None if it is unknown."""
-    link: str = "because"
-    """What joins the clause to "node1 was fenced"."""
+    """The node at fault. An empty string means the absent node, and None means that it is unknown."""
+    conjunction: str = "because"
+    """The word that joins `text` to "node1 was fenced"."""
     reason: str = ""
-    """The probable reason of a scheduler whose log is missing."""
+    """The scheduler's probable reason for the fencing, if the log of the DC is missing."""
     suspect: suspects.Suspect | None = None
 
 
 class Case(NamedTuple):
-    logs: Index
+    """An absence that is to be explained, with its fencing and all log events."""
+
+    events: Index
     absence: Absence
     fencing: Fencing
-    it: str
-    """What the clause calls the node: its name, or "it" after the name."""
+    subject: str
+    """How a clause refers to the node: by name, or as "it" if the sentence has already named it."""
 
     @property
     def node(self) -> str:
         return self.absence.node
 
     @property
-    def there(self) -> str:
-        return f"on {self.node}" if self.it == self.node else "there"
+    def where(self) -> str:
+        """Returns "on node1", or "there" if the sentence has already named the node."""
+        return f"on {self.node}" if self.subject == self.node else "there"
 
     @property
     def split(self) -> Split | None:
         return next(iter(self.absence.splits), None)
 
     @property
-    def noticed(self) -> float:
-        """What the node logs after this time is an effect."""
+    def noticed_at(self) -> float:
+        """Returns when the cluster noticed the loss. Whatever the node logs later is an effect, not the
+        cause."""
         return self.split.time + ROUNDED if self.split else self.absence.end
 
     @property
     def onset(self) -> float:
+        """Returns when the trouble began, as closely as the logs show it."""
         first = self.absence.marks[0]
         if self.split:
             return self.split.onset
         if first.kind in STARTS:
-            resumed = self.logs.resumed(self.node, first.time)
-            return self.logs.last_before(self.node, resumed, None) or first.time
+            resumed = self.events.boot_start(self.node, first.time)
+            return self.events.last_line_before(self.node, resumed, None) or first.time
         return first.time
 
     @property
     def restart(self) -> Seen | None:
-        until = min(self.absence.limit, self.absence.end + TOGETHER if self.absence.back else NEVER)
+        """Returns the first start of the host or its cluster software after the onset, if there is one."""
+        until = min(
+            self.absence.next_absence_at,
+            self.absence.end + TOGETHER if self.absence.rejoin else NEVER,
+        )
         since = min(self.onset, self.absence.marks[0].time)
-        return self.logs.first(*STARTS, on=self.node, since=since, until=until)
+        return self.events.first(*STARTS, on=self.node, since=since, until=until)
 
     @property
-    def last(self) -> float:
-        """The end of what the node logged about it."""
+    def log_end(self) -> float:
+        """Returns the end of the relevant part of the node's log: its restart, or else the end of the
+        absence."""
         return self.restart.time if self.restart else self.absence.end + ROUNDED
 
     @property
-    def by_watchdog(self) -> bool:
+    def is_self_fenced(self) -> bool:
         """Returns whether the node reset itself after it had lost the others."""
         if self.absence.first("sbd") or not (self.split and self.split.view(self.node)):
             return False
         signs = ("ha-lockless", "watchdog-warning")
-        warned = self.logs.first(*signs, on=self.node, since=self.onset, until=self.last)
+        warned = self.events.first(*signs, on=self.node, since=self.onset, until=self.log_end)
         awaited = self.absence.first("ha-fenced") or self.fencing.detail("self-fence-awaited")
         reset = warned and self.absence.first(*STARTS) and not self.fencing.success
         return bool(self.absence.first("watchdog-reset") or awaited or reset)
 
     @property
-    def wanted(self) -> tuple[str, ...]:
-        """The node, if its log is missing."""
-        logs, node, time = self.logs, self.node, self.onset
-        return () if logs.covers(node, time) and logs.would_show(node, time) else (node,)
+    def missing_logs(self) -> tuple[str, ...]:
+        """Returns `(node,)` if the node's log is missing for the onset, or else an empty tuple."""
+        logs, node, time = self.events, self.node, self.onset
+        return () if logs.covers(node, time) and logs.is_log_complete(node, time) else (node,)
 
-    def early(self, *kinds: str) -> list[Seen]:
-        return [one for one in self.absence.find(*kinds) if one.time <= self.noticed]
+    def early_events(self, *kinds: str) -> list[Seen]:
+        """Returns the events of these kinds from before the cluster noticed the loss."""
+        return [event for event in self.absence.find(*kinds) if event.time <= self.noticed_at]
 
 
 def last_line(case: Case, origins: set[str] | None = None) -> float | None:
-    """The time of the last line before the restart, or of the last of all."""
-    until = case.logs.resumed(case.node, case.restart.time) if case.restart else NEVER
-    return case.logs.last_before(case.node, until, origins)
+    """Returns the time of the node's last line before its restart, or of its very last line if it did not
+    restart. `origins` limits the search to these logs."""
+    until = case.events.boot_start(case.node, case.restart.time) if case.restart else NEVER
+    return case.events.last_line_before(case.node, until, origins)
 
 
-# Fencing that was not the answer to a lost node. The loss is then an effect.
+# Fencing that was not a reaction to a lost node. The loss of the node is then its effect.
 
 _STOP_TO_RESET = 60.0
 """Seconds from a failed stop to the end of the log, if the node is fenced for it."""
 
 
 def ordered(case: Case) -> Fate | None:
+    """Explains an absence by fencing that a failed resource, the start of the cluster or an explicit
+    request triggered."""
     fencing, node, split = case.fencing, case.node, case.split
-    time = fencing.ordered
+    time = fencing.ordered_at
     if time is None:
         return None
-    if resource := fencing.because("resource"):
+    if resource := fencing.reason_part("resource"):
         if not split or time < split.time - ROUNDED:
-            return Fate(Trigger.FAILURE, f"'{resource}' failed {case.there}", time)
-    elif fencing.because("unseen"):
-        text = f"{case.it} was missing when the cluster started"
+            return Fate(Trigger.FAILURE, f"'{resource}' failed {case.where}", time)
+    elif fencing.reason_part("unseen"):
+        text = f"{case.subject} was missing when the cluster started"
         advice = (f"start all nodes together, or find out why {node} did not join",)
         return Fate(Trigger.UNKNOWN, text, time, (), (f"why {node} was missing",), advice)
-    elif fencing.because("attribute"):
+    elif fencing.reason_part("attribute"):
         return _requested(case, time, "its node attribute 'terminate' was set")
     elif fencing.client and not fencing.detail("fence-confirmed"):
         # The result of fencing a running node is announced together with its loss.
-        latest = split.onset + TOGETHER if split and fencing.request else case.noticed + ROUNDED
+        latest = split.onset + TOGETHER if split and fencing.request else case.noticed_at + ROUNDED
         if time <= latest and not (split and fencing.request and time >= split.time):
-            where = fencing.asker and f" on {fencing.asker}"
+            where = fencing.requester and f" on {fencing.requester}"
             return _requested(case, time, f"{fencing.client}{where} requested it")
     return None
 
 
 def _requested(case: Case, time: float, text: str) -> Fate:
-    asker = case.fencing.asker if case.fencing.client else ""
+    """Describes an explicit request for fencing. `text` is used unless the sudo command behind it is
+    found."""
+    requester = case.fencing.requester if case.fencing.client else ""
     since = min(time, case.onset) - suspects.BEFORE
-    if command := suspects.last_command(case.logs, suspects.fences, since, time + 1, asker):
+    if command := suspects.last_command(case.events, suspects.fences, since, time + 1, requester):
         text = f"{command.user} ran '{command.text}' on {command.node}"
         return Fate(Trigger.COMMAND, text, command.time, (command.step(),))
-    wanted = () if asker in ("", *case.logs.logs) else (asker,)
+    wanted = () if requester in ("", *case.events.logs) else (requester,)
     unknown = ("which person or program was behind the request",)
     return Fate(Trigger.COMMAND, text, min(time, case.onset), (), unknown, (), wanted)
 
 
 def lost_controller(case: Case) -> Fate | None:
-    """For when the victim's log does not say more."""
-    if not case.fencing.because("controller") or case.fencing.ordered is None:
+    """Explains an absence by the exit of Pacemaker's controller, if that is the scheduler's reason for the
+    fencing. This applies if the node's own log does not say more."""
+    if not case.fencing.reason_part("controller") or case.fencing.ordered_at is None:
         return None
-    text = f"Pacemaker's controller {case.there} ended unexpectedly"
-    wanted = () if case.node in case.logs.logs else (case.node,)
+    text = f"Pacemaker's controller {case.where} ended unexpectedly"
+    wanted = () if case.node in case.events.logs else (case.node,)
     return Fate(
         Trigger.DAEMON_DIED,
         text,
-        case.fencing.ordered,
+        case.fencing.ordered_at,
         (),
         ("why the controller ended",),
         (),
@@ -325,18 +382,21 @@ def lost_controller(case: Case) -> Fate | None:
 
 
 def failed_stop(case: Case) -> Fate | None:
-    """For when the log of the scheduler is missing: the victim's log ends after a failed stop."""
-    if case.fencing.decided or not case.restart:
+    """Explains an absence by a failed stop at the end of the node's log. This applies if the log of the DC
+    is missing."""
+    if case.fencing.decision or not case.restart:
         return None
-    end = min(last_line(case) or case.last, case.noticed)
-    failures = case.logs.find("failed", since=end - _STOP_TO_RESET, until=end + ROUNDED)
+    end = min(last_line(case) or case.log_end, case.noticed_at)
+    failures = case.events.find("failed", since=end - _STOP_TO_RESET, until=end + ROUNDED)
     for failure in failures:
         if failure.get("task") == "stop" and failure.get("where") == case.node:
             resource = failure.get("resource")
-            text = f"'{resource}' could not be stopped {case.there}"
+            text = f"'{resource}' could not be stopped {case.where}"
             if not case.fencing.success:
                 text = f"{case.node} was probably fenced because '{resource}' could not be stopped"
             step = failure.step(f"could not stop '{resource}'", case.node, decisive=True)
-            fate = Fate(Trigger.FAILURE, text, failure.time, (step,), link="probably because")
-            return fate._replace(reason=f"{resource} failed there")
+            cause = Fate(
+                Trigger.FAILURE, text, failure.time, (step,), conjunction="probably because"
+            )
+            return cause._replace(reason=f"{resource} failed there")
     return None

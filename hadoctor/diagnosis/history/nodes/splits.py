@@ -1,4 +1,6 @@
-"""Finds events by kind, node and time."""
+"""Indexes the log events, and finds the splits in them.
+
+A split is a change of the membership in which nodes lose each other."""
 
 from __future__ import annotations
 
@@ -14,19 +16,28 @@ from hadoctor.phrase import listed
 
 NEVER = float("inf")
 QUIET = 900.0
-"""Seconds for which a running node may log nothing."""
+"""The longest time in seconds for which a running node is assumed to log nothing."""
 BOOTING = 60.0
-"""Seconds from the first line of a boot to the first that is recognised."""
+"""The maximum seconds from the first line of a boot to the first line that is a known event."""
 
 
 class Index:
+    """Finds the log events of all nodes by kind, node and time.
+
+    A stretch is a period in which a log has lines of any kind. Between two stretches the log is silent."""
+
     def __init__(self, logs: Sequence[NodeLog]) -> None:
         self.logs = {log.node: log for log in logs}
         self.resources: set[str] = set()
+        """The names of the resources that appear in the logs."""
         self._names = by_id(logs)
         self._commands = commands(logs)
-        self._stretches = {log.node: sorted(log.covered, key=lambda c: c.last) for log in logs}
-        self._firsts = {log.node: sorted(one.first for one in log.covered) for log in logs}
+        self._stretches = {
+            log.node: sorted(log.covered, key=lambda stretch: stretch.last) for log in logs
+        }
+        self._stretch_starts = {
+            log.node: sorted(stretch.first for stretch in log.covered) for log in logs
+        }
         self._merged: dict[str, list[Seen]] = {}
         self._by_kind: dict[str, list[NodeLog]] = defaultdict(list)
         self._origins: dict[tuple[str, str], set[str]] = defaultdict(set)
@@ -37,19 +48,23 @@ class Index:
                 self._origins[log.node, event.kind].add(event.origin)
                 if event.kind in ("result", "initiated"):
                     self.resources.add(event.values.get("resource", ""))
-            for kind, same in events.items():
-                self._by_kind[kind].append(log._replace(events=tuple(same)))
+            for kind, of_kind in events.items():
+                self._by_kind[kind].append(log._replace(events=tuple(of_kind)))
 
     def find(
         self, *kinds: str, on: str = "", since: float = -NEVER, until: float = NEVER
     ) -> list[Seen]:
-        """In order of time. `on`: only in the logs of this node."""
-        found: list[Seen] = []
+        """Returns the events of these kinds in order of time. `on` limits them to the logs of one node."""
+        events: list[Seen] = []
         for kind in kinds:
             if kind not in self._merged:
                 self._merged[kind] = merged(self._by_kind[kind], {kind})
-            found += (s for s in between(self._merged[kind], since, until) if on in ("", s.node))
-        return sorted(found, key=lambda one: one.time)
+            events += (
+                event
+                for event in between(self._merged[kind], since, until)
+                if on in ("", event.node)
+            )
+        return sorted(events, key=lambda event: event.time)
 
     def first(
         self, *kinds: str, on: str = "", since: float = -NEVER, until: float = NEVER
@@ -57,106 +72,124 @@ class Index:
         return next(iter(self.find(*kinds, on=on, since=since, until=until)), None)
 
     def commands(self, since: float, until: float) -> list[Typed]:
-        begin, end = (bisect_left(self._commands, t, key=lambda c: c.time) for t in (since, until))
+        """Returns the sudo commands in this period."""
+        begin, end = (
+            bisect_left(self._commands, limit, key=lambda command: command.time)
+            for limit in (since, until)
+        )
         return self._commands[begin:end]
 
-    def names(self, ids: str) -> list[str]:
-        """For a list of node IDs in a message."""
+    def node_names(self, ids: str) -> list[str]:
+        """Returns the node names for a space-separated list of node IDs."""
         return [self._names.get(number) or unnamed(number) for number in ids.split()]
 
     def origins(self, node: str, *kinds: str) -> set[str]:
-        """The logs of a node that have such events."""
+        """Returns the names of the logs of a node that have events of these kinds."""
         return {origin for kind in kinds for origin in self._origins.get((node, kind), ())}
 
-    def last_before(self, node: str, time: float, origins: Container[str] | None) -> float | None:
-        """When the node logged its last line before a silence that includes this time."""
+    def last_line_before(
+        self, node: str, time: float, origins: Container[str] | None
+    ) -> float | None:
+        """Returns when the node logged its last line before the silence that includes `time`. `origins`
+        limits the search to these logs."""
         stretches = self._stretches.get(node, [])
-        at = bisect_left(stretches, time, key=lambda one: one.last)
+        at = bisect_left(stretches, time, key=lambda stretch: stretch.last)
         earlier = (stretches[number] for number in range(at - 1, -1, -1))
-        return next((one.last for one in earlier if origins is None or one.origin in origins), None)
+        return next(
+            (stretch.last for stretch in earlier if origins is None or stretch.origin in origins),
+            None,
+        )
 
-    def resumed(self, node: str, time: float) -> float:
-        """When the lines began that lead up to a start at this time."""
-        firsts = self._firsts.get(node, [])
-        near = firsts[bisect_left(firsts, time - BOOTING) : bisect_right(firsts, time)]
+    def boot_start(self, node: str, time: float) -> float:
+        """Returns when the node's log resumed for a boot or daemon start that was logged at `time`."""
+        starts = self._stretch_starts.get(node, [])
+        near = starts[bisect_left(starts, time - BOOTING) : bisect_right(starts, time)]
         return near[-1] if near else time
 
     def covers(self, node: str, time: float) -> bool:
         """Returns whether the logs of a node would show what it did at this time."""
         events = self.logs[node].events if node in self.logs else ()
-        times = [one.time for one in (*events[:1], *events[-1:])] + self._firsts.get(node, [])[:1]
-        times += [one.last for one in self._stretches.get(node, [])[-1:]]
+        times = [event.time for event in (*events[:1], *events[-1:])] + self._stretch_starts.get(
+            node, []
+        )[:1]
+        times += [stretch.last for stretch in self._stretches.get(node, [])[-1:]]
         # The log of a quiet node may begin with the boot that follows, or end long before.
         return bool(times) and min(times) - QUIET <= time <= max(times) + QUIET
 
-    def would_show(self, node: str, time: float) -> bool:
-        """Returns whether silence means anything: the node's log is whole, and goes as far back as
-        others."""
-        own = self._firsts.get(node)
-        others = [firsts[0] for firsts in self._firsts.values() if firsts]
-        return bool(own and (own[0] <= time or min(others) > time - QUIET))
+    def is_log_complete(self, node: str, time: float) -> bool:
+        """Returns whether silence in a node's log is meaningful: the log is not a selection of lines, and
+        it goes back to `time` or as far as the other logs."""
+        node_starts = self._stretch_starts.get(node)
+        others = [starts[0] for starts in self._stretch_starts.values() if starts]
+        return bool(node_starts and (node_starts[0] <= time or min(others) > time - QUIET))
 
-    def is_name(self, name: str) -> bool:
+    def is_real_name(self, name: str) -> bool:
+        """Returns whether `name` is the name of a node, and not a placeholder for an ID."""
         return not name.startswith(unnamed(""))
 
     def peers(self, node: str) -> set[str]:
         return set(self._names.values()) - {node}
 
 
-# Who lost whom. Each side of a split says that the other one left; only one is the cluster.
+# Finding the splits. Each side of a split logs that the other side left, but only one side is the cluster.
 
 TOGETHER = 5.0
 """Seconds within which the nodes log the same change of the membership."""
 VOTE_AWAITED = 35.0
 """Seconds for which corosync waits for a quorum device before it announces a new ring."""
 RECONNECT = 12.0
-"""Seconds between two complaints about a quorum device. Its return is not logged."""
+"""Seconds between two messages that the quorum device is unreachable. Its return is not logged."""
 DETECTION = 300.0
-"""The longest time from a lost token to the new ring that is looked at."""
+"""The maximum seconds from a lost token to the new ring."""
 USUAL_DETECTION = 10.0
-"""From a failure to the new ring, with the default timeouts."""
+"""Seconds from a failure to the new ring, with the default timeouts."""
 CONSENSUS = 1.2
-"""The default of consensus, in token timeouts."""
+"""The default of corosync's `consensus`, as a multiple of the token timeout."""
 FENCING = 600.0
 """Seconds after a loss within which its fencing is expected."""
 
 
 class View(NamedTuple):
-    """One node's account of a loss."""
+    """What one node logged about a split: the peers that it lost, and whether it lost quorum."""
 
-    seen: Seen
+    event: Seen
     lost: frozenset[str]
-    minority: Seen | None = None
-    """The message that it lost quorum."""
+    quorum_loss: Seen | None = None
+    """The message that the node lost quorum, if it did."""
 
     @property
     def node(self) -> str:
-        return self.seen.node
+        return self.event.node
 
 
 class Split(NamedTuple):
+    """One change of the membership in which nodes were lost, as logged by each node."""
+
     views: tuple[View, ...]
     onset: float
-    """When the token stopped going round. An estimate if there is no `token`."""
+    """When the token stopped circulating. It is an estimate if `token` is None."""
     token: Seen | None
+    """The message about the lost or late token, if there is one."""
     orderly: bool
-    """Whether corosync on the lost nodes said goodbye."""
+    """Whether corosync on the lost nodes announced that it was leaving."""
 
     @property
     def time(self) -> float:
-        return self.views[0].seen.time
+        return self.views[0].event.time
 
     @property
     def lost(self) -> set[str]:
         return {node for view in self.views for node in view.lost}
 
     def view(self, node: str) -> View | None:
+        """Returns what `node` logged about this split, if anything."""
         return next((view for view in self.views if view.node == node), None)
 
 
 def splits(index: Index) -> list[Split]:
+    """Returns all splits in the logs, in order of time."""
     groups: list[list[View]] = []
-    for view in sorted(_views(index), key=lambda one: one.seen.time):
+    for view in sorted(_views(index), key=lambda view: view.event.time):
         group = next((group for group in groups[:-4:-1] if _same_split(index, group, view)), None)
         if group:
             group.append(view)
@@ -166,7 +199,8 @@ def splits(index: Index) -> list[Split]:
 
 
 def victims(index: Index, split: Split, expected: set[str]) -> set[str]:
-    """The nodes that dropped out of the cluster. `expected`: were being stopped or fenced."""
+    """Returns the nodes that dropped out of the cluster in a split. `expected` names the nodes that were
+    being stopped or fenced."""
     if split.orderly:
         return split.lost
     views = [
@@ -174,77 +208,83 @@ def victims(index: Index, split: Split, expected: set[str]) -> set[str]:
         for view in split.views
         if view.node not in expected
     ]
-    rest = split._replace(views=tuple(view for view in views if view.lost))
-    return expected | (_unexpected(index, rest) if rest.views else set())
+    remainder = split._replace(views=tuple(view for view in views if view.lost))
+    return expected | (_unexpected(index, remainder) if remainder.views else set())
 
 
 def returns(index: Index) -> dict[str, list[Seen]]:
-    """For each node, the messages that it is in contact with others."""
-    found: dict[str, list[Seen]] = {}
-    for one in index.find("ring", "joined", "ha-node-online", "quorum"):
-        peers = {*index.names(one.get("joined")), one.get("peer")} - {one.node, ""}
-        if peers or one.kind == "quorum":
+    """Returns for each node the events that show it in contact with other nodes."""
+    by_node: dict[str, list[Seen]] = {}
+    for event in index.find("ring", "joined", "ha-node-online", "quorum"):
+        peers = {*index.node_names(event.get("joined")), event.get("peer")} - {event.node, ""}
+        if peers or event.kind == "quorum":
             # A node that starts logs all its peers as joining, although they never left.
-            for node in (*peers, one.node):
-                found.setdefault(node, []).append(one)
-    return found
+            for node in (*peers, event.node):
+                by_node.setdefault(node, []).append(event)
+    return by_node
 
 
 def _views(index: Index) -> Iterator[View]:
+    """Yields each loss of peers that a node logged. The messages of corosync and Pacemaker about one loss
+    are merged."""
     for node in index.logs:
         views: list[View] = []
-        for one in index.find("ring", "lost", on=node):
-            lost = frozenset({*index.names(one.get("left")), one.get("peer")} - {node, ""})
+        for event in index.find("ring", "lost", on=node):
+            lost = frozenset({*index.node_names(event.get("left")), event.get("peer")} - {node, ""})
             # A remote or guest node comes and goes with its resource.
-            lost -= index.resources if one.kind == "lost" else set()
-            apart = one.time - views[-1].seen.time if views else NEVER
-            if one.kind == "lost" and apart < VOTE_AWAITED and lost <= views[-1].lost:
-                since = views[-1].seen.time + ROUNDED
-                joined = index.find("joined", on=node, since=since, until=one.time - ROUNDED)
-                if not any(seen.get("peer") in lost for seen in joined):
+            lost -= index.resources if event.kind == "lost" else set()
+            gap = event.time - views[-1].event.time if views else NEVER
+            if event.kind == "lost" and gap < VOTE_AWAITED and lost <= views[-1].lost:
+                since = views[-1].event.time + ROUNDED
+                joined = index.find("joined", on=node, since=since, until=event.time - ROUNDED)
+                if not any(join.get("peer") in lost for join in joined):
                     continue
-            if lost and apart <= 2 * ROUNDED and "lost" in (one.kind, views[-1].seen.kind):
-                both = views[-1].lost | lost
-                seen = one if one.kind == "ring" else views[-1].seen
-                views[-1] = View(seen, frozenset(filter(index.is_name, both)))
+            if lost and gap <= 2 * ROUNDED and "lost" in (event.kind, views[-1].event.kind):
+                all_lost = views[-1].lost | lost
+                main_event = event if event.kind == "ring" else views[-1].event
+                views[-1] = View(main_event, frozenset(filter(index.is_real_name, all_lost)))
             elif lost:
-                views.append(View(one, lost))
-        voting = index.origins(node, "qdevice-asked", "qdevice-lost")
+                views.append(View(event, lost))
+        uses_qdevice = index.origins(node, "qdevice-asked", "qdevice-lost")
         for view, following in zip(
-            views, [*(view.seen.time for view in views[1:]), NEVER], strict=False
+            views, [*(view.event.time for view in views[1:]), NEVER], strict=False
         ):
-            time = view.seen.time
-            until = min(following - 0.1, time + (VOTE_AWAITED if voting else TOGETHER))
-            without = index.first("minority", "no quorum", on=node, since=time - 1, until=until)
-            yield view._replace(minority=without)
+            time = view.event.time
+            until = min(following - 0.1, time + (VOTE_AWAITED if uses_qdevice else TOGETHER))
+            quorum_loss = index.first("minority", "no quorum", on=node, since=time - 1, until=until)
+            yield view._replace(quorum_loss=quorum_loss)
 
 
 def _same_split(index: Index, group: Sequence[View], view: View) -> bool:
-    since, until = group[0].seen.time, view.seen.time
+    """Returns whether `view` describes the same split as the views in `group`."""
+    since, until = group[0].event.time, view.event.time
     if until - since <= TOGETHER:
         return True
     # The other side may notice much later, for instance after a pause.
     return (
         until - since < FENCING
-        and any(view.node in one.lost and one.node in view.lost for one in group)
+        and any(view.node in other.lost and other.node in view.lost for other in group)
         and not any(
-            view.node in (one.get("peer"), *index.names(one.get("joined"))) or one.node == view.node
-            for one in index.find("ring", "joined", since=since + ROUNDED, until=until - TOGETHER)
-            if one.get("joined") or one.get("peer")
+            view.node in (event.get("peer"), *index.node_names(event.get("joined")))
+            or event.node == view.node
+            for event in index.find("ring", "joined", since=since + ROUNDED, until=until - TOGETHER)
+            if event.get("joined") or event.get("peer")
         )
     )
 
 
 def _split(index: Index, views: Sequence[View]) -> Split:
-    time, tokens = views[0].seen.time, []
+    """Returns the split that `views` describe, with its onset and whether it was orderly."""
+    time, tokens = views[0].event.time, []
     for view in views:
         recent = index.find(
             "token", "token-late", "ring", on=view.node, since=time - DETECTION, until=time
         )
-        recent = [one for one in recent if one.kind != "ring" or one.time < time - ROUNDED]
-        # A late token and the timeout after it belong together; what came before is over.
-        tokens += [one for one in recent[-1:] if one.kind != "ring"]
-    token = min(tokens, key=lambda one: (one.kind != "token", -one.time), default=None)
+        recent = [event for event in recent if event.kind != "ring" or event.time < time - ROUNDED]
+        # The warning about a late token and the timeout after it belong together, so only the last message
+        # counts.
+        tokens += [event for event in recent[-1:] if event.kind != "ring"]
+    token = min(tokens, key=lambda event: (event.kind != "token", -event.time), default=None)
     if token:
         waited = float(token.get("ms") or 0) / 1000 or (time - token.time) / CONSENSUS
         onset = token.time - waited
@@ -252,10 +292,10 @@ def _split(index: Index, views: Sequence[View]) -> Split:
         onset = time - USUAL_DETECTION
     near = index.find("ring", "left", since=time - ROUNDED, until=time + TOGETHER)
     orderly = (
-        {one.kind for one in near} == {"ring"}
+        {event.kind for event in near} == {"ring"}
         and not (token and token.kind == "token")
         and len(views[0].lost) == 1
-        and not views[0].seen.get("joined")
+        and not views[0].event.get("joined")
         and not index.find("link", since=onset, until=time - ROUNDED)
         and not any(view.node in other.lost for view in views for other in views)
         and not index.find("decided", "fenced", since=time, until=time + FENCING)
@@ -264,78 +304,98 @@ def _split(index: Index, views: Sequence[View]) -> Split:
 
 
 def _unexpected(index: Index, split: Split) -> set[str]:
+    """Returns the nodes that dropped out in a split that no stop or fencing announced."""
     observers = {view.node for view in split.views}
     paused = {node for node in observers if pause(index, node, split)}
     if paused and (observers - paused or not split.lost & index.logs.keys()):
-        return paused | {n for view in split.views if view.node not in paused for n in view.lost}
-    quorate = [view for view in split.views if not view.minority]
+        return paused | {
+            node for view in split.views if view.node not in paused for node in view.lost
+        }
+    quorate = [view for view in split.views if not view.quorum_loss]
     mutual = observers & split.lost
     if not quorate:
         # Without a majority, the logs of the lost nodes tell whether those failed.
         failed = {node for node in split.lost - observers if index.covers(node, split.time)}
         failed = failed and split.lost - observers
-        alone = len(split.lost) > 1 or any(was_reset(index, node, split) for node in observers)
-        return mutual | failed or (observers if alone else split.lost)
+        observers_isolated = len(split.lost) > 1 or any(
+            was_reset(index, node, split) for node in observers
+        )
+        return mutual | failed or (observers if observers_isolated else split.lost)
     if not mutual:
         # With two nodes, the loser of the race for fencing keeps quorum to the end.
         losers = {node for node in observers if _lost_race(index, node, split)}
-        return losers or {node for one in quorate for node in one.lost}
-    fewest = min(len(one.lost) for one in quorate)
-    found = {node for one in quorate if len(one.lost) == fewest for node in one.lost}
-    if found < mutual or not found >= {one.node for one in quorate}:
-        return found
+        return losers or {node for view in quorate for node in view.lost}
+    fewest = min(len(view.lost) for view in quorate)
+    dropped = {node for view in quorate if len(view.lost) == fewest for node in view.lost}
+    if dropped < mutual or not dropped >= {view.node for view in quorate}:
+        return dropped
     return (
-        found & _fenced(index, split) or {n for n in found if was_reset(index, n, split)} or found
+        dropped & _fenced(index, split)
+        or {node for node in dropped if was_reset(index, node, split)}
+        or dropped
     )
 
 
 def pause(index: Index, node: str, split: Split) -> Seen | None:
-    """The message of a pause that held up the token."""
+    """Returns the message about the longest pause of corosync on `node` that can explain the split."""
     pauses = [
-        one
-        for one in index.find("paused", on=node, since=split.onset, until=split.time + FENCING)
-        if one.time - seconds(one) <= min(split.time, split.onset + TOGETHER + USUAL_DETECTION)
+        event
+        for event in index.find("paused", on=node, since=split.onset, until=split.time + FENCING)
+        if event.time - seconds(event) <= min(split.time, split.onset + TOGETHER + USUAL_DETECTION)
         # A short pause cannot explain the loss, unless it is all that the log has.
-        and (not split.token or seconds(one) >= 0.7 * (split.token.time - split.onset))
+        and (not split.token or seconds(event) >= 0.7 * (split.token.time - split.onset))
     ]
     return max(pauses, key=seconds, default=None)
 
 
-def device_lost(index: Index, minority: Seen) -> Seen | None:
-    """The sign that the quorum device was out of reach when a node lost quorum."""
-    since, until = minority.time - RECONNECT, minority.time + TOGETHER
-    return index.first("qdevice-lost", on=minority.node, since=since, until=until)
+def device_lost(index: Index, quorum_loss: Seen) -> Seen | None:
+    """Returns the message that the quorum device was unreachable when a node lost quorum, if there is
+    one."""
+    since, until = quorum_loss.time - RECONNECT, quorum_loss.time + TOGETHER
+    return index.first("qdevice-lost", on=quorum_loss.node, since=since, until=until)
 
 
-def seconds(seen: Seen) -> float:
-    return float(seen.get("ms") or 0) / 1000
+def seconds(event: Seen) -> float:
+    """Returns the duration that an event states, in seconds, or 0."""
+    return float(event.get("ms") or 0) / 1000
 
 
 def was_reset(index: Index, node: str, split: Split) -> bool:
     """Returns whether the node's log shows a reset before anything that would have ended the split."""
-    ends = ("watchdog-reset", "watchdog-warning", "sbd", "boot", "corosync", "pacemakerd")
-    others = ("joined", "quorum", "pacemaker-stopping", "corosync-ending", "host-stopping")
-    first = index.first(*ends, *others, on=node, since=split.time + 0.1, until=split.time + FENCING)
-    return bool(first and first.kind in ends)
+    reset_kinds = ("watchdog-reset", "watchdog-warning", "sbd", "boot", "corosync", "pacemakerd")
+    other_kinds = ("joined", "quorum", "pacemaker-stopping", "corosync-ending", "host-stopping")
+    first = index.first(
+        *reset_kinds, *other_kinds, on=node, since=split.time + 0.1, until=split.time + FENCING
+    )
+    return bool(first and first.kind in reset_kinds)
 
 
 def _fenced(index: Index, split: Split) -> set[str]:
-    """The nodes that were fenced first, and at about the same time."""
-    done = index.find("fenced", "fence-announced", since=split.time, until=split.time + FENCING)
-    return {one.get("target") for one in done if one.time <= done[0].time + TOGETHER}
+    """Returns the node that was fenced first after a split, and any that were fenced at about the same
+    time."""
+    successes = index.find(
+        "fenced", "fence-announced", since=split.time, until=split.time + FENCING
+    )
+    return {
+        success.get("target")
+        for success in successes
+        if success.time <= successes[0].time + TOGETHER
+    }
 
 
 def _lost_race(index: Index, node: str, split: Split) -> bool:
+    """Returns whether `node` lost a fence race, if its log is the only one: it lost its only peer and was
+    then reset."""
     return (
         len(split.lost) == 1
-        and not any(index.covers(one, split.time) for one in split.lost)
+        and not any(index.covers(peer, split.time) for peer in split.lost)
         and not split.lost & _fenced(index, split)
         and len(split.views) == 1
         and was_reset(index, node, split)
     )
 
 
-# Phrases that the accounts of nodes share.
+# Helpers for the sentences about nodes.
 
 
 def duration(seconds: float) -> str:
@@ -345,10 +405,11 @@ def duration(seconds: float) -> str:
 
 
 def named(nodes: Sequence[str]) -> str:
-    """`ash and elm`, or `the nodes with IDs 1 and 2`"""
+    """Returns a list of nodes as text: `ash and elm`, or `the nodes with IDs 1 and 2`."""
     ids = [node.removeprefix(unnamed("")) for node in nodes if node.startswith(unnamed(""))]
     return f"the nodes with IDs {listed(ids)}" if len(ids) == len(nodes) > 1 else listed(nodes)
 
 
 def some(text: str) -> tuple[str, ...]:
+    """Returns `(text,)`, or an empty tuple if the text is empty."""
     return (text,) if text else ()

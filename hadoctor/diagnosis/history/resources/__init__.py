@@ -1,10 +1,10 @@
-"""What became of the resources, and why.
+"""Explains why resources failed, stopped or moved, and describes that as incidents with advice.
 
-* `operations`, `plans` and `changes` read what was done, what the scheduler wanted, and its reasons.
-* `chains` joins them with the losses of nodes; each chain is one incident.
-* `account` tells a chain, with `steps`, `outages` and `advice`. `witnesses` finds what others said
-  about a failure, and `wording` has the phrases.
-"""
+* `operations` reads what the scheduler planned, and which operations the nodes ran.
+* `changes` reads the changes that make the scheduler move healthy resources.
+* `chains` links all these with the losses of nodes. Each chain becomes one incident.
+* `evidence` finds what was logged just before a failure, and calculates the outages.
+* `steps` builds the timeline of a chain, and the phrases for its summary."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from itertools import pairwise
 from hadoctor.command import Command, sh
 from hadoctor.diagnosis.history.incident import Incident, Outage, Trigger
 from hadoctor.diagnosis.history.nodes import Loss
-from hadoctor.diagnosis.history.resources import steps as wording
+from hadoctor.diagnosis.history.resources import steps
 from hadoctor.diagnosis.history.resources.chains import Chain
 from hadoctor.diagnosis.history.resources.changes import SLOW, Change, Changes, Sort, constrained
 from hadoctor.diagnosis.history.resources.evidence import Services, Witnesses, may_have_hung
@@ -25,69 +25,75 @@ from hadoctor.facts.logs.catalogue import explained
 from hadoctor.facts.logs.events import quotable
 from hadoctor.phrase import listed, quoted
 
-# Turns a chain into an incident.
-
 _PERSONAL = (Sort.CONFIGURATION, Sort.COMMAND, Sort.CLEANUP)
 _NO_EFFECT = "resources were to be stopped"
 
 
 @dataclass
 class Teller:
-    """Tells a chain as an incident."""
+    """Turns a causal chain into an incident."""
 
     services: Services
-    witnesses: Witnesses
+    failure_evidence: Witnesses
     adviser: Adviser
     groups: dict[str, str]
-    """The group or clone of a resource, where the logs name it."""
-    read: frozenset[str]
-    """The nodes whose logs were read."""
+    """The group or clone of each resource, where the logs name it."""
+    nodes_with_logs: frozenset[str]
 
-    def incident(self, chain: Chain) -> Incident | None:
-        """None if the plans came to nothing."""
-        root, effect = chain.root, wording.effect(chain, self.services)
+    def to_incident(self, chain: Chain) -> Incident | None:
+        """Returns the incident for a chain, or None if nothing failed and its plans had no effect."""
+        root, effect = chain.root, steps.effect(chain, self.services)
         if not (chain.losses or chain.failures or effect):
             return None
-        told = steps_of_chain(chain, self.services, self.witnesses)
+        timeline = steps_of_chain(chain, self.services, self.failure_evidence)
         if isinstance(root, Loss):
             moved = f"; {effect}" if effect and (chain.changes or not root.incident.fenced) else ""
-            first = root.incident._replace(cause=root.incident.cause + _setback(chain) + moved)
+            incident = root.incident._replace(cause=root.incident.cause + _setback(chain) + moved)
         elif isinstance(root, Operation):
-            first = self._of_failure(root, chain, effect)
+            incident = self._incident_of_failure(root, chain, effect)
         elif root:
-            first = _of_change(root, chain, effect)
+            incident = _of_change(root, chain, effect)
         else:
-            first = _unexplained(chain, effect)
+            incident = _unexplained(chain, effect)
         if not isinstance(root, Loss | Operation):
-            first = _gone_wrong(first, chain)
-        outages, hidden = self.services.outages(chain)
+            incident = _gone_wrong(incident, chain)
+        outages, unknown_outages = self.services.outages(chain)
         losses = [loss.incident for loss in chain.losses]
-        unknown = [*first.unknown, *self.adviser.unknown(chain)]
-        if hidden:
-            unknown.append(f"the outage of {quoted(hidden)}: the log of the DC is missing")
-        unfinished = any(plan.seen and not plan.finished for plan in chain.plans[-1:])
+        unknown = [*incident.unknown, *self.adviser.open_questions(chain)]
+        if unknown_outages:
+            unknown.append(f"the outage of {quoted(unknown_outages)}: the log of the DC is missing")
+        unfinished = any(plan.dc_event and not plan.finished for plan in chain.plans[-1:])
         if unfinished and any(outage.end is None for outage in outages):
             unknown.append("how it ended: the logs stop during the recovery")
         advice = [*self.adviser.advice(chain)]
-        own = [text for loss in losses for text in loss.advice]
-        return first._replace(
-            end=max(first.end, *(one.time for one in told), *(loss.end for loss in losses)),
-            steps=tuple(told),
-            outages=(*first.outages, *sorted(outages, key=lambda one: one.earliest)),
+        node_advice = [text for loss in losses for text in loss.advice]
+        return incident._replace(
+            end=max(
+                incident.end, *(step.time for step in timeline), *(loss.end for loss in losses)
+            ),
+            steps=tuple(timeline),
+            outages=(*incident.outages, *sorted(outages, key=lambda outage: outage.earliest)),
             unknown=tuple(dict.fromkeys(unknown)),
-            advice=tuple(dict.fromkeys(own + advice if isinstance(root, Loss) else advice + own)),
+            advice=tuple(
+                dict.fromkeys(
+                    node_advice + advice if isinstance(root, Loss) else advice + node_advice
+                )
+            ),
             fenced=tuple(dict.fromkeys(node for loss in losses for node in loss.fenced)),
-            resources=tuple(dict.fromkeys((*first.resources, *self._resources(chain, outages)))),
+            resources=tuple(
+                dict.fromkeys((*incident.resources, *self._affected_resources(chain, outages)))
+            ),
         )
 
-    def _of_failure(self, first: Operation, chain: Chain, effect: str) -> Incident:
-        alike = [
+    def _incident_of_failure(self, first: Operation, chain: Chain, effect: str) -> Incident:
+        """Returns the incident, still without steps, for a chain that began with the failure `first`."""
+        repeats = [
             failure
             for failure in chain.failures
             if (failure.resource, failure.task) == (first.resource, first.task)
         ]
-        times = sum(one.node == first.node for one in alike)
-        others = dict.fromkeys(one.node for one in alike if one.node != first.node)
+        times = sum(failure.node == first.node for failure in repeats)
+        others = dict.fromkeys(failure.node for failure in repeats if failure.node != first.node)
         nodes = {action.source for action in chain.actions} | {loss.node for loss in chain.losses}
         node, cause = first.node, _failure(first)
         # The connection to a remote node is a resource with the name of that node.
@@ -98,9 +104,9 @@ class Teller:
             )
         cause += f" ({times} times)" if times > 1 else ""
         cause += f", and then on {listed(others)}" if others else ""
-        testimonies = [one for one in self.witnesses.of_host(first) if one.because]
-        if testimonies:
-            cause += f", probably because {testimonies[0].because}"
+        clues = [clue for clue in self.failure_evidence.host_clues(first) if clue.cause_text]
+        if clues:
+            cause += f", probably because {clues[0].cause_text}"
         cause += _setback(chain)
         banned = threshold(chain)
         if banned and not any(failure.task == "start" for failure in chain.failures):
@@ -108,12 +114,16 @@ class Teller:
             cause += f", so {effect}" if effect else ""
         elif effect and not chain.losses:
             cause += f"; {effect}"
-        wanted = () if node in self.read else (node,)
-        return Incident(Trigger.FAILURE, cause, node, first.done, first.done, (), wanted=wanted)
+        wanted = () if node in self.nodes_with_logs else (node,)
+        return Incident(
+            Trigger.FAILURE, cause, node, first.end_time, first.end_time, (), wanted=wanted
+        )
 
-    def _resources(self, chain: Chain, outages: list[Outage]) -> Iterator[str]:
+    def _affected_resources(self, chain: Chain, outages: list[Outage]) -> Iterator[str]:
+        """Yields the resources of an incident: the failed ones, the others that were affected, and then
+        their groups and clones."""
         root = chain.root
-        touched = [one.resource for one in (*chain.failures, *chain.operations)]
+        touched = [operation.resource for operation in (*chain.failures, *chain.operations)]
         touched += [outage.resource for outage in outages]
         named = root.names if isinstance(root, Change) else frozenset()
         yield from (failure.resource for failure in chain.failures)
@@ -121,34 +131,42 @@ class Teller:
         yield from sorted(services, key=lambda name: name not in named)
         yield from (self.groups[name] for name in touched if name in self.groups)
         if isinstance(root, Change):
-            yield from filter(None, (one.get("resource") for one in root.seen))
+            yield from filter(None, (event.get("resource") for event in root.events))
 
 
-def _failure(one: Operation) -> str:
-    return wording.failure(one) + (f': "{quotable(one.reason, 120)}"' if one.reason else "")
+def _failure(operation: Operation) -> str:
+    return steps.failure(operation) + (
+        f': "{quotable(operation.reason, 120)}"' if operation.reason else ""
+    )
 
 
 def _setback(chain: Chain) -> str:
-    """The end of the sentence, if something else went wrong afterwards."""
+    """Returns the end of the incident's sentence if a further operation failed or a node was fenced, or
+    else an empty string."""
     root = chain.root
     task = root.task if isinstance(root, Operation) else ""
     # A primary that has died cannot be demoted, which does no further harm.
     later = [
         failure for failure in chain.failures if failure.task not in ("monitor", "demote", task)
     ]
-    worst = next((one for one in later if one.task == "stop"), later[0] if later else None)
+    worst = next(
+        (failure for failure in later if failure.task == "stop"), later[0] if later else None
+    )
     text = f"; then {_failure(worst)}" if worst else ""
-    fenced = [n for loss in chain.losses if loss is not root for n in loss.incident.fenced]
+    fenced = [node for loss in chain.losses if loss is not root for node in loss.incident.fenced]
     if isinstance(root, Loss):
         fenced = [node for node in fenced if node not in root.incident.fenced]
     if fenced:
         return f"{text}, so {listed(dict.fromkeys(fenced))} was fenced"
-    ordered = [loss.node for loss in chain.losses if loss.ordered and not isinstance(root, Loss)]
+    ordered = [
+        loss.node for loss in chain.losses if loss.fencing_ordered_at and not isinstance(root, Loss)
+    ]
     return text + (f", so the fencing of {ordered[0]} was ordered" if ordered else "")
 
 
 def _gone_wrong(incident: Incident, chain: Chain) -> Incident:
-    """If a planned stop fails, that matters more than why it was planned."""
+    """Returns the incident of a change with the failures that followed. A failed stop replaces the cause,
+    because it matters more than why the stop was planned."""
     stop = next((failure for failure in chain.failures if failure.task == "stop"), None)
     if not stop:
         return incident._replace(cause=incident.cause + _setback(chain))
@@ -161,28 +179,30 @@ def _gone_wrong(incident: Incident, chain: Chain) -> Incident:
 
 
 def _because(change: Change) -> str:
-    return f"{'' if change.sure else ', probably'} because {wording.change(change)}"
+    return f"{'' if change.certain else ', probably'} because {steps.change(change)}"
 
 
 def _of_change(change: Change, chain: Chain, effect: str) -> Incident:
+    """Returns the incident, still without steps, for a chain that began with a change."""
     standby = emptied(change, chain)
-    if standby and change.sort is Sort.CONFIGURATION:
+    if standby and change.kind is Sort.CONFIGURATION:
         change = change._replace(text=f"put {standby} on standby")
     cause = (effect or _NO_EFFECT) + _because(change)
-    personal = change.command or change.sort in _PERSONAL or "standby" in change.names
-    if personal and not chain.failures:
+    by_person = change.command or change.kind in _PERSONAL or "standby" in change.names
+    if by_person and not chain.failures:
         cause += "; nothing failed"
     start = change.command.time if change.command else change.time
     node = standby or (change.command.node if change.command else change.node)
-    trigger = Trigger.COMMAND if personal else Trigger.POLICY
+    trigger = Trigger.COMMAND if by_person else Trigger.POLICY
     return Incident(trigger, cause, node or None, start, start, ())
 
 
 def _unexplained(chain: Chain, effect: str) -> Incident:
-    """The scheduler's own words are all that is left."""
+    """Returns the incident for a chain without a known trigger. Only the scheduler's own messages can hint
+    at the cause."""
     plan = chain.plans[0]
     effect = effect or _NO_EFFECT
-    found = Incident(Trigger.UNKNOWN, effect, None, plan.time, plan.time, ())
+    incident = Incident(Trigger.UNKNOWN, effect, None, plan.time, plan.time, ())
     disturbed = {action.resource: action for action in plan.actions if action.disturbs}
     notes = (note for later in chain.plans for note in later.notes)
     for note in (note for note in notes if note.get("resource") in disturbed):
@@ -192,30 +212,34 @@ def _unexplained(chain: Chain, effect: str) -> Incident:
             advice = (
                 f"make sure that only the cluster starts '{resource}', and not systemd at boot",
             )
-            return found._replace(trigger=Trigger.FAILURE, cause=cause, advice=advice)
+            return incident._replace(trigger=Trigger.FAILURE, cause=cause, advice=advice)
         if note.kind == "recalled" and disturbed[resource].verb == "Recover":
             cause = f"'{resource}' failed on {node} ({note.get('task')}: {note.get('result')}); {effect}"
-            return found._replace(trigger=Trigger.FAILURE, cause=cause, node=node, wanted=(node,))
-    for one in disturbed.values():
-        if one.due_to == "resource definition change":
-            cause = f"{effect} because someone changed the definition of '{one.resource}'"
+            return incident._replace(
+                trigger=Trigger.FAILURE, cause=cause, node=node, wanted=(node,)
+            )
+    for action in disturbed.values():
+        if action.due_to == "resource definition change":
+            cause = f"{effect} because someone changed the definition of '{action.resource}'"
             unknown = ("who changed what; pacemaker.log has the changes to the CIB",)
-            return found._replace(trigger=Trigger.COMMAND, cause=cause, unknown=unknown)
-        if one.due_to == "no quorum":
-            return found._replace(cause=f"{effect} because the cluster had no quorum")
-    if plan.seen:
-        where = f"pacemaker.log on {plan.seen.node} shows whether someone changed the configuration"
-        return found._replace(
+            return incident._replace(trigger=Trigger.COMMAND, cause=cause, unknown=unknown)
+        if action.due_to == "no quorum":
+            return incident._replace(cause=f"{effect} because the cluster had no quorum")
+    if plan.dc_event:
+        where = (
+            f"pacemaker.log on {plan.dc_event.node} shows whether someone changed the configuration"
+        )
+        return incident._replace(
             cause=f"{effect}; nothing failed, and these logs do not show who or what requested it",
             unknown=(f"why Pacemaker did this: {where}",),
         )
-    return found._replace(
+    return incident._replace(
         cause=f"{effect}; these logs do not show why",
         unknown=("why Pacemaker did this: the reason is in the log of the DC",),
     )
 
 
-# What to do after a failure or a change, and what their logs cannot show.
+# Advice after a failure or a change, and the questions that the logs leave open.
 
 _STICKY = "to keep resources where they are, set resource-stickiness above their location scores"
 _BY_SORT = {
@@ -228,7 +252,7 @@ _BY_SORT = {
 
 
 def emptied(change: Change, chain: Chain) -> str:
-    """The node that the change put on standby, if any."""
+    """Returns the node that the change put on standby, or an empty string."""
     return next(
         (action.source for action in chain.actions if action.source and change.begins_standby), ""
     )
@@ -236,10 +260,10 @@ def emptied(change: Change, chain: Chain) -> str:
 
 @dataclass
 class Adviser:
-    """Says what to change after an incident."""
+    """Says what to do after an incident, and what its logs cannot show."""
 
     changes: Changes
-    witnesses: Witnesses
+    failure_evidence: Witnesses
     shell: str
     """`pcs` or `crm`, if the logs show which one people use."""
 
@@ -247,112 +271,124 @@ class Adviser:
         last = {
             (failure.resource, failure.node, failure.task): failure for failure in chain.failures
         }
-        for one in list(last.values())[:3]:
-            yield from self._for_failure(one)
-        yield from self._fail_counts(chain)
+        for failure in list(last.values())[:3]:
+            yield from self._advice_on_failure(failure)
+        yield from self._advice_on_fail_counts(chain)
         for change in (chain.root, *chain.changes):
             if isinstance(change, Change):
-                yield from self._for_change(change, chain)
+                yield from self._advice_on_change(change, chain)
 
-    def unknown(self, chain: Chain) -> Iterator[str]:
+    def open_questions(self, chain: Chain) -> Iterator[str]:
+        """Yields what the logs cannot show about the trigger of a chain."""
         root = chain.root
         if isinstance(root, Operation):
-            said = root.reason or self.witnesses.of_agent(root)
-            if any(one.because for one in self.witnesses.of_host(root)):
+            agent_message = root.reason or self.failure_evidence.agent_error(root)
+            if any(clue.cause_text for clue in self.failure_evidence.host_clues(root)):
                 yield "only the timing links the failure to what happened just before it"
             elif root.failure == TIMED_OUT:
                 yield f"why '{root.resource}' did not answer"
             elif root.failure == NOT_RUNNING:
                 yield f"why '{root.resource}' was gone: it may have crashed, or someone stopped or removed it"
-            elif not said:
+            elif not agent_message:
                 yield f"why '{root.resource}' failed: these logs have no message from its agent"
             if root.task == "monitor" and (not root.interval or may_have_hung(root)):
-                what = "timeout" if root.interval else "interval"
-                yield f"the {what} of the monitor; the outage assumes at most {SLOW:g} s"
-        elif isinstance(root, Change) and root.sort is Sort.COMMAND:
+                setting = "timeout" if root.interval else "interval"
+                yield f"the {setting} of the monitor; the outage assumes at most {SLOW:g} s"
+        elif isinstance(root, Change) and root.kind is Sort.COMMAND:
             yield "what the command changed; only pacemaker.log has the changes to the CIB"
-        elif isinstance(root, Change) and root.sort is Sort.CONFIGURATION and not root.command:
-            hidden = "; pcs and crm also appear as cibadmin" if root.tool == "cibadmin" else ""
-            yield f"who made the change: no sudo line matches it{hidden}"
+        elif isinstance(root, Change) and root.kind is Sort.CONFIGURATION and not root.command:
+            remark = "; pcs and crm also appear as cibadmin" if root.tool == "cibadmin" else ""
+            yield f"who made the change: no sudo line matches it{remark}"
 
-    def _for_failure(self, one: Operation) -> Iterator[str]:
-        said = self.witnesses.of_agent(one)
-        texts = filter(None, (one.reason, said and said.get("text")))
+    def _advice_on_failure(self, failure: Operation) -> Iterator[str]:
+        agent_message = self.failure_evidence.agent_error(failure)
+        texts = filter(None, (failure.reason, agent_message and agent_message.get("text")))
         known = next(
-            filter(None, (explained(text, one.resource, one.node) for text in texts)), None
+            filter(None, (explained(text, failure.resource, failure.node) for text in texts)), None
         )
         if known and known.do:
             yield known.do
-        elif any(seen.step.kind == "oom-kill" for seen in self.witnesses.of_host(one)):
-            yield f"find out what used the memory of {one.node}: journalctl -k | grep -A 40 oom-killer"
-        elif any(seen.because for seen in self.witnesses.of_host(one)):
-            yield f"put '{one.resource}' into maintenance before you stop or change it by hand"
-        elif one.failure == TIMED_OUT and one.task != "monitor":
-            limit = f" (now {one.timeout:g} s)" if one.timeout else ""
-            fences = "; a failed stop gets the node fenced" if one.task == "stop" else ""
-            yield f"if '{one.resource}' was only slow, raise its {one.task} timeout{limit}{fences}"
-        elif one.failure == TIMED_OUT:
-            yield f"find out why '{one.resource}' hung: check its log, and load and storage on {one.node}"
+        elif any(
+            clue.step.kind == "oom-kill" for clue in self.failure_evidence.host_clues(failure)
+        ):
+            yield f"find out what used the memory of {failure.node}: journalctl -k | grep -A 40 oom-killer"
+        elif any(clue.cause_text for clue in self.failure_evidence.host_clues(failure)):
+            yield f"put '{failure.resource}' into maintenance before you stop or change it by hand"
+        elif failure.failure == TIMED_OUT and failure.task != "monitor":
+            limit = f" (now {failure.timeout:g} s)" if failure.timeout else ""
+            warning = "; a failed stop gets the node fenced" if failure.task == "stop" else ""
+            yield f"if '{failure.resource}' was only slow, raise its {failure.task} timeout{limit}{warning}"
+        elif failure.failure == TIMED_OUT:
+            yield (
+                f"find out why '{failure.resource}' hung: "
+                f"check its log, and load and storage on {failure.node}"
+            )
         else:
-            yield f"find out why '{one.resource}' failed: read its own log and the system log of {one.node}"
+            yield (
+                f"find out why '{failure.resource}' failed: "
+                f"read its own log and the system log of {failure.node}"
+            )
 
-    def _fail_counts(self, chain: Chain) -> Iterator[str]:
+    def _advice_on_fail_counts(self, chain: Chain) -> Iterator[str]:
         banned = threshold(chain)
         # A node that leaves loses its fail counts.
-        reset = {loss.node for loss in chain.losses}
+        lost_nodes = {loss.node for loss in chain.losses}
         last = {
             (failure.resource, failure.node): failure
             for failure in chain.failures
-            if failure.node not in reset
+            if failure.node not in lost_nodes
         }
-        for (resource, node), one in list(last.items())[:3]:
-            if self.changes.undone(resource, node, after=one.done):
+        for (resource, node), failure in list(last.items())[:3]:
+            if self.changes.was_undone(resource, node, after=failure.end_time):
                 continue
-            cleanup = self._cleanup(resource, node)
-            if one.task == "stop":
+            cleanup = self._cleanup_command(resource, node)
+            if failure.task == "stop":
                 yield f"without fencing, '{resource}' is blocked: stop it by hand, then run: {cleanup}"
-            elif (banned and banned.get("where") == node) or one.count == "INFINITY":
+            elif (banned and banned.get("where") == node) or failure.fail_count == "INFINITY":
                 yield f"'{resource}' stays banned from {node} unless it has a failure-timeout; run: {cleanup}"
             else:
                 yield f"then reset the fail count: {cleanup}"
 
-    def _for_change(self, change: Change, chain: Chain) -> Iterator[str]:
+    def _advice_on_change(self, change: Change, chain: Chain) -> Iterator[str]:
         words = change.words
         moved = [after for word, after in pairwise(words) if word in ("move", "ban", "migrate")]
         if change.constraints:
             for name in change.constraints:
-                if not self.changes.undone(name, after=change.time):
-                    clear = self._clear(constrained(name))
+                if not self.changes.was_undone(name, after=change.time):
+                    clear = self._clear_command(constrained(name))
                     yield f"the constraint '{name}' is still in place; to remove it: {clear}"
         elif moved:
-            yield f"a move or ban can leave a constraint behind; to remove it: {self._clear(moved[0])}"
+            yield (
+                "a move or ban can leave a constraint behind; "
+                f"to remove it: {self._clear_command(moved[0])}"
+            )
         elif any(action.due_to == "resource definition change" for action in chain.actions):
             yield "preview changes of parameters with hadoctor plan, and make them in a maintenance window"
         elif node := emptied(change, chain):
-            yield f"if {node} is still on standby, bring it back with: {self._online(node)}"
+            yield f"if {node} is still on standby, bring it back with: {self._online_command(node)}"
         elif "standby" in change.names or {"unstandby", "online"} & set(words):
             yield _STICKY
         elif "target-role" in change.names or {"disable", "stop"} & set(words):
             if not any(operation.task == "start" for operation in chain.operations):
                 yield "if it should run again, remove its target-role=Stopped"
-        elif change.sort is Sort.ATTRIBUTE:
+        elif change.kind is Sort.ATTRIBUTE:
             yield f"find out why {min(change.names)} changed on {change.node}: read the log of its agent"
-        elif change.sort in _BY_SORT:
-            yield _BY_SORT[change.sort]
+        elif change.kind in _BY_SORT:
+            yield _BY_SORT[change.kind]
 
-    def _cleanup(self, resource: str, node: str) -> Command:
+    def _cleanup_command(self, resource: str, node: str) -> Command:
         if self.shell == "pcs":
             return sh("pcs resource cleanup {} node={}", resource, node)
         if self.shell == "crm":
             return sh("crm resource cleanup {} {}", resource, node)
         return sh("crm_resource --cleanup --resource={} --node={}", resource, node)
 
-    def _clear(self, resource: str) -> Command:
+    def _clear_command(self, resource: str) -> Command:
         if self.shell:
             return sh("{} resource clear {}", self.shell, resource)
         return sh("crm_resource --clear --resource={}", resource)
 
-    def _online(self, node: str) -> Command:
+    def _online_command(self, node: str) -> Command:
         if self.shell == "pcs":
             return sh("pcs node unstandby {}", node)
         if self.shell == "crm":

@@ -1,8 +1,7 @@
-"""Joins losses, failures, changes and plans into chains, one for each incident.
+"""Links node losses, failures, changes and the scheduler's plans into causal chains, one for each incident.
 
-A plan belongs to the chain that its actions answer: the loss of the node that a resource leaves,
-its failure, or the plan that was interrupted. Otherwise a change begins a new chain.
-"""
+A planned action joins the chain that it reacts to: the loss of the resource's node, the failure of the
+resource, or an interrupted plan. Otherwise the change that caused it begins a new chain."""
 
 from __future__ import annotations
 
@@ -18,9 +17,9 @@ from hadoctor.diagnosis.history.resources.changes import PROMPT, SLOW, Change, C
 from hadoctor.diagnosis.history.resources.operations import Action, Operation, Plan
 
 LINKED = 900.0
-"""Seconds of calm after which the next failure or failback is an incident of its own."""
+"""Seconds without activity after which the next failure or failback is a separate incident."""
 _SETTLING = 5.0
-"""A resource that fails so soon after its recovery had not recovered."""
+"""A resource that fails within this many seconds of its recovery had not really recovered."""
 _NEW = 300.0
 """Seconds after its first start in which a resource is still being set up."""
 _ALIVE = (Trigger.CUT_OFF, Trigger.STOOD_STILL, Trigger.UNKNOWN)
@@ -29,18 +28,18 @@ _UNEXPLAINED = (Trigger.UNKNOWN, Trigger.WENT_SILENT, Trigger.CRASHED, Trigger.F
 
 @dataclass(eq=False)
 class Chain:
-    """A trigger, and all that followed from it."""
+    """A trigger, and everything that followed from it."""
 
     root: Loss | Operation | Change | None
-    """None if the logs do not show why the first plan was made."""
-    last: float
-    """When something last happened."""
+    """The trigger. None if the logs do not show why the first plan was made."""
+    last_activity: float
+    """The time of the latest event in the chain."""
     losses: list[Loss] = field(default_factory=list)
     failures: list[Operation] = field(default_factory=list)
     changes: list[Change] = field(default_factory=list)
-    """Those that came later and moved resources again."""
+    """The changes after the trigger that moved resources again."""
     plans: list[Plan] = field(default_factory=list)
-    """With only the actions and operations that belong here."""
+    """The plans, reduced to the actions and operations that belong to this chain."""
 
     @property
     def operations(self) -> list[Operation]:
@@ -58,43 +57,48 @@ def chains(
     changes: Changes,
     devices: Container[str],
 ) -> list[Chain]:
-    """`devices`: the fence devices, whose moves disturb nobody."""
+    """Returns the causal chains. `devices` are the fence devices, whose moves do not affect any service."""
     failures = sorted(
-        (operation for operation in operations if operation.failure), key=lambda one: one.done
+        (operation for operation in operations if operation.failure),
+        key=lambda operation: operation.end_time,
     )
-    joiner = _Joiner(failures, changes, devices)
-    # Within one second of a log without fractions, causes come first.
-    turns: list[tuple[float, int, Callable[[], object]]] = []
+    builder = _Joiner(failures, changes, devices)
+    # The inputs are added in order of time. The second key puts causes before their effects if the time
+    # stamps, in whole seconds, are equal.
+    schedule: list[tuple[float, int, Callable[[], object]]] = []
     for loss in losses:
         blamed = _blamed(loss, failures)
-        time = blamed.done if blamed else loss.earliest - 2 * ROUNDED
-        turns.append((time, 4 if blamed else 1, partial(joiner.loss, loss, blamed)))
-    turns += [
-        (failure.done, 3 if failure.began else 0, partial(joiner.failure, failure))
+        time = blamed.end_time if blamed else loss.earliest - 2 * ROUNDED
+        schedule.append((time, 4 if blamed else 1, partial(builder.add_loss, loss, blamed)))
+    schedule += [
+        (failure.end_time, 3 if failure.began else 0, partial(builder.add_failure, failure))
         for failure in failures
     ]
-    turns += [(plan.time, 2, partial(joiner.plan, plan)) for plan in plans]
-    for _, _, turn in sorted(turns, key=lambda one: one[:2]):
-        turn()
-    return joiner.chains
+    schedule += [(plan.time, 2, partial(builder.add_plan, plan)) for plan in plans]
+    for _, _, add_input in sorted(schedule, key=lambda entry: entry[:2]):
+        add_input()
+    return builder.chains
 
 
-def _moment(plan: Plan, before: Plan | None, then: Moment) -> Moment:
-    if not before:
+def _moment(plan: Plan, previous: Plan | None, timing: Moment) -> Moment:
+    """Returns the timing of `plan`, given the previous plan and the timing of that."""
+    if not previous:
         return Moment(plan.time, 0, plan.time, 0)
-    ended = before.finished or max(
-        [before.time, *(operation.done for operation in before.operations)]
+    ended = previous.finished or max(
+        [previous.time, *(operation.end_time for operation in previous.operations)]
     )
-    if plan.time - ended > (ROUNDED if before.finished else PROMPT):
-        return Moment(plan.time, before.time, plan.time, before.time)
-    return then._replace(time=plan.time, settled=before.time if before.finished else then.settled)
+    if plan.time - ended > (ROUNDED if previous.finished else PROMPT):
+        return Moment(plan.time, previous.time, plan.time, previous.time)
+    return timing._replace(
+        time=plan.time, settled_at=previous.time if previous.finished else timing.settled_at
+    )
 
 
 def _blamed(loss: Loss, failures: Sequence[Operation]) -> Operation | None:
-    """The failure for which the node was fenced."""
-    time = loss.ordered or loss.latest
-    last = bisect_right(failures, time + 2 * ROUNDED, key=lambda one: one.done)
-    first = bisect_right(failures, time - 2 * SLOW, key=lambda one: one.done)
+    """Returns the failed operation for which the node was fenced, if there is one."""
+    time = loss.fencing_ordered_at or loss.latest
+    last = bisect_right(failures, time + 2 * ROUNDED, key=lambda failure: failure.end_time)
+    first = bisect_right(failures, time - 2 * SLOW, key=lambda failure: failure.end_time)
     if loss.incident.trigger is Trigger.SHUT_DOWN:
         return None
     named = {word.partition(":")[0] for word in loss.reason.split()}
@@ -111,101 +115,134 @@ def _blamed(loss: Loss, failures: Sequence[Operation]) -> Operation | None:
 
 
 class _Joiner:
+    """Builds the chains from losses, failures and plans, which must be added in order of time."""
+
     def __init__(self, failures: Sequence[Operation], changes: Changes, devices: Container[str]):
         self.chains: list[Chain] = []
         self._changes, self._devices = changes, devices
-        self._waiting: dict[str, deque[Operation]] = defaultdict(deque)
+        self._pending_failures: dict[str, deque[Operation]] = defaultdict(deque)
+        """For each resource, the failures that are not yet in a chain."""
         for failure in failures:
-            self._waiting[failure.resource].append(failure)
-        self._joined: set[Operation] = set()
-        self._failing: list[Operation] = []
-        self._of: dict[object, Chain] = {}
-        """By operation, command, change, or the incident of a loss."""
+            self._pending_failures[failure.resource].append(failure)
+        self._assigned_failures: set[Operation] = set()
+        self._last_plan_failures: list[Operation] = []
+        self._chain_of: dict[object, Chain] = {}
+        """The chain of each operation, command, change, and incident of a lost node."""
         self._losses: dict[str, tuple[Loss, Chain]] = {}
-        self._latest: dict[str, Chain] = {}
-        """By resource, as are the following."""
-        self._failed: dict[str, Operation] = {}
-        """The failures that no plan has dealt with."""
+        """The latest loss of each node, with its chain."""
+        self._latest_chain: dict[str, Chain] = {}
+        """The latest chain of each resource."""
+        self._unhandled_failures: dict[str, Operation] = {}
+        """For each resource, the failure that no plan has dealt with yet."""
         self._unfinished: dict[str, Chain] = {}
+        """The chain of each resource in the last plan, if that plan was interrupted."""
         self._down: set[str] = set()
         self._demoted: set[str] = set()
-        self._places: dict[str, str] = {}
+        self._last_started_on: dict[str, str] = {}
         self._first_start: dict[str, float] = {}
-        self._when = Moment(0, 0, 0, 0)
-        self._previous: Plan | None = None
-        self._active: Chain | None = None
+        self._timing = Moment(0, 0, 0, 0)
+        self._previous_plan: Plan | None = None
+        self._active_chain: Chain | None = None
+        """The chain that was extended last."""
 
-    def loss(self, loss: Loss, blamed: Operation | None) -> None:
-        chain = self.failure(blamed) if blamed else self._of.get(loss.incident)
-        chain = self._of[loss.incident] = chain or self._new(loss, loss.latest)
+    def add_loss(self, loss: Loss, blamed: Operation | None) -> None:
+        """Adds the loss of a node. `blamed` is the failure for which the node was fenced, if any."""
+        chain = self.add_failure(blamed) if blamed else self._chain_of.get(loss.incident)
+        chain = self._chain_of[loss.incident] = chain or self._start_chain(loss, loss.latest)
         chain.losses.append(loss)
-        chain.last = max(chain.last, loss.latest)
-        self._losses.update(dict.fromkeys((loss.node, *loss.minority), (loss, chain)))
+        chain.last_activity = max(chain.last_activity, loss.latest)
+        self._losses.update(dict.fromkeys((loss.node, *loss.minority_nodes), (loss, chain)))
 
-    def failure(self, one: Operation) -> Chain:
-        waiting = self._waiting[one.resource]
-        while one not in self._joined:
+    def add_failure(self, failure: Operation) -> Chain:
+        """Adds a failure, after any earlier failures of the same resource, and returns its chain."""
+        waiting = self._pending_failures[failure.resource]
+        while failure not in self._assigned_failures:
             first = waiting.popleft()
-            self._joined.add(first)
-            chain = self._of.get(first) or self._continued(first) or self._new(first, first.done)
+            self._assigned_failures.add(first)
+            chain = (
+                self._chain_of.get(first)
+                or self._chain_continued_by(first)
+                or self._start_chain(first, first.end_time)
+            )
             chain.failures.append(first)
-            chain.last = max(chain.last, first.done)
-            self._of[first] = self._active = chain
-            self._latest[first.resource], self._failed[first.resource] = chain, first
-        return self._of[one]
+            chain.last_activity = max(chain.last_activity, first.end_time)
+            self._chain_of[first] = self._active_chain = chain
+            self._latest_chain[first.resource], self._unhandled_failures[first.resource] = (
+                chain,
+                first,
+            )
+        return self._chain_of[failure]
 
-    def _continued(self, one: Operation) -> Chain | None:
-        if chain := self._gone(one.node, one.done) or self._gone(one.resource, one.done):
+    def _chain_continued_by(self, failure: Operation) -> Chain | None:
+        """Returns the existing chain that a failure belongs to, or None if it is a new incident."""
+        if chain := self._chain_of_absent_node(
+            failure.node, failure.end_time
+        ) or self._chain_of_absent_node(failure.resource, failure.end_time):
             return chain
         # What runs on a remote or guest node fails with its connection.
-        for chain in (self._latest.get(one.resource), self._latest.get(one.node)):
-            if chain and one.time - one.timeout - chain.last <= _SETTLING:
+        for chain in (
+            self._latest_chain.get(failure.resource),
+            self._latest_chain.get(failure.node),
+        ):
+            if chain and failure.time - failure.timeout - chain.last_activity <= _SETTLING:
                 return chain
-        for other in self._active.failures[-1:] if self._active else ():
-            if other.node == one.node and one.done - other.done <= _SETTLING:
-                return self._active
-        chain = self._latest.get(one.resource)
-        if not chain or not chain.failures or one.time - chain.failures[-1].done > LINKED:
+        for other in self._active_chain.failures[-1:] if self._active_chain else ():
+            if other.node == failure.node and failure.end_time - other.end_time <= _SETTLING:
+                return self._active_chain
+        chain = self._latest_chain.get(failure.resource)
+        if not chain or not chain.failures or failure.time - chain.failures[-1].end_time > LINKED:
             return None
         before = chain.failures[-1]
-        again = (before.resource, before.node) == (one.resource, one.node) and one.count != "1"
-        return chain if again or one.resource in self._down else None
+        is_repeat = (before.resource, before.node) == (
+            failure.resource,
+            failure.node,
+        ) and failure.fail_count != "1"
+        return chain if is_repeat or failure.resource in self._down else None
 
-    def plan(self, plan: Plan) -> None:
-        # Without fractions, a plan, its failure and the next plan can have the same time.
-        for one in self._failing:
-            if one.done <= plan.time:
-                self.failure(one)
-        self._failing = [operation for operation in plan.operations if operation.failure]
-        if plan.seen and self._in_minority(plan.seen.node, plan.time):
-            lost = self._losses[plan.seen.node][1]
+    def add_plan(self, plan: Plan) -> None:
+        # With time stamps in whole seconds, a plan, its failure and the next plan can have the same time.
+        """Adds a plan, dividing its actions and operations among the chains that they belong to."""
+        for failure in self._last_plan_failures:
+            if failure.end_time <= plan.time:
+                self.add_failure(failure)
+        self._last_plan_failures = [operation for operation in plan.operations if operation.failure]
+        if plan.dc_event and self._in_minority(plan.dc_event.node, plan.time):
+            lost = self._losses[plan.dc_event.node][1]
             for operation in plan.operations:
-                self._add(lost, Plan(operation.time, None, operations=[operation]))
+                self._append_plan(lost, Plan(operation.time, None, operations=[operation]))
                 # If no partition has quorum, no other plan says that the resource is down.
-                if operation.task == "stop" and self._latest.get(operation.resource) is not lost:
-                    self._latest[operation.resource] = lost
+                if (
+                    operation.task == "stop"
+                    and self._latest_chain.get(operation.resource) is not lost
+                ):
+                    self._latest_chain[operation.resource] = lost
                     self._down.add(operation.resource)
             return
-        if plan.seen:
+        if plan.dc_event:
             plan = self._with_sources(plan)
-            self._when, self._previous = _moment(plan, self._previous, self._when), plan
-        fresh = {
+            self._timing, self._previous_plan = (
+                _moment(plan, self._previous_plan, self._timing),
+                plan,
+            )
+        triggered = {
             action.resource: chain
             for action in plan.actions
-            if (chain := self._answered(action, plan))
+            if (chain := self._chain_of_trigger(action, plan))
         }
-        carried = {
+        ongoing = {
             action.resource: chain
             for action in plan.actions
-            if (chain := self._carried(action, plan))
+            if (chain := self._ongoing_chain(action, plan))
         }
-        owners = carried | fresh
-        rest = [action for action in plan.actions if action.resource not in owners]
-        main = next(iter(fresh.values()), None) or self._reason(rest, plan, carried)
+        owners = ongoing | triggered
+        unassigned = [action for action in plan.actions if action.resource not in owners]
+        default_chain = next(iter(triggered.values()), None) or self._chain_of_change(
+            unassigned, plan, ongoing
+        )
         parts: dict[Chain, Plan] = {}
         for action in plan.actions:
-            if chain := owners.get(action.resource, main):
-                owners[action.resource] = self._latest[action.resource] = chain
+            if chain := owners.get(action.resource, default_chain):
+                owners[action.resource] = self._latest_chain[action.resource] = chain
                 if chain not in parts:
                     parts[chain] = replace(plan, actions=[], operations=[])
                 parts[chain].actions.append(action)
@@ -217,28 +254,38 @@ class _Joiner:
             if operation.resource in owners:
                 parts[owners[operation.resource]].operations.append(operation)
             if operation.succeeded and operation.task in ("start", "promote", "migrate_from"):
-                self._places[operation.resource] = operation.node
+                self._last_started_on[operation.resource] = operation.node
                 self._first_start.setdefault(
-                    operation.resource, 0 if operation.resource in owners else operation.done
+                    operation.resource, 0 if operation.resource in owners else operation.end_time
                 )
                 (self._demoted if operation.task == "promote" else self._down).discard(
                     operation.resource
                 )
         for chain, part in parts.items():
-            self._add(chain, part)
-        if plan.seen:
+            self._append_plan(chain, part)
+        if plan.dc_event:
             self._unfinished = {} if plan.finished else owners
             if plan.finished or plan.operations:
-                self._failed = {}
+                self._unhandled_failures = {}
         else:
-            self._failed = {name: one for name, one in self._failed.items() if name not in owners}
+            self._unhandled_failures = {
+                name: failure
+                for name, failure in self._unhandled_failures.items()
+                if name not in owners
+            }
 
     def _with_sources(self, plan: Plan) -> Plan:
-        """If a node is fenced before any plan is made, what ran there only seems to be stopped."""
-        since = self._previous.time if self._previous else 0
+        """Returns the plan with a fenced node as the source of the resources that ran there.
+
+        If a node is fenced before any plan is made, the next plan shows its resources as merely stopped."""
+        since = self._previous_plan.time if self._previous_plan else 0
         for loss, _ in self._losses.values():
             is_next = since < loss.earliest and 0 <= plan.time - loss.latest < SLOW
-            if is_next and loss.incident.fenced and self._gone(loss.node, plan.time):
+            if (
+                is_next
+                and loss.incident.fenced
+                and self._chain_of_absent_node(loss.node, plan.time)
+            ):
                 actions = [
                     action._replace(source=loss.node) if self._ran_on(action, loss.node) else action
                     for action in plan.actions
@@ -247,122 +294,142 @@ class _Joiner:
         return plan
 
     def _ran_on(self, action: Action, node: str) -> bool:
+        """Returns whether `action` starts a resource that, as far as is known, was last running on
+        `node`."""
         is_new = action.verb == "Start" and not action.clone and action.resource not in self._down
-        return is_new and self._places.get(action.resource, node) == node
+        return is_new and self._last_started_on.get(action.resource, node) == node
 
-    def _add(self, chain: Chain, plan: Plan) -> None:
+    def _append_plan(self, chain: Chain, plan: Plan) -> None:
         chain.plans.append(plan)
-        self._of.update(dict.fromkeys(plan.operations, chain))
-        chain.last = max(chain.last, plan.time, *(operation.done for operation in plan.operations))
-        self._active = chain
+        self._chain_of.update(dict.fromkeys(plan.operations, chain))
+        chain.last_activity = max(
+            chain.last_activity, plan.time, *(operation.end_time for operation in plan.operations)
+        )
+        self._active_chain = chain
 
-    def _answered(self, action: Action, plan: Plan) -> Chain | None:
-        """The loss or failure that this action is the answer to."""
-        waiting = self._waiting[action.resource]
-        early = action.verb == "Recover" and action.resource not in self._failed
-        # By rounded stamps, the answer may come before the failure.
+    def _chain_of_trigger(self, action: Action, plan: Plan) -> Chain | None:
+        """Returns the chain of the loss or failure that `action` reacts to, if there is one."""
+        waiting = self._pending_failures[action.resource]
+        early = action.verb == "Recover" and action.resource not in self._unhandled_failures
+        # With rounded time stamps, the recovery may seem to come before the failure.
         if (
             early
             and waiting
-            and waiting[0].done <= plan.time + ROUNDED
+            and waiting[0].end_time <= plan.time + ROUNDED
             and waiting[0] not in plan.operations
         ):
-            self.failure(waiting[0])
-        if lost := self._gone(action.source, plan.time):
+            self.add_failure(waiting[0])
+        if lost := self._chain_of_absent_node(action.source, plan.time):
             return lost
         # After a split without fencing, a resource may run on both sides.
         twice = ("too-active", action.resource) in (
             (note.kind, note.get("resource")) for note in plan.notes
         )
-        if twice and (lost := self._rejoined(plan.time, PROMPT)):
+        if twice and (lost := self._chain_of_healed_split(plan.time, PROMPT)):
             return lost
         if action.due_to == "no quorum" and self._losses:
-            return max(self._losses.values(), key=lambda one: one[0].earliest)[1]
-        if failed := self._failed.get(action.resource):
+            return max(self._losses.values(), key=lambda entry: entry[0].earliest)[1]
+        if failed := self._unhandled_failures.get(action.resource):
             return (
-                self._of[failed]
-                if plan.time - failed.done < (LINKED if plan.seen else SLOW)
+                self._chain_of[failed]
+                if plan.time - failed.end_time < (LINKED if plan.dc_event else SLOW)
                 else None
             )
-        chain = self._latest.get(action.resource)
+        chain = self._latest_chain.get(action.resource)
         recovers = chain and action.verb == "Recover" and chain.failures
-        return chain if chain and recovers and plan.time - chain.last < LINKED else None
+        return chain if chain and recovers and plan.time - chain.last_activity < LINKED else None
 
-    def _carried(self, action: Action, plan: Plan) -> Chain | None:
-        """The chain that had already begun to deal with the resource."""
-        chain = self._latest.get(action.resource)
+    def _ongoing_chain(self, action: Action, plan: Plan) -> Chain | None:
+        """Returns the chain that has already begun to deal with the resource of `action`, if there is
+        one."""
+        chain = self._latest_chain.get(action.resource)
         if not chain:
             return None
-        calm = plan.time - chain.last
-        if action.resource in self._unfinished and calm < LINKED:
+        idle = plan.time - chain.last_activity
+        if action.resource in self._unfinished and idle < LINKED:
             return chain
         if action.disturbs:
-            return chain if not plan.seen and calm < _SETTLING else None
-        if calm < _SETTLING:
+            return chain if not plan.dc_event and idle < _SETTLING else None
+        if idle < _SETTLING:
             return chain
         # A start that fails much later has a cause of its own. Without the DC's log, the resource
         # may have run elsewhere in the meantime.
-        late = not plan.seen or (
-            calm > LINKED and any(operation.failure for operation in plan.operations)
+        late = not plan.dc_event or (
+            idle > LINKED and any(operation.failure for operation in plan.operations)
         )
         waiting = self._demoted if action.verb == "Promote" else self._down
         return chain if action.resource in waiting and not late else None
 
-    def _reason(self, actions: list[Action], plan: Plan, carried: dict[str, Chain]) -> Chain | None:
-        """For actions that answer neither a loss nor a failure."""
-        going_on = next(iter(carried.values()), None)
+    def _chain_of_change(
+        self, actions: list[Action], plan: Plan, ongoing: dict[str, Chain]
+    ) -> Chain | None:
+        """Returns the chain for actions that react to neither a loss nor a failure.
+
+        That may be a new chain for the change that caused them. Returns None if the actions are not an
+        incident."""
+        ongoing_chain = next(iter(ongoing.values()), None)
         disturbed = [
             action for action in actions if action.disturbs and action.resource not in self._devices
         ]
-        if not plan.seen and (near := self._near(plan, starts=not disturbed)):
+        if not plan.dc_event and (near := self._nearest_chain(plan, starts=not disturbed)):
             return near
         if not disturbed:
-            return going_on
+            return ongoing_chain
         changes = self._changes
         change = (
-            changes.behind(actions, self._when) if plan.seen else changes.before(actions, plan.time)
+            changes.reason_for(actions, self._timing)
+            if plan.dc_event
+            else changes.reason_by_timing(actions, plan.time)
         )
-        if going_on and not (change and change.sort is Sort.CONFIGURATION):
-            if change and change.sort is Sort.JOIN and change not in going_on.changes[-1:]:
-                going_on.changes.append(change)
-            return going_on
-        if self._is_set_up(disturbed, actions, change, plan.time):
+        if ongoing_chain and not (change and change.kind is Sort.CONFIGURATION):
+            if change and change.kind is Sort.JOIN and change not in ongoing_chain.changes[-1:]:
+                ongoing_chain.changes.append(change)
+            return ongoing_chain
+        if self._is_initial_setup(disturbed, actions, change, plan.time):
             return None
         if not change:
-            return self._new(None, plan.time)
-        key = change.command or (change.sort, change.time, change.version)
-        chain = self._of.get(key) or self._led_to(change, disturbed)
+            return self._start_chain(None, plan.time)
+        key = change.command or (change.kind, change.time, change.version)
+        chain = self._chain_of.get(key) or self._chain_before_failback(change, disturbed)
         if not chain:
-            chain = self._new(change, plan.time)
-        elif key not in self._of:
+            chain = self._start_chain(change, plan.time)
+        elif key not in self._chain_of:
             chain.changes.append(change)
-        self._of[key] = chain
+        self._chain_of[key] = chain
         return chain
 
-    def _led_to(self, change: Change, actions: Sequence[Action]) -> Chain | None:
-        """A failback belongs to the incident that drove the resource away."""
-        # To a node that was cut off, it is the others that return.
-        if change.sort is Sort.JOIN and (lost := self._rejoined(change.time, _SETTLING)):
+    def _chain_before_failback(self, change: Change, actions: Sequence[Action]) -> Chain | None:
+        """Returns the incident that drove a resource away, if `change` makes the resource fail back. The
+        failback belongs to that incident."""
+        # A node that was cut off logs that the other nodes joined, so the name in `change` cannot be used.
+        if change.kind is Sort.JOIN and (
+            lost := self._chain_of_healed_split(change.time, _SETTLING)
+        ):
             return lost
-        chain = self._latest.get(actions[0].resource)
-        if not chain or change.command or change.time - chain.last > LINKED:
+        chain = self._latest_chain.get(actions[0].resource)
+        if not chain or change.command or change.time - chain.last_activity > LINKED:
             return None
-        if change.sort is Sort.EXPIRED:
+        if change.kind is Sort.EXPIRED:
             return chain if chain.failures else None
         returned = any(loss.node == change.node for loss in chain.losses)
-        scored = any(name.startswith("master-") for name in change.names)
-        settling = scored and change.time - chain.last < PROMPT
-        return chain if settling or (returned and (scored or change.sort is Sort.JOIN)) else None
+        is_promotion_score = any(name.startswith("master-") for name in change.names)
+        settling = is_promotion_score and change.time - chain.last_activity < PROMPT
+        return (
+            chain
+            if settling or (returned and (is_promotion_score or change.kind is Sort.JOIN))
+            else None
+        )
 
-    def _is_set_up(
+    def _is_initial_setup(
         self, disturbed: list[Action], actions: list[Action], change: Change | None, time: float
     ) -> bool:
-        """Resources that have only just started may be rearranged, as others or nodes are added."""
-        if any(time - self._first_start.get(one.resource, 0) > _NEW for one in disturbed):
+        """Returns whether the actions only rearrange resources that have just been created, as further
+        resources or nodes are added."""
+        if any(time - self._first_start.get(action.resource, 0) > _NEW for action in disturbed):
             return False
-        if change and change.sort is not Sort.COMMAND:
-            first_join = change.sort is Sort.JOIN and change.node not in self._losses
-            return change.builds or first_join
+        if change and change.kind is not Sort.COMMAND:
+            first_join = change.kind is Sort.JOIN and change.node not in self._losses
+            return change.adds_resources or first_join
         if change and change.command:
             return bool(
                 {"create", "primitive", "group", "colocation", "order"} & set(change.command.words)
@@ -372,38 +439,48 @@ class _Joiner:
             for action in actions
         )
 
-    def _near(self, plan: Plan, *, starts: bool) -> Chain | None:
-        """Without the DC's log: the chain that is under way, or that sent resources here."""
-        active, here = self._active, plan.operations[0].node
-        if active and plan.time - active.last < _SETTLING and not isinstance(active.root, Change):
+    def _nearest_chain(self, plan: Plan, *, starts: bool) -> Chain | None:
+        """Returns the chain for an operation if the DC's log is missing: the chain that is under way, or
+        the one that moved resources to this node. `starts` is true if the plan stops nothing."""
+        active, node = self._active_chain, plan.operations[0].node
+        if (
+            active
+            and plan.time - active.last_activity < _SETTLING
+            and not isinstance(active.root, Change)
+        ):
             return active
         senders = [chain for _, chain in self._losses.values()]
-        if active and any(failure.node != here for failure in active.failures[-1:]):
+        if active and any(failure.node != node for failure in active.failures[-1:]):
             senders.append(active)
         recent = (
-            sender for sender in reversed(senders) if starts and plan.time - sender.last < SLOW
+            sender
+            for sender in reversed(senders)
+            if starts and plan.time - sender.last_activity < SLOW
         )
-        following = active if active and plan.time - active.last < 2 * ROUNDED else None
+        following = active if active and plan.time - active.last_activity < 2 * ROUNDED else None
         return next(recent, following)
 
-    def _gone(self, node: str, time: float) -> Chain | None:
+    def _chain_of_absent_node(self, node: str, time: float) -> Chain | None:
+        """Returns the chain of the node's loss, if the node was absent at `time`."""
         loss, chain = self._losses.get(node, (None, None))
-        return chain if loss and (loss.back is None or time <= loss.back) else None
+        return chain if loss and (loss.rejoined_at is None or time <= loss.rejoined_at) else None
 
-    def _rejoined(self, time: float, within: float) -> Chain | None:
-        """The split that ended just before, with the node still running."""
+    def _chain_of_healed_split(self, time: float, within: float) -> Chain | None:
+        """Returns the chain of a split that ended at most `within` seconds before `time`, and that the node
+        survived."""
         for loss, chain in self._losses.values():
-            ran_on = loss.incident.trigger in _ALIVE and not loss.incident.fenced
-            if ran_on and loss.back and -ROUNDED <= time - loss.back < within:
+            kept_running = loss.incident.trigger in _ALIVE and not loss.incident.fenced
+            if kept_running and loss.rejoined_at and -ROUNDED <= time - loss.rejoined_at < within:
                 return chain
         return None
 
     def _in_minority(self, node: str, time: float) -> bool:
-        if not self._gone(node, time):
+        """Returns whether the node was running outside the cluster's partition at `time`."""
+        if not self._chain_of_absent_node(node, time):
             return False
         loss = self._losses[node][0]
-        return node in loss.minority and time >= loss.earliest
+        return node in loss.minority_nodes and time >= loss.earliest
 
-    def _new(self, root: Loss | Operation | Change | None, time: float) -> Chain:
+    def _start_chain(self, root: Loss | Operation | Change | None, time: float) -> Chain:
         self.chains.append(Chain(root, time))
         return self.chains[-1]

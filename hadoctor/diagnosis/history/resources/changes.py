@@ -1,4 +1,5 @@
-"""What makes the scheduler move healthy resources: people, node attributes, tickets and timers."""
+"""Finds the changes that make the scheduler move healthy resources: edits of the CIB, node attributes,
+tickets, timers and joining nodes."""
 
 from __future__ import annotations
 
@@ -14,44 +15,51 @@ from hadoctor.facts.logs.events import NodeLog
 from hadoctor.phrase import listed
 
 SLOW = 60.0
-"""Seconds that may pass from a command, a join or a damped attribute to its plan."""
+"""The maximum seconds from a slow cause to its plan: a command, a join or a dampened attribute. It also
+serves as the assumed length of a monitor interval or timeout that is not logged."""
 PROMPT = 10.0
-"""The same for what reaches the scheduler at once."""
+"""The maximum seconds from a change that reaches the scheduler at once to its plan."""
 _BOOKKEEPING = ("dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh")
 _BUILDING = ("primitive", "group", "clone", "master", "bundle", "rsc_colocation", "rsc_order")
 _PLACING = ("standby", "#health", "ping", "ethmonitor", "azName")
-"""The beginnings of attributes that usually decide where resources run."""
+"""The prefixes of node attributes that usually decide where resources run."""
 
 
 class Sort(Enum):
-    """If several fit a plan, the first one explains it."""
+    """The kinds of changes, in order of precedence: if several changes fit a plan, the first kind explains
+    it."""
 
     CONFIGURATION = auto()
     TICKET = auto()
     EXPIRED = auto()
+    """A failure-timeout expired."""
     CLEANUP = auto()
     TIMER = auto()
     COMMAND = auto()
-    """Only the sudo line is known."""
+    """A command of which only the sudo line is known."""
     JOIN = auto()
     ATTRIBUTE = auto()
 
 
 class Change(NamedTuple):
-    sort: Sort
+    """A logged change that may have made the scheduler act."""
+
+    kind: Sort
     time: float
     node: str
-    """Where it was made, or the node that it is about; empty if that is not known."""
+    """The node on which the change was made, or that it is about; empty if that is not known."""
     text: str
-    """A person's change lacks the subject: "set nic=eth0 on 'vip'"."""
-    seen: tuple[Seen, ...] = ()
+    """The description. For a change by a person it has no subject: "set nic=eth0 on 'vip'"."""
+    events: tuple[Seen, ...] = ()
     names: frozenset[str] = frozenset()
-    """The resources and settings that it mentions."""
+    """The resources and settings that the change mentions."""
     tool: str = ""
+    """The program that changed the CIB."""
     version: str = ""
+    """The version of the CIB after the change."""
     command: Typed | None = None
-    sure: bool = True
-    """False if only timing links it, or its command, to the plan."""
+    certain: bool = True
+    """False if only the timing links the change, or its command, to the plan."""
 
     @property
     def words(self) -> list[str]:
@@ -59,181 +67,229 @@ class Change(NamedTuple):
 
     @property
     def constraints(self) -> list[str]:
-        """Those that a move or ban has left."""
-        names = (one.get("newid") or one.get("id") for one in self.seen if one.get("sign") != "--")
+        """Returns the IDs of the location constraints that this change, as a move or ban, has left
+        behind."""
+        names = (
+            event.get("newid") or event.get("id")
+            for event in self.events
+            if event.get("sign") != "--"
+        )
         return [name for name in dict.fromkeys(names) if constrained(name)]
 
     @property
     def begins_standby(self) -> bool:
-        on = any(one.get("value") in ("on", "true", "yes", "1") for one in self.seen)
-        return "standby" in self.words or ("standby" in self.names and on)
+        enabled = any(event.get("value") in ("on", "true", "yes", "1") for event in self.events)
+        return "standby" in self.words or ("standby" in self.names and enabled)
 
     @property
-    def builds(self) -> bool:
-        """Returns whether it adds resources, or ties them together."""
-        return any(one.get("new") in _BUILDING for one in self.seen)
+    def adds_resources(self) -> bool:
+        """Returns whether the change adds resources, or constraints between them."""
+        return any(event.get("new") in _BUILDING for event in self.events)
 
 
 class Moment(NamedTuple):
-    """When a plan was made."""
+    """The time of a plan, and of the plans before it. These limit which changes can have caused the
+    plan."""
 
     time: float
-    settled: float
-    """The time of the last plan that was finished. It did all that earlier changes required."""
-    busy: float
-    """Since when one plan has followed another."""
-    quiet: float
-    """The time of the last plan before those."""
+    settled_at: float
+    """The time of the last plan that was completed. That plan did everything that earlier changes
+    required."""
+    busy_since: float
+    """The start of the current series of plans that followed each other without a pause."""
+    plan_before_busy: float
+    """The time of the last plan before that series."""
 
 
 class Changes:
+    """All changes in the logs, each with the sudo command that made it, if known."""
+
     def __init__(self, logs: Sequence[NodeLog], commands: Sequence[Typed]) -> None:
         self._commands = [command for command in commands if changes_cluster(command.text)]
-        found = []
-        taken: dict[Typed, float] = {}
+        changes = []
+        first_change_at: dict[Typed, float] = {}
         for change in _once([*of_configuration(logs), *_others(logs)]):
-            typed = self._with_command(change)
-            # One command can make several changes, but a much later one is somebody else's.
+            with_command = self._with_command(change)
+            # One command can make several changes, but a much later change has another origin.
             late = (
-                typed.command
-                and change.time - taken.setdefault(typed.command, change.time) > PROMPT
+                with_command.command
+                and change.time - first_change_at.setdefault(with_command.command, change.time)
+                > PROMPT
             )
-            found.append(change if late else typed)
-        # The journal has an abort only while a transition runs, so it may lack a command's own
-        # change and show a later one.
-        shown = {one.command for one in found if not _is_abort(one)}
+            changes.append(change if late else with_command)
+        # The journal logs a change only if it aborts a running transition. So it may lack the command's own
+        # change and show a later one, and the command is kept as a change by itself.
+        accounted_for = {change.command for change in changes if not _is_abort(change)}
         for command in self._commands:
-            if command not in shown:
-                found.append(Change(Sort.COMMAND, command.time, command.node, "", command=command))
-        self._all = sorted(found, key=lambda one: one.time)
-        self._undone: dict[tuple[str, str], float] = {}
-        for change in self._all:
-            if change.sort in (Sort.CLEANUP, Sort.EXPIRED):
-                self._undone[min(change.names), change.node] = change.time
-            for seen in change.seen:
-                if name := seen.get("id") if seen.get("sign") == "--" else seen.get("removed"):
-                    self._undone[name, ""] = change.time
+            if command not in accounted_for:
+                changes.append(
+                    Change(Sort.COMMAND, command.time, command.node, "", command=command)
+                )
+        self._changes = sorted(changes, key=lambda change: change.time)
+        self._undone_at: dict[tuple[str, str], float] = {}
+        for change in self._changes:
+            if change.kind in (Sort.CLEANUP, Sort.EXPIRED):
+                self._undone_at[min(change.names), change.node] = change.time
+            for event in change.events:
+                if name := event.get("id") if event.get("sign") == "--" else event.get("removed"):
+                    self._undone_at[name, ""] = change.time
 
-    def undone(self, name: str, node: str = "", *, after: float) -> bool:
-        """Returns whether a constraint was removed later, or the fail count of a resource on a node."""
-        return self._undone.get((name, node), 0) > after
+    def was_undone(self, name: str, node: str = "", *, after: float) -> bool:
+        """Returns whether the constraint `name`, or the fail count of the resource `name` on `node`, was
+        removed after the given time."""
+        return self._undone_at.get((name, node), 0) > after
 
-    def behind(self, actions: Sequence[Action], when: Moment) -> Change | None:
-        """The reason for the actions of a plan."""
-        oldest = max(when.busy, min(when.settled, when.time - SLOW)) - SLOW
-        first = bisect_left(self._all, oldest, key=lambda one: one.time)
-        last = bisect_right(self._all, when.time + ROUNDED, key=lambda one: one.time)
-        fitting = (_fitted(one, actions, when) for one in reversed(self._all[first:last]))
+    def reason_for(self, actions: Sequence[Action], timing: Moment) -> Change | None:
+        """Returns the change that best explains the actions of a plan, or None."""
+        oldest = max(timing.busy_since, min(timing.settled_at, timing.time - SLOW)) - SLOW
+        first = bisect_left(self._changes, oldest, key=lambda change: change.time)
+        last = bisect_right(self._changes, timing.time + ROUNDED, key=lambda change: change.time)
+        fitting = (
+            _fitted(change, actions, timing) for change in reversed(self._changes[first:last])
+        )
         return min(
             filter(None, fitting),
-            key=lambda one: (one.time > when.time, one.sort.value, not one.sure, -one.time),
+            key=lambda change: (
+                change.time > timing.time,
+                change.kind.value,
+                not change.certain,
+                -change.time,
+            ),
             default=None,
         )
 
-    def before(self, actions: Sequence[Action], time: float) -> Change | None:
-        """Without the plans, only nearness in time points to the reason."""
+    def reason_by_timing(self, actions: Sequence[Action], time: float) -> Change | None:
+        """Returns the change just before `time` that best explains the actions. This is used if the DC's
+        log is missing, so that only the timing points to the reason."""
         for seconds in (2 * ROUNDED, PROMPT):
-            if found := self.behind(actions, Moment(time, time - seconds, time, time - seconds)):
-                return found._replace(sure=found.sure and seconds < PROMPT)
+            if change := self.reason_for(
+                actions, Moment(time, time - seconds, time, time - seconds)
+            ):
+                return change._replace(certain=change.certain and seconds < PROMPT)
         return None
 
     def _with_command(self, change: Change) -> Change:
-        personal = change.sort in (Sort.CONFIGURATION, Sort.TICKET, Sort.CLEANUP)
-        if not personal and "standby" not in change.names:
+        """Returns the change with the sudo command that probably made it, if there is one."""
+        by_person = change.kind in (Sort.CONFIGURATION, Sort.TICKET, Sort.CLEANUP)
+        if not by_person and "standby" not in change.names:
             return change
-        first = bisect_left(self._commands, change.time - SLOW, key=lambda one: one.time)
-        last = bisect_right(self._commands, change.time + ROUNDED, key=lambda one: one.time)
+        first = bisect_left(self._commands, change.time - SLOW, key=lambda command: command.time)
+        last = bisect_right(self._commands, change.time + ROUNDED, key=lambda command: command.time)
         before = [
             command
             for command in self._commands[first:last]
             if command.node == change.node or not change.tool
         ]
-        words = {"cleanup", "refresh", "--cleanup"} if change.sort is Sort.CLEANUP else change.names
-        if naming := [one for one in before if words & _words(one)]:
-            return change._replace(command=naming[-1])
-        if change.sort is Sort.CONFIGURATION and before and change.time - before[-1].time < PROMPT:
-            return change._replace(command=before[-1], sure=False)
+        words = {"cleanup", "refresh", "--cleanup"} if change.kind is Sort.CLEANUP else change.names
+        if matching := [command for command in before if words & _words(command)]:
+            return change._replace(command=matching[-1])
+        if change.kind is Sort.CONFIGURATION and before and change.time - before[-1].time < PROMPT:
+            return change._replace(command=before[-1], certain=False)
         return change
 
 
-def _fitted(change: Change, actions: Sequence[Action], when: Moment) -> Change | None:
+def _fitted(change: Change, actions: Sequence[Action], timing: Moment) -> Change | None:
+    """Returns the change if it can have caused the actions, or else None. The result is marked as uncertain
+    if only the timing links the two."""
     resources = {action.resource for action in actions}
     targets = {action.target for action in actions}
     sources = {action.source for action in actions}
-    fresh = change.time > when.settled or when.time - ROUNDED <= when.settled == change.time
-    waited = when.busy - change.time
-    # Only a stamp without fractions can put a plan before its reason.
-    if change.time > when.time and (when.time % 1 or change.sort in (Sort.ATTRIBUTE, Sort.COMMAND)):
+    unhandled = (
+        change.time > timing.settled_at or timing.time - ROUNDED <= timing.settled_at == change.time
+    )
+    delay = timing.busy_since - change.time
+    # Only a time stamp in whole seconds can put a plan before its reason.
+    if change.time > timing.time and (
+        timing.time % 1 or change.kind in (Sort.ATTRIBUTE, Sort.COMMAND)
+    ):
         return None
-    if change.sort in (Sort.CONFIGURATION, Sort.TICKET, Sort.TIMER):
-        return change if fresh and waited < PROMPT else None
-    if change.sort in (Sort.EXPIRED, Sort.CLEANUP, Sort.JOIN):
-        # The plan that follows may only probe.
-        about = change.node not in sources if change.sort is Sort.JOIN else change.names & resources
-        return change if change.time >= when.quiet and change.node in targets and about else None
-    if change.command and change.sort is Sort.COMMAND:
+    if change.kind in (Sort.CONFIGURATION, Sort.TICKET, Sort.TIMER):
+        return change if unhandled and delay < PROMPT else None
+    if change.kind in (Sort.EXPIRED, Sort.CLEANUP, Sort.JOIN):
+        # The plan directly after such a change may only run probes, so a later plan counts too.
+        about = change.node not in sources if change.kind is Sort.JOIN else change.names & resources
+        return (
+            change
+            if change.time >= timing.plan_before_busy and change.node in targets and about
+            else None
+        )
+    if change.command and change.kind is Sort.COMMAND:
         named = bool(_words(change.command) & (resources | sources | targets))
-        near = (fresh and waited < PROMPT * (3 if named else 1)) or (named and waited < PROMPT / 2)
-        return change._replace(sure=named) if near else None
+        near = (unhandled and delay < PROMPT * (3 if named else 1)) or (
+            named and delay < PROMPT / 2
+        )
+        return change._replace(certain=named) if near else None
     name = min(change.names)
-    if not fresh or change.node not in sources | targets:
+    if not unhandled or change.node not in sources | targets:
         return None
     if name.startswith("master-"):
         verbs = {action.verb for action in actions if action.promotable}
         return change if verbs and verbs <= {"Promote", "Demote"} else None
     if name.startswith(_PLACING):
         return change
-    return change._replace(sure=False) if waited < 2 * ROUNDED else None
+    return change._replace(certain=False) if delay < 2 * ROUNDED else None
 
 
 def _words(command: Typed) -> set[str]:
+    """Returns the words of a command, plus `standby` if it changes that attribute without naming it."""
     words = set(command.words)
     return words | {"standby"} if words & {"unstandby", "online", "crm_standby"} else words
 
 
 def _once(changes: list[Change]) -> Iterator[Change]:
-    """Every node logs the same change; the DC may also log it as the reason for a new plan."""
+    """Yields each change once. Every node logs the same change, and the DC may also log it as the reason
+    for aborting a transition."""
     latest: dict[object, float] = {}
-    kept = sorted(changes, key=lambda one: one.time + (ROUNDED if _is_abort(one) else 0))
-    for one in kept:
-        key = one.sort if _is_abort(one) else (one.sort, one.version or one.text)
-        if one.time - latest.get(key, 0) > 2 * ROUNDED:
-            latest[key] = latest[one.sort] = one.time
-            yield one
+    ordered = sorted(
+        changes, key=lambda change: change.time + (ROUNDED if _is_abort(change) else 0)
+    )
+    for change in ordered:
+        key = change.kind if _is_abort(change) else (change.kind, change.version or change.text)
+        if change.time - latest.get(key, 0) > 2 * ROUNDED:
+            latest[key] = latest[change.kind] = change.time
+            yield change
 
 
 def _is_abort(change: Change) -> bool:
-    return change.seen[0].kind == "aborted"
+    """Returns whether a change is only known as the reason for an aborted transition."""
+    return change.events[0].kind == "aborted"
 
 
 def of_configuration(logs: Sequence[NodeLog]) -> Iterator[Change]:
+    """Yields the changes of the configuration and of tickets, from the CIB differences that Pacemaker
+    logs."""
     pending: dict[str, list[Seen]] = defaultdict(list)
-    for one in merged(logs, ("cib-difference", "cib-written")):
-        lines = pending[one.node]
-        if lines and one.time - lines[-1].time > ROUNDED:
-            yield from _written(pending.pop(one.node), None)
-        if one.kind == "cib-written":
-            yield from _written(pending.pop(one.node, []), one)
-        elif one.get("ticket"):
-            verb = "granted" if one.get("value") == "true" else "revoked"
-            text = f"the ticket '{one.get('ticket')}' was {verb}"
-            yield Change(Sort.TICKET, one.time, "", text, (one,), frozenset([one.get("ticket")]))
-        elif _setting(one) not in _BOOKKEEPING:
-            pending[one.node].append(_placed(one, pending[one.node]))
+    for event in merged(logs, ("cib-difference", "cib-written")):
+        lines = pending[event.node]
+        if lines and event.time - lines[-1].time > ROUNDED:
+            yield from _written(pending.pop(event.node), None)
+        if event.kind == "cib-written":
+            yield from _written(pending.pop(event.node, []), event)
+        elif event.get("ticket"):
+            verb = "granted" if event.get("value") == "true" else "revoked"
+            text = f"the ticket '{event.get('ticket')}' was {verb}"
+            yield Change(
+                Sort.TICKET, event.time, "", text, (event,), frozenset([event.get("ticket")])
+            )
+        elif _setting(event) not in _BOOKKEEPING:
+            pending[event.node].append(_placed(event, pending[event.node]))
     for lines in pending.values():
         yield from _written(lines, None)
 
 
-def _placed(one: Seen, before: Sequence[Seen]) -> Seen:
-    """A setting in a new set has no path of its own."""
-    if one.get("section") or not before:
-        return one
+def _placed(line: Seen, before: Sequence[Seen]) -> Seen:
+    """Returns a line of a CIB difference with the owner of the line before it, if it has no path. That is
+    the case for a setting in a new attribute set."""
+    if line.get("section") or not before:
+        return line
     owners = {key: before[-1].get(key) for key in ("owner", "parent")}
-    return one._replace(event=one.event._replace(values={**owners, **one.event.values}))
+    return line._replace(event=line.event._replace(values={**owners, **line.event.values}))
 
 
 def _written(lines: list[Seen], end: Seen | None) -> Iterator[Change]:
-    # Settings without a path belong to the element before them, which may be in the status.
+    # Settings without a path belong to the element before them, which may be in the status section.
+    """Yields the change that the lines of one CIB difference describe, if it affects the configuration.
+    `end` is the message that completes the update, if it was logged."""
     if not lines or not any(line.get("section") for line in lines):
         return
     if any(line.get("new") in _BUILDING for line in lines):
@@ -257,72 +313,83 @@ def _written(lines: list[Seen], end: Seen | None) -> Iterator[Change]:
 
 
 def constrained(constraint: str) -> str:
-    """The resource that a move or ban was for; empty for other constraints."""
+    """Returns the resource of a constraint that a move or ban created, or an empty string for other
+    constraints."""
     if constraint.startswith("cli-ban-"):
         return constraint.removeprefix("cli-ban-").rpartition("-on-")[0]
     return constraint.removeprefix("cli-prefer-") if constraint.startswith("cli-prefer-") else ""
 
 
-def _setting(one: Seen) -> str:
-    """Tools build the ID of a setting from that of its set and its name."""
-    if one.get("element") != "nvpair":
-        return one.get("name") if one.get("new") in ("", "nvpair") else ""
-    name = one.get("id")
+def _setting(line: Seen) -> str:
+    """Returns the name of the setting in a line of a CIB difference, or an empty string.
+
+    If the line has only the ID, the name is taken from that: tools build the ID from the ID of the set and
+    the name."""
+    if line.get("element") != "nvpair":
+        return line.get("name") if line.get("new") in ("", "nvpair") else ""
+    name = line.get("id")
     for end in ("attributes-", "options-"):
         name = name.rpartition(end)[2]
     return name.split("-", 2)[-1] if name.startswith("nodes-") else name
 
 
-def _described(one: Seen) -> str:
-    owner = one.get("owner") or one.get("parent")
-    name = one.get("newid") or one.get("id") or owner
-    if setting := _setting(one):
-        if one.get("sign") == "--":
+def _described(line: Seen) -> str:
+    """Returns a line of a CIB difference in words, or an empty string if it is not worth mentioning."""
+    owner = line.get("owner") or line.get("parent")
+    name = line.get("newid") or line.get("id") or owner
+    if setting := _setting(line):
+        if line.get("sign") == "--":
             return f"removed {setting}" + (f" from '{owner}'" if owner else "")
-        return _assignment(setting, one.get("value")) + (f" on '{owner}'" if owner else "")
-    if not name or one.get("sign") == "+~" or one.get("new").endswith("_attributes"):
+        return _assignment(setting, line.get("value")) + (f" on '{owner}'" if owner else "")
+    if not name or line.get("sign") == "+~" or line.get("new").endswith("_attributes"):
         return ""
-    verb = {"++": "added", "--": "removed"}.get(one.get("sign"), "changed")
-    return f"{verb} {'the constraint ' if one.get('section') == 'constraints' else ''}'{name}'"
+    verb = {"++": "added", "--": "removed"}.get(line.get("sign"), "changed")
+    return f"{verb} {'the constraint ' if line.get('section') == 'constraints' else ''}'{name}'"
 
 
 def _assignment(name: str, value: str) -> str:
+    """Returns the words for setting a value. A value that is empty or masked is left out."""
     return f"changed {name}" if not value.strip("*") else f"set {name}={value}"
 
 
 def _others(logs: Sequence[NodeLog]) -> Iterator[Change]:
+    """Yields the changes that are not logged as CIB differences: attributes, cleanups, timers, joins and
+    aborted transitions."""
     kinds = ("attribute", "fail-count", "failure-expired", "rechecked", "joined", "aborted")
-    for one in merged(logs, kinds):
-        node, name = one.get("where"), one.get("resource") or one.get("name")
-        about = ((one,), frozenset([name]))
-        if one.kind == "attribute":
-            text = f"the attribute {name} of {node} changed from {one.get('old')} to {one.get('value')}"
-            yield Change(Sort.ATTRIBUTE, one.time, node, text, *about)
-        elif one.kind == "fail-count" and one.get("value") in ("", "0"):
+    for event in merged(logs, kinds):
+        node, name = event.get("where"), event.get("resource") or event.get("name")
+        about = ((event,), frozenset([name]))
+        if event.kind == "attribute":
+            text = f"the attribute {name} of {node} changed from {event.get('old')} to {event.get('value')}"
+            yield Change(Sort.ATTRIBUTE, event.time, node, text, *about)
+        elif event.kind == "fail-count" and event.get("value") in ("", "0"):
             text = f"the fail count of '{name}' on {node} was cleared"
-            yield Change(Sort.CLEANUP, one.time, node, text, *about)
-        elif one.kind == "failure-expired":
+            yield Change(Sort.CLEANUP, event.time, node, text, *about)
+        elif event.kind == "failure-expired":
             text = f"the failure-timeout of '{name}' on {node} expired"
-            yield Change(Sort.EXPIRED, one.time, node, text, *about)
-        elif one.kind == "rechecked":
+            yield Change(Sort.EXPIRED, event.time, node, text, *about)
+        elif event.kind == "rechecked":
             text = "a time-based rule or a failure-timeout took effect"
-            yield Change(Sort.TIMER, one.time, "", text, (one,), sure=False)
-        elif one.kind == "joined":
-            text = f"{one.get('peer')} joined the cluster"
-            yield Change(Sort.JOIN, one.time, one.get("peer"), text, (one,))
-        elif one.get("reason").startswith("Ticket"):
-            yield Change(Sort.TICKET, one.time, "", "a ticket changed", (one,))
-        elif one.get("reason").startswith(("Configuration", "Non-status")):
-            yield from _abort(one)
+            yield Change(Sort.TIMER, event.time, "", text, (event,), certain=False)
+        elif event.kind == "joined":
+            text = f"{event.get('peer')} joined the cluster"
+            yield Change(Sort.JOIN, event.time, event.get("peer"), text, (event,))
+        elif event.get("reason").startswith("Ticket"):
+            yield Change(Sort.TICKET, event.time, "", "a ticket changed", (event,))
+        elif event.get("reason").startswith(("Configuration", "Non-status")):
+            yield from _abort(event)
 
 
-def _abort(one: Seen) -> Iterator[Change]:
-    name, element = one.get("name"), one.get("removed") or one.get("id")
+def _abort(event: Seen) -> Iterator[Change]:
+    """Yields the change of the configuration that aborted a transition, unless Pacemaker made it itself."""
+    name, element = event.get("name"), event.get("removed") or event.get("id")
     text = "changed the configuration"
     if name:
-        text = _assignment(name, one.get("value"))
+        text = _assignment(name, event.get("value"))
     elif constrained(element):
-        text = f"{'removed' if one.get('removed') else 'added'} the constraint '{element}'"
+        text = f"{'removed' if event.get('removed') else 'added'} the constraint '{element}'"
     if name not in _BOOKKEEPING:
         names = frozenset({name, element, constrained(element)} - {""})
-        yield Change(Sort.CONFIGURATION, one.time, "", text, (one,), names, "", one.get("version"))
+        yield Change(
+            Sort.CONFIGURATION, event.time, "", text, (event,), names, "", event.get("version")
+        )

@@ -1,4 +1,4 @@
-"""What was logged just before an operation failed, and how long each service did not run."""
+"""Finds what was logged just before an operation failed, and calculates how long each service was down."""
 
 from __future__ import annotations
 
@@ -22,8 +22,6 @@ from hadoctor.diagnosis.history.resources.changes import SLOW
 from hadoctor.diagnosis.history.resources.operations import NOT_RUNNING, TIMED_OUT, Operation, Plan
 from hadoctor.facts.logs.events import NodeLog
 
-# What the agent, systemd, the kernel and sudo logged just before an operation failed.
-
 _AGENT = ("agent-logged", "agent-error")
 _HOST = ("oom-kill", "unit-died", "nic-down")
 _PIPED = 0.05
@@ -35,78 +33,94 @@ _ENDING = {"stop", "kill", "restart", "del", "delete", "flush", "down", "destroy
 
 
 class Testimony(NamedTuple):
+    """Something that happened on the host just before an operation failed."""
+
     step: Step
-    because: str
-    """Follows "probably because"; empty unless it names what brought the service down."""
+    cause_text: str
+    """The words that follow "probably because". Empty unless the clue shows what brought the service
+    down."""
 
 
 class Witnesses:
+    """Finds what the agent, systemd, the kernel and sudo logged just before an operation failed."""
+
     def __init__(self, logs: Sequence[NodeLog], commands: Sequence[Typed]) -> None:
-        self._agents, self._host = merged(logs, _AGENT), merged(logs, _HOST)
+        self._agent_events, self._host_events = merged(logs, _AGENT), merged(logs, _HOST)
         self._commands = [command for command in commands if _ends_something(command)]
 
-    def of_agent(self, failure: Operation) -> Seen | None:
-        """Its last error during the operation. Agents also log errors when they succeed."""
-        began = failure.began or failure.done - (failure.timeout or 3 * ROUNDED)
-        ended = failure.done + (_PIPED if failure.done % 1 else ROUNDED)
-        for one in reversed(between(self._agents, began - ROUNDED, ended)):
-            same = (one.node, one.get("resource")) == (failure.node, failure.resource)
-            if same and one.get("action") in ("", failure.task.replace("probe", "monitor")):
-                return one
+    def agent_error(self, failure: Operation) -> Seen | None:
+        """Returns the agent's last error message during the failed operation. Other messages are ignored,
+        because agents also log errors when they succeed."""
+        began = failure.began or failure.end_time - (failure.timeout or 3 * ROUNDED)
+        ended = failure.end_time + (_PIPED if failure.end_time % 1 else ROUNDED)
+        for event in reversed(between(self._agent_events, began - ROUNDED, ended)):
+            same = (event.node, event.get("resource")) == (failure.node, failure.resource)
+            if same and event.get("action") in ("", failure.task.replace("probe", "monitor")):
+                return event
         return None
 
-    def of_host(self, failure: Operation) -> list[Testimony]:
-        """Since the monitor last succeeded; the most telling first."""
-        waited = failure.timeout + (failure.interval or SLOW) + ROUNDED
-        first = failure.began or failure.done - waited
-        begin = bisect_left(self._commands, first, key=lambda one: one.time)
-        end = bisect_right(self._commands, failure.done, key=lambda one: one.time)
-        found = [
+    def host_clues(self, failure: Operation) -> list[Testimony]:
+        """Returns what happened on the node during the failed operation, or since the monitor last
+        succeeded. The most informative clue comes first."""
+        lookback = failure.timeout + (failure.interval or SLOW) + ROUNDED
+        first = failure.began or failure.end_time - lookback
+        begin = bisect_left(self._commands, first, key=lambda command: command.time)
+        end = bisect_right(self._commands, failure.end_time, key=lambda command: command.time)
+        clues = [
             Testimony(command.step(), f"{command.user} ran `{command.text}`")
             for command in self._commands[begin:end]
             if command.node == failure.node
         ][-1:]
-        there = [
-            one for one in between(self._host, first, failure.done) if one.node == failure.node
+        host_events = [
+            event
+            for event in between(self._host_events, first, failure.end_time)
+            if event.node == failure.node
         ]
-        return [*found, *_of_host({one.kind: one for one in there}, failure.resource)]
+        return [*clues, *_of_host({event.kind: event for event in host_events}, failure.resource)]
 
 
 def _of_host(last: dict[str, Seen], resource: str) -> Iterator[Testimony]:
-    if one := last.get("oom-kill"):
-        text = f"ran out of memory, and the kernel killed {one.get('process')}"
-        yield Testimony(one.step(text, decisive=True), f"the node {text}")
-    if one := last.get("unit-died"):
-        text = f"the main process of {one.get('unit')}.service ended ({one.get('code')}, {one.get('status')})"
+    """Yields the clues for the last host event of each kind."""
+    if event := last.get("oom-kill"):
+        text = f"ran out of memory, and the kernel killed {event.get('process')}"
+        yield Testimony(event.step(text, decisive=True), f"the node {text}")
+    if event := last.get("unit-died"):
+        text = (
+            f"the main process of {event.get('unit')}.service ended "
+            f"({event.get('code')}, {event.get('status')})"
+        )
         # The logs do not say which unit a resource manages.
-        is_its = one.get("unit").partition("@")[0].lower() in resource.lower()
-        yield Testimony(one.step(text, decisive=is_its), text if is_its else "")
-    if one := last.get("nic-down"):
-        yield Testimony(one.step("a network interface went down"), "")
+        is_resource_unit = event.get("unit").partition("@")[0].lower() in resource.lower()
+        yield Testimony(
+            event.step(text, decisive=is_resource_unit), text if is_resource_unit else ""
+        )
+    if event := last.get("nic-down"):
+        yield Testimony(event.step("a network interface went down"), "")
 
 
 def _ends_something(command: Typed) -> bool:
+    """Returns whether a command stops a process or service, or removes something that one depends on."""
     managing = command.tool in _MANAGING and bool(_ENDING & set(command.words))
     return managing or command.tool in _KILLING
 
 
-# How long each service of an incident did not run.
+# Calculating the outages.
 
 _RUNS = ("start", "monitor", "probe", "migrate_from")
 
 
 class _Break(NamedTuple):
-    """A sign that a resource did not serve. It went down between `earliest` and `latest`."""
+    """A sign that a resource was out of service. It went down between `earliest` and `latest`."""
 
     resource: str
     node: str
     earliest: float
     latest: float
-    noticed: float
+    noticed_at: float
 
 
 class Services:
-    """When each resource was seen to work."""
+    """Records when each resource was known to work, and derives the outages from that."""
 
     def __init__(
         self, operations: Sequence[Operation], plans: Sequence[Plan], devices: Container[str]
@@ -115,40 +129,58 @@ class Services:
         actions = [action for plan in plans for action in plan.actions]
         self.promotable = {action.resource for action in actions if action.promotable}
         self.clones = self.promotable | {action.resource for action in actions if action.clone}
-        self._working: dict[tuple[str, str], list[Operation]] = defaultdict(list)
-        for operation in sorted(operations, key=lambda one: one.done):
+        self._successes: dict[tuple[str, str], list[Operation]] = defaultdict(list)
+        for operation in sorted(operations, key=lambda operation: operation.end_time):
             tasks = ("promote",) if operation.resource in self.promotable else _RUNS
             if operation.succeeded and operation.task in tasks:
-                self._working[self._key(operation.resource, operation.node)].append(operation)
+                self._successes[self._service_key(operation.resource, operation.node)].append(
+                    operation
+                )
 
     def outages(self, chain: Chain) -> tuple[list[Outage], list[str]]:
-        """Also the resources whose return only the missing log of the DC would show."""
-        found: dict[tuple[tuple[str, str], float | None], Outage] = {}
-        planned, hidden = any(plan.seen for plan in chain.plans), []
-        hearsay = any(failure.evidence.kind == "fail-count" for failure in chain.failures)
-        for one in sorted(self._breaks(chain), key=lambda one: one.noticed):
-            working = self._working[self._key(one.resource, one.node)]
-            index = bisect_left(working, one.noticed, key=lambda one: one.done)
-            later = (working[at] for at in range(index, len(working)))
-            back = next((done for done in later if not _came_before(done, one)), None)
-            if not planned and (hearsay or not back or back.done > chain.last):
-                hidden.append(one.resource)
+        """Returns the outages in a chain, and the resources whose recovery only the missing log of the DC
+        would show."""
+        outages: dict[tuple[tuple[str, str], float | None], Outage] = {}
+        has_dc_log, undetermined = any(plan.dc_event for plan in chain.plans), []
+        only_fail_count = any(failure.evidence.kind == "fail-count" for failure in chain.failures)
+        for sign in sorted(self._interruptions(chain), key=lambda sign: sign.noticed_at):
+            successes = self._successes[self._service_key(sign.resource, sign.node)]
+            index = bisect_left(successes, sign.noticed_at, key=lambda success: success.end_time)
+            later = (successes[at] for at in range(index, len(successes)))
+            recovery = next((success for success in later if not _came_before(success, sign)), None)
+            if not has_dc_log and (
+                only_fail_count or not recovery or recovery.end_time > chain.last_activity
+            ):
+                undetermined.append(sign.resource)
                 continue
-            earliest = max(one.earliest, working[index - 1].done) if index else one.earliest
-            key = (self._key(one.resource, one.node), back.done if back else None)
-            old = found.get(key) or Outage(
-                one.resource, earliest, one.latest, key[1], one.node, back.node if back else ""
+            earliest = max(sign.earliest, successes[index - 1].end_time) if index else sign.earliest
+            key = (
+                self._service_key(sign.resource, sign.node),
+                recovery.end_time if recovery else None,
             )
-            latest = min(old.latest, one.latest, key[1] or one.latest)
-            found[key] = old._replace(earliest=min(old.earliest, earliest, latest), latest=latest)
-        known = {one.resource for one in found.values()}
-        return list(found.values()), [one for one in dict.fromkeys(hidden) if one not in known]
+            old = outages.get(key) or Outage(
+                sign.resource,
+                earliest,
+                sign.latest,
+                key[1],
+                sign.node,
+                recovery.node if recovery else "",
+            )
+            latest = min(old.latest, sign.latest, key[1] or sign.latest)
+            outages[key] = old._replace(earliest=min(old.earliest, earliest, latest), latest=latest)
+        known = {outage.resource for outage in outages.values()}
+        return list(outages.values()), [
+            name for name in dict.fromkeys(undetermined) if name not in known
+        ]
 
-    def _key(self, resource: str, node: str) -> tuple[str, str]:
-        """Each instance of a clone is a service, but a promotable clone is only its primary."""
+    def _service_key(self, resource: str, node: str) -> tuple[str, str]:
+        """Returns the key of the service that a resource provides on a node. Each instance of a clone is a
+        separate service, but a promotable clone is one service: its primary."""
         return resource, node if resource in self.clones and resource not in self.promotable else ""
 
-    def _breaks(self, chain: Chain) -> Iterator[_Break]:
+    def _interruptions(self, chain: Chain) -> Iterator[_Break]:
+        """Yields the signs that services were down. Fence devices, replicas and unaffected clone instances
+        are left out."""
         primaries = {(action.resource, action.source) for action in chain.actions if action.primary}
         primaries |= {
             (failure.resource, failure.node)
@@ -159,23 +191,27 @@ class Services:
             (action.resource, action.target) for action in chain.actions if action.disturbs
         }
         restarted |= {(failure.resource, failure.node) for failure in chain.failures}
-        for one in (*_of_operations(chain), *_of_losses(chain)):
-            if one.resource in self.promotable:
-                counts = (one.resource, one.node) in primaries
+        for sign in (*_of_operations(chain), *_of_losses(chain)):
+            if sign.resource in self.promotable:
+                is_service = (sign.resource, sign.node) in primaries
             else:
-                counts = one.resource not in self.clones or (one.resource, one.node) in restarted
-            if counts and one.resource not in self.devices:
-                yield one
+                is_service = (
+                    sign.resource not in self.clones or (sign.resource, sign.node) in restarted
+                )
+            if is_service and sign.resource not in self.devices:
+                yield sign
 
 
-def _came_before(working: Operation, sign: _Break) -> bool:
-    """Without fractions, a check can have the same time as the stop that followed it."""
-    is_check = working.task in ("monitor", "probe")
-    return is_check and (working.node, working.done) == (sign.node, sign.noticed)
+def _came_before(success: Operation, sign: _Break) -> bool:
+    """Returns whether a successful monitor came just before the stop in `sign`, and so is not a recovery.
+    With time stamps in whole seconds, both can have the same time."""
+    is_check = success.task in ("monitor", "probe")
+    return is_check and (success.node, success.end_time) == (sign.node, sign.noticed_at)
 
 
 def may_have_hung(failure: Operation) -> bool:
-    """Returns whether the logs leave open how long the operation ran. The DC calls a timeout an error."""
+    """Returns whether a failed operation may have timed out although the logs do not say how long it ran.
+    The DC logs a timeout as a plain error."""
     if failure.timeout or failure.reason or failure.failure == NOT_RUNNING:
         return False
     return failure.failure == TIMED_OUT or failure.evidence.kind != "result"
@@ -183,39 +219,57 @@ def may_have_hung(failure: Operation) -> bool:
 
 def _of_operations(chain: Chain) -> Iterator[_Break]:
     # A live migration ends with a stop on the old node.
-    arrived = {
-        (operation.resource, operation.plan and operation.plan.time)
+    """Yields the interruptions that failed operations, stops and demotions show."""
+    migrated = {
+        (operation.resource, operation.plan_event and operation.plan_event.time)
         for operation in chain.operations
         if _migrated(operation)
     }
     failing: _Break | None = None
-    for one in sorted(
-        {*chain.failures, *chain.operations}, key=lambda one: (one.time, not one.failure)
+    for operation in sorted(
+        {*chain.failures, *chain.operations},
+        key=lambda operation: (operation.time, not operation.failure),
     ):
-        if one.failure and one.task == "monitor":
-            latest = one.done - one.timeout
-            unknown = SLOW if may_have_hung(one) else 0
-            earliest = latest - unknown - (one.interval or SLOW)
-            failing = _Break(one.resource, one.node, earliest, latest, one.done)
+        if operation.failure and operation.task == "monitor":
+            latest = operation.end_time - operation.timeout
+            possible_hang = SLOW if may_have_hung(operation) else 0
+            earliest = latest - possible_hang - (operation.interval or SLOW)
+            failing = _Break(
+                operation.resource, operation.node, earliest, latest, operation.end_time
+            )
             yield failing
         elif (
-            one.task in ("stop", "demote")
-            and (one.resource, one.plan and one.plan.time) not in arrived
+            operation.task in ("stop", "demote")
+            and (operation.resource, operation.plan_event and operation.plan_event.time)
+            not in migrated
         ):
-            # What is stopped before the failed resource depends on it, and was down with it.
-            depends = failing and one.time - failing.noticed < SLOW and one.node == failing.node
-            earliest = failing.earliest if failing and depends else one.time
-            yield _Break(one.resource, one.node, earliest, one.done, one.time)
-            failing = None if failing and one.resource == failing.resource else failing
-        elif one.failure and one.task in ("start", "promote"):
-            yield _Break(one.resource, one.node, one.time, one.time, one.done)
+            # A resource that is stopped before the failed one depends on it, and was down together with it.
+            depends = (
+                failing
+                and operation.time - failing.noticed_at < SLOW
+                and operation.node == failing.node
+            )
+            earliest = failing.earliest if failing and depends else operation.time
+            yield _Break(
+                operation.resource, operation.node, earliest, operation.end_time, operation.time
+            )
+            failing = None if failing and operation.resource == failing.resource else failing
+        elif operation.failure and operation.task in ("start", "promote"):
+            yield _Break(
+                operation.resource,
+                operation.node,
+                operation.time,
+                operation.time,
+                operation.end_time,
+            )
 
 
-def _migrated(one: Operation) -> bool:
-    return one.task.startswith("migrate") and not one.failure
+def _migrated(operation: Operation) -> bool:
+    return operation.task.startswith("migrate") and not operation.failure
 
 
 def _of_losses(chain: Chain) -> Iterator[_Break]:
+    """Yields the interruptions of the resources that ran on lost nodes."""
     operations = chain.operations
     stopped = {
         (operation.resource, operation.node)
@@ -227,31 +281,33 @@ def _of_losses(chain: Chain) -> Iterator[_Break]:
         for operation in reversed(operations)
         if operation.task in ("start", "promote")
     }
-    elsewhere = {resource for resource, _ in stopped} | {
+    stopped_or_failed = {resource for resource, _ in stopped} | {
         failure.resource for failure in chain.failures
     }
     for loss in chain.losses:
-        orderly = loss.incident.trigger is Trigger.SHUT_DOWN and loss.ordered is None
-        left = {
+        orderly = loss.incident.trigger is Trigger.SHUT_DOWN and loss.fencing_ordered_at is None
+        displaced = {
             action.resource: plan.time
             for plan in reversed(chain.plans)
             for action in plan.actions
             if action.source == loss.node and loss.earliest <= plan.time + SLOW
-            if plan.time <= (loss.back or plan.time)
+            if plan.time <= (loss.rejoined_at or plan.time)
         }
-        if not any(plan.seen for plan in chain.plans):
-            left |= {name: one.time for name, one in started.items() if name not in elsewhere}
-        for resource, noticed in left.items():
+        if not any(plan.dc_event for plan in chain.plans):
+            displaced |= {
+                name: start.time for name, start in started.items() if name not in stopped_or_failed
+            }
+        for resource, noticed in displaced.items():
             if orderly and ((resource, loss.node) in stopped or resource not in started):
                 continue
             # A node that returns before it is fenced keeps its resources.
-            if loss.back and not loss.incident.fenced and resource not in started:
+            if loss.rejoined_at and not loss.incident.fenced and resource not in started:
                 continue
             latest = started[resource].time if orderly else loss.latest
             # A remote node is gone with its connection, long before it is fenced.
-            gone = [
-                failure.done - failure.timeout
+            disconnects = [
+                failure.end_time - failure.timeout
                 for failure in chain.failures
                 if failure.resource == loss.node
             ]
-            yield _Break(resource, loss.node, min([loss.earliest, *gone]), latest, noticed)
+            yield _Break(resource, loss.node, min([loss.earliest, *disconnects]), latest, noticed)

@@ -1,4 +1,7 @@
-"""The operations of resources. Their node and the DC each log a part of one, and either may be missing."""
+"""Reads the operations of resources, and the scheduler's plans, from the logs.
+
+The executing node and the DC each log a part of an operation, and either log may be missing. A plan is what
+Pacemaker calls a transition."""
 
 from __future__ import annotations
 
@@ -15,7 +18,7 @@ TIMED_OUT, NOT_RUNNING = "timed out", "not running"
 _TASKS = ("start", "stop", "monitor", "probe", "promote", "demote", "migrate_to", "migrate_from")
 _HEALTHY = ("ok", "master", "promoted", "ocf_degraded", "service is ")
 _NOT_HERE = (NOT_RUNNING, "not installed", "invalid parameter")
-"""What a probe normally says on a node that does not run the resource."""
+"""The normal results of a probe on a node that does not run the resource."""
 _BY_CODE = {
     "0": "ok",
     "2": "invalid parameter",
@@ -41,24 +44,24 @@ class Operation:
     began: float | None = None
     ended: float | None = None
     failure: str = ""
-    """The result in lower case, unless it was the expected one."""
+    """The result in lower case; empty if it was the expected one."""
     reason: str = ""
     """The agent's exit reason."""
     timeout: float = 0.0
-    """In seconds, if it timed out and the logs say when."""
+    """The timeout in seconds, if the operation timed out and the logs state it."""
     interval: float = 0.0
-    count: str = ""
-    """The fail count afterwards."""
-    plan: Seen | None = None
-    """The line that announced its transition."""
-    seen: list[Seen] = field(default_factory=list)
+    fail_count: str = ""
+    """The fail count after the operation."""
+    plan_event: Seen | None = None
+    """The log line that announced the operation's transition."""
+    events: list[Seen] = field(default_factory=list)
 
     @property
     def time(self) -> float:
         return self.began or self.ended or 0.0
 
     @property
-    def done(self) -> float:
+    def end_time(self) -> float:
         return self.ended or self.time
 
     @property
@@ -67,168 +70,182 @@ class Operation:
 
     @property
     def evidence(self) -> Seen:
-        """The line that says most about the result."""
+        """Returns the log line that says most about the result."""
         order = ("result", "recalled", "confirmed", "fail-count", "initiated")
-        return min(self.seen, key=lambda one: order.index(one.kind))
+        return min(self.events, key=lambda event: order.index(event.kind))
 
 
 def operations(logs: Sequence[NodeLog]) -> list[Operation]:
-    """In order of time. Probes that found nothing are left out."""
+    """Returns the operations in order of time. Probes that did not find their resource are left out."""
     reader = _Reader()
-    readers = {
-        "initiated": reader.initiated,
-        "result": reader.result,
-        "confirmed": reader.result,
-        "recalled": reader.recalled,
-        "fail-count": reader.counted,
-        "calculated": reader.calculated,
-        "transition-ended": reader.transition_ended,
-        "lost": reader.lost,
-        "joined": reader.joined,
-        "pacemakerd": reader.joined,
+    handlers = {
+        "initiated": reader.on_initiated,
+        "result": reader.on_result,
+        "confirmed": reader.on_result,
+        "recalled": reader.on_recalled,
+        "fail-count": reader.on_fail_count,
+        "calculated": reader.on_calculated,
+        "transition-ended": reader.on_transition_ended,
+        "lost": reader.on_lost,
+        "joined": reader.on_joined,
+        "pacemakerd": reader.on_joined,
     }
-    for one in merged(logs, readers):
-        readers[one.kind](one)
-    for found in reader.found:
-        if found.task == "monitor" and not found.interval:
-            found.interval = reader.intervals.get(found.resource, 0.0)
-    return sorted(reader.found, key=lambda one: one.time)
+    for event in merged(logs, handlers):
+        handlers[event.kind](event)
+    for operation in reader.operations:
+        if operation.task == "monitor" and not operation.interval:
+            operation.interval = reader.intervals.get(operation.resource, 0.0)
+    return sorted(reader.operations, key=lambda operation: operation.time)
 
 
 class _Reader:
+    """Assembles operations from log events, which must be passed in order of time."""
+
     def __init__(self) -> None:
-        self.found: list[Operation] = []
+        self.operations: list[Operation] = []
         self.intervals: dict[str, float] = {}
         self._latest: dict[tuple[str, str, str], Operation] = {}
-        self._plans: dict[str, Seen] = {}
+        self._plan_events: dict[str, Seen] = {}
         self._running: dict[str, dict[tuple[str, str], Operation]] = defaultdict(dict)
-        self._joined: dict[str, float] = {}
+        """For each DC, the operations that it has started and is waiting for, by resource and node."""
+        self._joined_at: dict[str, float] = {}
 
-    def calculated(self, one: Seen) -> None:
-        self._plans[one.node] = one
+    def on_calculated(self, event: Seen) -> None:
+        self._plan_events[event.node] = event
 
-    def joined(self, one: Seen) -> None:
-        if one.get("peer") in ("", one.node):
-            self._plans.pop(one.node, None)
-            self._running.pop(one.node, None)
-        self._joined[one.node] = one.time
+    def on_joined(self, event: Seen) -> None:
+        if event.get("peer") in ("", event.node):
+            self._plan_events.pop(event.node, None)
+            self._running.pop(event.node, None)
+        self._joined_at[event.node] = event.time
 
-    def lost(self, one: Seen) -> None:
-        running = self._running[one.node]
-        for key in [key for key in running if key[1] == one.get("peer")]:
+    def on_lost(self, event: Seen) -> None:
+        running = self._running[event.node]
+        for key in [key for key in running if key[1] == event.get("peer")]:
             del running[key]
 
-    def transition_ended(self, one: Seen) -> None:
-        for operation in self._running.pop(one.node, {}).values():
-            operation.ended = operation.ended or one.time
+    def on_transition_ended(self, event: Seen) -> None:
+        for operation in self._running.pop(event.node, {}).values():
+            operation.ended = operation.ended or event.time
 
-    def initiated(self, one: Seen) -> None:
-        resource, task, node = key = _operations_key(one)
-        by_dc = bool(one.get("interval"))
+    def on_initiated(self, event: Seen) -> None:
+        resource, task, node = key = _operations_key(event)
+        by_dc = bool(event.get("interval"))
         if task not in _TASKS or task == "probe":
             return
-        # The DC's journal has no successful results of other nodes, but it waits for them.
-        if by_dc and (before := self._running[one.node].pop((resource, node), None)):
-            before.ended = before.ended or one.time
+        # The DC's journal lacks the successful results of other nodes. But the DC waits for each result, so
+        # the next action on the resource ends the previous one.
+        if by_dc and (before := self._running[event.node].pop((resource, node), None)):
+            before.ended = before.ended or event.time
         if task == "monitor":
-            self.intervals[resource] = _interval(one)
+            self.intervals[resource] = _interval(event)
             return
         operation = self._latest.get(key)
-        if not operation or _has(operation, one) or one.time - operation.done > _ECHO:
-            operation = self._new(key)
-        operation.seen.append(one)
-        operation.began = operation.began or min(one.time, operation.ended or one.time)
+        if not operation or _has(operation, event) or event.time - operation.end_time > _ECHO:
+            operation = self._add_operation(key)
+        operation.events.append(event)
+        operation.began = operation.began or min(event.time, operation.ended or event.time)
         if by_dc:
-            operation.plan = self._plans.get(one.node)
-            self._running[one.node][resource, node] = operation
+            operation.plan_event = self._plan_events.get(event.node)
+            self._running[event.node][resource, node] = operation
 
-    def result(self, one: Seen) -> None:
-        task = _operations_key(one)[1]
-        result = (one.get("result") or _BY_CODE.get(one.get("rc"), "error")).lower().strip()
+    def on_result(self, event: Seen) -> None:
+        task = _operations_key(event)[1]
+        result = (event.get("result") or _BY_CODE.get(event.get("rc"), "error")).lower().strip()
         if task not in _TASKS or result in ("cancelled", "pending"):
             return
         if task == "probe" and result in _NOT_HERE:
             return
         if (
-            one.kind == "confirmed"
+            event.kind == "confirmed"
             and result == NOT_RUNNING
-            and not one.get("expected") + one.get("rc")
+            and not event.get("expected") + event.get("rc")
         ):
             return
         failure = "" if result.startswith(_HEALTHY) and "failed" not in result else result
-        if one.get("expected") and task == "monitor":
+        if event.get("expected") and task == "monitor":
             failure = failure or "in the wrong role"
-        operation = self._ended(one, bool(failure)) or self._new(_operations_key(one))
-        if one.kind == "result" or not any(seen.kind == "result" for seen in operation.seen):
-            operation.ended, operation.failure = one.time, failure
-        _add(operation, one)
+        operation = self._operation_ended_by(event, bool(failure)) or self._add_operation(
+            _operations_key(event)
+        )
+        if event.kind == "result" or not any(seen.kind == "result" for seen in operation.events):
+            operation.ended, operation.failure = event.time, failure
+        _add(operation, event)
 
-    def counted(self, one: Seen) -> None:
-        if one.get("value") in ("", "0"):
+    def on_fail_count(self, event: Seen) -> None:
+        """Records a raised fail count, which may be the only sign of a failure on another node."""
+        if event.get("value") in ("", "0"):
             return
-        operation = self._ended(one, failed=True)
+        operation = self._operation_ended_by(event, failed=True)
         if not operation:
             if (
-                _operations_key(one)[1] not in _TASKS
-                or one.time - self._joined.get(one.node, 0) < _SYNCING
+                _operations_key(event)[1] not in _TASKS
+                or event.time - self._joined_at.get(event.node, 0) < _SYNCING
             ):
                 return
-            operation = self._new(_operations_key(one))
-        operation.ended = operation.ended or one.time
-        operation.failure, operation.count = operation.failure or "failed", one.get("value")
-        _add(operation, one)
+            operation = self._add_operation(_operations_key(event))
+        operation.ended = operation.ended or event.time
+        operation.failure, operation.fail_count = operation.failure or "failed", event.get("value")
+        _add(operation, event)
 
-    def recalled(self, one: Seen) -> None:
-        operation = self._latest.get(_operations_key(one))
-        if operation and operation.failure and not _has(operation, one):
+    def on_recalled(self, event: Seen) -> None:
+        """Adds the details from a line in which the scheduler repeats an earlier failure."""
+        operation = self._latest.get(_operations_key(event))
+        if operation and operation.failure and not _has(operation, event):
             if operation.failure == "failed":
-                operation.failure = one.get("result").lower().strip()
-            _add(operation, one)
+                operation.failure = event.get("result").lower().strip()
+            _add(operation, event)
 
-    def _ended(self, one: Seen, failed: bool) -> Operation | None:
-        """The known operation whose end this line reports."""
-        operation = self._latest.get(_operations_key(one))
-        if not operation or _has(operation, one):
+    def _operation_ended_by(self, event: Seen, failed: bool) -> Operation | None:
+        """Returns the known operation whose end this event reports, or None if it is about a new one."""
+        operation = self._latest.get(_operations_key(event))
+        if not operation or _has(operation, event):
             return None
         if operation.ended is None:
             return operation
         same = operation.began is not None or failed == bool(operation.failure)
-        return operation if same and one.time - operation.ended <= _ECHO else None
+        return operation if same and event.time - operation.ended <= _ECHO else None
 
-    def _new(self, key: tuple[str, str, str]) -> Operation:
+    def _add_operation(self, key: tuple[str, str, str]) -> Operation:
         self._latest[key] = Operation(*key)
-        self.found.append(self._latest[key])
+        self.operations.append(self._latest[key])
         return self._latest[key]
 
 
-def _operations_key(one: Seen) -> tuple[str, str, str]:
-    probe = one.get("task") == "monitor" and one.get("interval") == "0"
-    return one.get("resource"), "probe" if probe else one.get("task"), one.get("where")
+def _operations_key(event: Seen) -> tuple[str, str, str]:
+    """Returns the resource, task and node of the operation that an event is about."""
+    probe = event.get("task") == "monitor" and event.get("interval") == "0"
+    return event.get("resource"), "probe" if probe else event.get("task"), event.get("where")
 
 
-def _has(operation: Operation, one: Seen) -> bool:
-    """Returns whether the node has already said this, so that it now speaks of another operation."""
+def _has(operation: Operation, event: Seen) -> bool:
+    """Returns whether the operation already has such an event from the same node. The event is then about
+    another operation."""
     return any(
-        (seen.node, seen.kind) == (one.node, one.kind)
-        and (one.kind != "initiated" or seen.get("interval") == one.get("interval"))
-        for seen in operation.seen
+        (known.node, known.kind) == (event.node, event.kind)
+        and (event.kind != "initiated" or known.get("interval") == event.get("interval"))
+        for known in operation.events
     )
 
 
-def _add(operation: Operation, one: Seen) -> None:
-    operation.seen.append(one)
-    operation.interval = operation.interval or _interval(one)
-    parts = re.findall(r"(\d{1,9}(?:\.\d+)?)(ms|[dhms])", one.get("timeout"))
-    timeout = sum(float(n) * _SECONDS[unit] for n, unit in parts) or int(one.get("ms") or 0) / 1000
+def _add(operation: Operation, event: Seen) -> None:
+    """Adds an event to an operation, with the interval, timeout and exit reason that it states."""
+    operation.events.append(event)
+    operation.interval = operation.interval or _interval(event)
+    parts = re.findall(r"(\d{1,9}(?:\.\d+)?)(ms|[dhms])", event.get("timeout"))
+    timeout = (
+        sum(float(amount) * _SECONDS[unit] for amount, unit in parts)
+        or int(event.get("ms") or 0) / 1000
+    )
     if operation.failure and (timeout or "time" in operation.failure):
         operation.failure, operation.timeout = TIMED_OUT, timeout or operation.timeout
-    # The reason of a systemd resource is the state of its unit.
-    elif not operation.reason and one.get("reason") != "failed":
-        operation.reason = one.get("reason")
+    # For a systemd resource the exit reason is only the state of its unit, such as "failed".
+    elif not operation.reason and event.get("reason") != "failed":
+        operation.reason = event.get("reason")
 
 
-def _interval(one: Seen) -> float:
-    return int(one.get("interval") or 0) / 1000
+def _interval(event: Seen) -> float:
+    return int(event.get("interval") or 0) / 1000
 
 
 # The transitions that the scheduler calculated, with the operations that carried them out.
@@ -243,17 +260,19 @@ _CALCULATING = 30.0
 
 
 class Action(NamedTuple):
+    """One action in a plan of the scheduler, such as "Move vip ( node1 -> node2 )"."""
+
     verb: str
     resource: str
     source: str
-    """Where the resource is; empty if it is stopped."""
+    """The node on which the resource runs; empty if it is stopped."""
     target: str
     due_to: str = ""
-    """In the words of the scheduler."""
+    """The reason for the action, in the words of the scheduler."""
     clone: bool = False
     role: str = ""
-    """The one that it has now, if the line says so."""
-    seen: Seen | None = None
+    """The current role of the resource, if the log line states it."""
+    event: Seen | None = None
     blocked: bool = False
 
     @property
@@ -266,6 +285,7 @@ class Action(NamedTuple):
 
     @property
     def disturbs(self) -> bool:
+        """Returns whether the action interrupts a running resource."""
         return self.verb not in ("Start", "Promote") and not self.blocked
 
 
@@ -274,70 +294,78 @@ class Plan:
     """One transition of the scheduler."""
 
     time: float
-    seen: Seen | None
-    """None if the DC's log is missing: then one operation represents the plan."""
+    dc_event: Seen | None
+    """The DC's message that it calculated the transition. None if the DC's log is missing; the plan is then
+    inferred from a single operation."""
     actions: list[Action] = field(default_factory=list)
     notes: list[Seen] = field(default_factory=list)
-    """What the scheduler said about failures."""
+    """The scheduler's messages about failures."""
     operations: list[Operation] = field(default_factory=list)
     finished: float | None = None
-    """None if it was interrupted, or replaced before it began."""
+    """When the transition was completed. None if it was interrupted, or replaced before it began."""
 
 
 def plans(logs: Sequence[NodeLog], operations: Sequence[Operation]) -> list[Plan]:
-    """In order of time, of every node that was or believed to be the DC."""
-    found: dict[int, Plan] = {}
+    """Returns the plans in order of time, from every node that was the DC or believed that it was."""
+    by_identity: dict[int, Plan] = {}
     by_line: dict[tuple[str, float, str], Plan] = {}
     latest: dict[str, Plan] = {}
-    said: dict[str, list[Seen]] = defaultdict(list)
-    for one in merged(logs, ("action", "calculated", "transition-ended", *_NOTES)):
-        if one.kind == "calculated":
-            lines = [old for old in said.pop(one.node, ()) if one.time - old.time < _CALCULATING]
+    pending: dict[str, list[Seen]] = defaultdict(list)
+    for event in merged(logs, ("action", "calculated", "transition-ended", *_NOTES)):
+        if event.kind == "calculated":
+            lines = [
+                old for old in pending.pop(event.node, ()) if event.time - old.time < _CALCULATING
+            ]
             actions = [_action(line) for line in lines if line.kind == "action"]
             notes = [line for line in lines if line.kind != "action"]
-            plan = Plan(one.time, one, [action for action in actions if action], notes)
-            found[id(plan)] = latest[one.node] = by_line[_plans_key(one)] = plan
-        elif one.kind != "transition-ended":
-            said[one.node].append(one)
-        elif one.node in latest and (one.get("status"), one.get("incomplete")) == ("Complete", "0"):
-            announced = latest[one.node].seen
-            if announced and announced.get("number") == one.get("number"):
-                latest[one.node].finished = one.time
+            plan = Plan(event.time, event, [action for action in actions if action], notes)
+            by_identity[id(plan)] = latest[event.node] = by_line[_plans_key(event)] = plan
+        elif event.kind != "transition-ended":
+            pending[event.node].append(event)
+        elif event.node in latest and (event.get("status"), event.get("incomplete")) == (
+            "Complete",
+            "0",
+        ):
+            announced = latest[event.node].dc_event
+            if announced and announced.get("number") == event.get("number"):
+                latest[event.node].finished = event.time
     for operation in operations:
         if operation.task not in ("monitor", "probe"):
             plan = (
-                by_line[_plans_key(operation.plan)]
-                if operation.plan
+                by_line[_plans_key(operation.plan_event)]
+                if operation.plan_event
                 else Plan(operation.time, None)
             )
-            found.setdefault(id(plan), plan).operations.append(operation)
-    for plan in found.values():
+            by_identity.setdefault(id(plan), plan).operations.append(operation)
+    for plan in by_identity.values():
         listed = {action.resource for action in plan.actions}
         plan.actions += [
             _implied(operation) for operation in plan.operations if operation.resource not in listed
         ]
-    return sorted(found.values(), key=lambda one: one.time)
+    return sorted(by_identity.values(), key=lambda plan: plan.time)
 
 
 def _plans_key(calculated: Seen) -> tuple[str, float, str]:
-    """Numbers repeat, as each new DC counts from 0."""
+    """Returns a key for a transition. Its number alone is not unique, as each new DC counts from 0."""
     return calculated.node, calculated.time, calculated.get("number")
 
 
-def _action(one: Seen) -> Action | None:
-    words, verb = one.get("places").split(), one.get("verb").capitalize()
+def _action(event: Seen) -> Action | None:
+    """Returns the action in a line of the scheduler, or None if it has no node or is a blocked start."""
+    words, verb = event.get("places").split(), event.get("verb").capitalize()
     nodes = [word for word in words if word not in (*_ROLES, "->", "-", "blocked")]
-    blocked = "blocked" in words or one.get("why").endswith(("blocked", "(blocked)"))
+    blocked = "blocked" in words or event.get("why").endswith(("blocked", "(blocked)"))
     if not nodes or (blocked and verb in ("Start", "Promote")):
         return None
     source = "" if verb in ("Start", "Promote") else nodes[0]
     target = "" if verb in ("Stop", "Demote") else nodes[-1]
-    why, clone = one.get("why").removeprefix("due to "), bool(one.get("instance"))
+    why, clone = event.get("why").removeprefix("due to "), bool(event.get("instance"))
     role = words[0] if words[0] in _ROLES else ""
-    return Action(verb, one.get("resource"), source, target, why, clone, role, one, blocked)
+    return Action(verb, event.get("resource"), source, target, why, clone, role, event, blocked)
 
 
 def _implied(operation: Operation) -> Action:
+    """Returns the action that an operation implies, for when the scheduler's line is missing."""
     verb = _VERBS.get(operation.task, operation.task.capitalize())
     places = ("", operation.node) if verb in ("Start", "Promote") else (operation.node, "")
     return Action(verb, operation.resource, *places, role="Promoted" if verb == "Demote" else "")

@@ -1,4 +1,4 @@
-"""The few steps that tell a chain."""
+"""Builds the timeline of a causal chain, and describes its failures, changes and effects in words."""
 
 from __future__ import annotations
 
@@ -19,53 +19,61 @@ from hadoctor.diagnosis.history.resources.operations import (
 from hadoctor.phrase import listed, quoted
 
 
-def steps_of_chain(chain: Chain, services: Services, witnesses: Witnesses) -> list[Step]:
-    """In order of time."""
-    found = [
+def steps_of_chain(chain: Chain, services: Services, evidence: Witnesses) -> list[Step]:
+    """Returns the important steps of a chain, in order of time."""
+    steps = [
         step
-        for one in (chain.root, *chain.changes)
-        if isinstance(one, Change)
-        for step in _changed(one, first=one is chain.root)
+        for trigger in (chain.root, *chain.changes)
+        if isinstance(trigger, Change)
+        for step in _changed(trigger, first=trigger is chain.root)
     ]
-    for number, one in enumerate(chain.failures):
-        first = not number and (one is chain.root or not chain.losses)
-        found += _failed(one, witnesses, decisive=first or one.task == "stop")
+    for number, failed in enumerate(chain.failures):
+        first = not number and (failed is chain.root or not chain.losses)
+        steps += _failed(failed, evidence, decisive=first or failed.task == "stop")
     if banned := threshold(chain):
         limit = f" of {banned.get('threshold')}" if banned.get("threshold") else ""
         why = f"it reached its migration-threshold{limit}"
         if any(failure.task == "start" for failure in chain.failures):
             why = "its start failed"
-        found.append(
+        steps.append(
             banned.step(f"'{banned.get('resource')}' is banned here: {why}", banned.get("where"))
         )
-    told = set()
+    described = set()
     for plan in chain.plans:
-        # Only plans that were carried out count, and a lost node needs no plan to be understood.
+        # Only plans that were carried out are shown. The recovery after a node loss is obvious without its
+        # plan.
         text = plan_wording(plan.actions, services.devices)
-        wanted = any(action.disturbs for action in plan.actions) and not _after_loss(chain, plan)
+        worth_showing = any(action.disturbs for action in plan.actions) and not _after_loss(
+            chain, plan
+        )
         if (
-            plan.seen
+            plan.dc_event
             and text
-            and wanted
-            and text not in told
+            and worth_showing
+            and text not in described
             and (plan.operations or plan is chain.plans[-1])
         ):
-            told.add(text)
-            found.append(_planned(plan, plan.seen, text, decisive=chain.root is None))
-    found += _outcomes(chain, services)
+            described.add(text)
+            steps.append(_planned(plan, plan.dc_event, text, decisive=chain.root is None))
+    steps += _outcomes(chain, services)
     for loss in chain.losses:
         # If a failure led to the fencing, what corosync logged then is only an effect.
-        since = loss.ordered - 1 if loss.ordered and isinstance(chain.root, Operation) else 0
-        found += [step for step in loss.incident.steps if step.time >= since and step not in found]
-    return sorted(found, key=lambda one: one.time)
+        since = (
+            loss.fencing_ordered_at - 1
+            if loss.fencing_ordered_at and isinstance(chain.root, Operation)
+            else 0
+        )
+        steps += [step for step in loss.incident.steps if step.time >= since and step not in steps]
+    return sorted(steps, key=lambda step: step.time)
 
 
 def threshold(chain: Chain) -> Seen | None:
-    """The scheduler's first line about a ban that a failure in this chain has caused."""
+    """Returns the scheduler's first message that a failure in this chain has banned a resource from a
+    node."""
     failed = {
         (failure.resource, failure.node) for failure in chain.failures if failure.task != "stop"
     }
-    stuck = {
+    failed_stops = {
         (failure.resource, failure.node) for failure in chain.failures if failure.task == "stop"
     }
     for plan in chain.plans:
@@ -76,13 +84,14 @@ def threshold(chain: Chain) -> Seen | None:
                 note.get("resource")
             }
             if note.kind == "threshold" and {(name, note.get("where")) for name in names} & (
-                failed - stuck
+                failed - failed_stops
             ):
                 return note
     return None
 
 
 def _after_loss(chain: Chain, plan: Plan) -> bool:
+    """Returns whether a plan only recovers the resources of a lost node."""
     return any(
         action.source == loss.node for loss in chain.losses for action in plan.actions
     ) and not any(
@@ -93,85 +102,98 @@ def _after_loss(chain: Chain, plan: Plan) -> bool:
 
 
 def _changed(change: Change, *, first: bool) -> Iterator[Step]:
+    """Yields the steps for a change and its command. `first` is true if the change began the chain."""
     if change.command:
         yield change.command.step()
-    # The steps of a loss tell that the node rejoined.
-    if not change.seen or (change.sort is Sort.JOIN and not first):
+    # The steps of the node's loss already say that it rejoined.
+    if not change.events or (change.kind is Sort.JOIN and not first):
         return
     text = change.text
-    if change.sort is Sort.CONFIGURATION:
+    if change.kind is Sort.CONFIGURATION:
         details = [
             change.tool and f"with {change.tool}",
             change.version and f"CIB {change.version}.0",
         ]
-        text = f"{'that command' if change.command and change.sure else 'someone'} {text}"
+        text = f"{'that command' if change.command and change.certain else 'someone'} {text}"
         text += f" ({', '.join(filter(None, details))})" if any(details) else ""
-    lines = tuple(one.line for one in (*change.seen[:-1][:3], change.seen[-1]))
+    lines = tuple(event.line for event in (*change.events[:-1][:3], change.events[-1]))
     yield Step(
-        change.time, change.node or change.seen[0].node, "change", text, lines, decisive=True
+        change.time, change.node or change.events[0].node, "change", text, lines, decisive=True
     )
 
 
-def _failed(one: Operation, witnesses: Witnesses, *, decisive: bool) -> Iterator[Step]:
-    yield from (testimony.step for testimony in witnesses.of_host(one))
-    text, lines = failure(one, where=False), [one.evidence.line]
-    said = witnesses.of_agent(one)
-    if one.count.isdigit() and 1 < int(one.count) < 1000000:
-        text += f" (fail count {one.count})"
-    # How the agent noticed that a process was gone explains nothing.
-    if reason := one.reason or (said and one.failure != NOT_RUNNING and said.get("text")):
+def _failed(operation: Operation, evidence: Witnesses, *, decisive: bool) -> Iterator[Step]:
+    """Yields the step for a failed operation, after those for what happened on its node just before."""
+    yield from (clue.step for clue in evidence.host_clues(operation))
+    text, lines = failure(operation, where=False), [operation.evidence.line]
+    agent_message = evidence.agent_error(operation)
+    if operation.fail_count.isdigit() and 1 < int(operation.fail_count) < 1000000:
+        text += f" (fail count {operation.fail_count})"
+    # For a resource that was found not running, the agent's log message only says how it noticed that.
+    if reason := operation.reason or (
+        agent_message and operation.failure != NOT_RUNNING and agent_message.get("text")
+    ):
         text += f'; the agent said "{reason}"'
-    if said:
-        lines.append(said.line)
-    yield Step(one.done, one.node, "failed", text, tuple(lines), decisive)
+    if agent_message:
+        lines.append(agent_message.line)
+    yield Step(operation.end_time, operation.node, "failed", text, tuple(lines), decisive)
 
 
 def _planned(plan: Plan, calculated: Seen, text: str, *, decisive: bool) -> Step:
     names = ", ".join(
         filter(None, (f"transition {calculated.get('number')}", calculated.get("file")))
     )
-    lines = (*(action.seen.line for action in plan.actions[:8] if action.seen), calculated.line)
+    lines = (*(action.event.line for action in plan.actions[:8] if action.event), calculated.line)
     return Step(
         plan.time, calculated.node, "planned", f"planned to {text} ({names})", lines, decisive
     )
 
 
 def _outcomes(chain: Chain, services: Services) -> Iterator[Step]:
-    """One step for what a node did in a row. Stops are told only if nothing followed them."""
-    done = [
+    """Yields one step for each series of successful operations of one kind on one node. A stop is only
+    shown if it was the last operation of its resource."""
+    succeeded = [
         operation
         for operation in chain.operations
         if operation.succeeded and operation.resource not in services.devices
     ]
-    last = {one.resource: one for one in done}
-    rows: dict[tuple[str, str, object], list[Operation]] = defaultdict(list)
-    failures = iter(failure.done for failure in chain.failures)
+    last = {operation.resource: operation for operation in succeeded}
+    series: dict[tuple[str, str, object], list[Operation]] = defaultdict(list)
+    failures = iter(failure.end_time for failure in chain.failures)
     next_failure = next(failures, None)
-    for one in sorted(done, key=lambda one: one.done):
-        while next_failure and next_failure < one.done:
+    for operation in sorted(succeeded, key=lambda operation: operation.end_time):
+        while next_failure and next_failure < operation.end_time:
             next_failure = next(failures, None)
-        if one.task != "migrate_to" and (
-            one.task not in ("stop", "demote") or last[one.resource] is one
+        if operation.task != "migrate_to" and (
+            operation.task not in ("stop", "demote") or last[operation.resource] is operation
         ):
-            rows[one.task, one.node, one.plan.time if one.plan else next_failure].append(one)
-    migrated = {one.resource for one in done if one.task == "migrate_from"}
-    for (task, node, _), row in rows.items():
+            series[
+                operation.task,
+                operation.node,
+                operation.plan_event.time if operation.plan_event else next_failure,
+            ].append(operation)
+    migrated = {operation.resource for operation in succeeded if operation.task == "migrate_from"}
+    for (task, node, _), operations in series.items():
         names = list(
-            dict.fromkeys(o.resource for o in row if task != "stop" or o.resource not in migrated)
+            dict.fromkeys(
+                operation.resource
+                for operation in operations
+                if task != "stop" or operation.resource not in migrated
+            )
         )
         if names:
-            lines = tuple(one.evidence.line for one in row[:8])
+            lines = tuple(operation.evidence.line for operation in operations[:8])
             yield Step(
-                row[-1].done,
+                operations[-1].end_time,
                 node,
                 task,
                 outcome(task, names),
                 lines,
-                not chain.root and not row[0].plan,
+                not chain.root and not operations[0].plan_event,
             )
 
 
-# Failures, changes and their effects in words.
+# Phrases for failures, changes and their effects.
 
 _VAGUE = ("failed", "error", "unknown error", "error occurred")
 _TASKS = {
@@ -184,90 +206,107 @@ _ARRIVALS = {"start": "started", "promote": "promoted", "migrate_from": "migrate
 _PLANNED = {"Recover": "Restart", "Re-promote": "Restart"}
 
 
-def failure(one: Operation, *, where: bool = True) -> str:
-    """`the monitor of 'db' on node2 timed out after 30 s`"""
-    place = f" on {one.node}" if where else ""
-    if one.task == "monitor" and one.failure == NOT_RUNNING:
-        return f"'{one.resource}' was found not running{place}"
-    subject = f"the {_TASKS.get(one.task, one.task)} of '{one.resource}'{place}"
-    if one.failure == TIMED_OUT:
-        return f"{subject} timed out" + (f" after {one.timeout:g} s" if one.timeout else "")
-    return f"{subject} failed" + ("" if one.failure in _VAGUE else f" ({one.failure})")
+def failure(operation: Operation, *, where: bool = True) -> str:
+    """Returns a failure in words: `the monitor of 'db' on node2 timed out after 30 s`. The node is only
+    named if `where` is true."""
+    place = f" on {operation.node}" if where else ""
+    if operation.task == "monitor" and operation.failure == NOT_RUNNING:
+        return f"'{operation.resource}' was found not running{place}"
+    subject = f"the {_TASKS.get(operation.task, operation.task)} of '{operation.resource}'{place}"
+    if operation.failure == TIMED_OUT:
+        return f"{subject} timed out" + (
+            f" after {operation.timeout:g} s" if operation.timeout else ""
+        )
+    return f"{subject} failed" + ("" if operation.failure in _VAGUE else f" ({operation.failure})")
 
 
-def change(one: Change) -> str:
-    """Follows "because"."""
-    if one.command:
-        return f"{one.command.user} ran `{one.command.text}` on {one.command.node}"
-    if one.sort is not Sort.CONFIGURATION:
-        return one.text
-    return f"someone {one.text}" + (f" (with {one.tool} on {one.node})" if one.tool else "")
-
-
-def effect(chain: Chain, services: Services) -> str:
-    """`'vip' and 'db' moved from node1 to node2`; empty if the logs show none."""
-    done: dict[str, list[Operation]] = defaultdict(list)
-    planned: dict[str, list[Action]] = defaultdict(list)
-    for operation in chain.operations:
-        done[operation.resource] += [operation] if operation.succeeded else []
-    for action in chain.actions:
-        # The last plan lists a group in its order.
-        planned[action.resource] = planned.pop(action.resource, [])
-        planned[action.resource].append(action)
-    alike: dict[tuple[str, str], list[str]] = defaultdict(list)
-    for name, actions in planned.items():
-        lost = name in services.clones and bool(chain.losses)
-        fate = _promotion(actions, done[name]) or (not lost and _fate(chain, actions, done[name]))
-        if fate and name not in services.devices:
-            alike[fate].append(name)
-    failed = {failure.resource for failure in chain.failures}
-    first = sorted(alike, key=lambda one: (not failed & {*alike[one]}, one[0] != "was promoted"))
-    return ", and ".join(
-        f"{quoted(names)} {verb.replace('was', 'were') if names[1:] else verb} {rest}"
-        for verb, rest in first[:2]
-        if (names := alike[verb, rest])
+def change(change: Change) -> str:
+    """Returns a change as a clause that can follow "because"."""
+    if change.command:
+        return f"{change.command.user} ran `{change.command.text}` on {change.command.node}"
+    if change.kind is not Sort.CONFIGURATION:
+        return change.text
+    return f"someone {change.text}" + (
+        f" (with {change.tool} on {change.node})" if change.tool else ""
     )
 
 
-def _promotion(actions: Sequence[Action], done: Sequence[Operation]) -> tuple[str, str] | None:
+def effect(chain: Chain, services: Services) -> str:
+    """Returns the effect of a chain in words: `'vip' and 'db' moved from node1 to node2`. The result is
+    empty if the logs show no effect."""
+    succeeded: dict[str, list[Operation]] = defaultdict(list)
+    planned: dict[str, list[Action]] = defaultdict(list)
+    for operation in chain.operations:
+        succeeded[operation.resource] += [operation] if operation.succeeded else []
+    for action in chain.actions:
+        # Move the resource to the end, because the last plan lists the members of a group in their order.
+        planned[action.resource] = planned.pop(action.resource, [])
+        planned[action.resource].append(action)
+    by_result: dict[tuple[str, str], list[str]] = defaultdict(list)
+    for name, actions in planned.items():
+        is_lost_instance = name in services.clones and bool(chain.losses)
+        result = _promotion(actions, succeeded[name]) or (
+            not is_lost_instance and _fate(chain, actions, succeeded[name])
+        )
+        if result and name not in services.devices:
+            by_result[result].append(name)
+    failed = {failure.resource for failure in chain.failures}
+    ranked = sorted(
+        by_result,
+        key=lambda result: (not failed & {*by_result[result]}, result[0] != "was promoted"),
+    )
+    return ", and ".join(
+        f"{quoted(names)} {verb.replace('was', 'were') if names[1:] else verb} {place}"
+        for verb, place in ranked[:2]
+        if (names := by_result[verb, place])
+    )
+
+
+def _promotion(actions: Sequence[Action], succeeded: Sequence[Operation]) -> tuple[str, str] | None:
+    """Returns the verb and the rest of the sentence for a resource that was promoted, or else None."""
     before = next((action.source for action in actions if action.primary), "")
-    after = next((one.node for one in reversed(done) if one.task == "promote"), "")
+    after = next(
+        (operation.node for operation in reversed(succeeded) if operation.task == "promote"), ""
+    )
     instead = " again" if before == after else f" instead of {before}" if before else ""
     return ("was promoted", f"on {after}{instead}") if after else None
 
 
 def _fate(
-    chain: Chain, actions: Sequence[Action], done: Sequence[Operation]
+    chain: Chain, actions: Sequence[Action], succeeded: Sequence[Operation]
 ) -> tuple[str, str] | None:
-    """A verb, and the rest of the sentence."""
+    """Returns the verb and the rest of the sentence for what happened to a resource, or None if nothing
+    did."""
     source = next((action.source for action in actions if action.source), "")
-    arrivals = [one for one in done if one.task in _ARRIVALS]
-    ends = [one for one in done if one.task in ("stop", "demote")]
-    away = [arrival for arrival in arrivals if arrival.node != source]
+    starts = [operation for operation in succeeded if operation.task in _ARRIVALS]
+    stops = [operation for operation in succeeded if operation.task in ("stop", "demote")]
+    moves = [start for start in starts if start.node != source]
     # The start that follows an intended stop has a reason of its own.
     root = chain.root
-    asked = root is None or (isinstance(root, Change) and "restart" not in root.words)
-    intended = asked and actions[0].seen and actions[0].verb == "Stop"
+    requested = root is None or (isinstance(root, Change) and "restart" not in root.words)
+    intended = requested and actions[0].event and actions[0].verb == "Stop"
     if (
-        not arrivals
-        and actions[-1].seen
+        not starts
+        and actions[-1].event
         and any(failure.task == "start" for failure in chain.failures)
     ):
-        return ("stayed", "stopped") if ends else None
-    if ends and (
-        intended or not arrivals or (done[-1].task, done[-1].node) == ("stop", arrivals[-1].node)
+        return ("stayed", "stopped") if stops else None
+    if stops and (
+        intended
+        or not starts
+        or (succeeded[-1].task, succeeded[-1].node) == ("stop", starts[-1].node)
     ):
-        return "was stopped" if ends[-1].task == "stop" else "was demoted", _on(ends)
-    if not arrivals:
+        return "was stopped" if stops[-1].task == "stop" else "was demoted", _on(stops)
+    if not starts:
         return None
     if not source:
-        return "started", _on(arrivals[-1:])
-    if not away or actions[0].clone:
-        return "was restarted", _on(arrivals)
-    verb = "migrated live" if away[-1].task == "migrate_from" else "moved"
+        return "started", _on(starts[-1:])
+    if not moves or actions[0].clone:
+        return "was restarted", _on(starts)
+    verb = "migrated live" if moves[-1].task == "migrate_from" else "moved"
     return (
         verb,
-        f"from {source} to {away[-1].node}{'' if arrivals[-1] is away[-1] else ' and back'}",
+        f"from {source} to {moves[-1].node}{'' if starts[-1] is moves[-1] else ' and back'}",
     )
 
 
@@ -276,28 +315,30 @@ def _on(operations: Sequence[Operation]) -> str:
 
 
 def plan_wording(actions: Sequence[Action], devices: Container[str]) -> str:
-    """`move 'vip' and 'db' to node2`"""
-    alike: dict[tuple[str, str], list[str]] = defaultdict(list)
-    following = []
+    """Returns the actions of a plan in words: `move 'vip' and 'db' to node2`."""
+    by_action: dict[tuple[str, str], list[str]] = defaultdict(list)
+    dependents = []
     for action in actions:
         moves = action.source and action.target and action.source != action.target
         verb = (
             "Move" if moves and action.verb == "Recover" else _PLANNED.get(action.verb, action.verb)
         )
         if action.verb == "Restart" and action.due_to.startswith("required"):
-            following.append(action.resource)
+            dependents.append(action.resource)
         elif action.resource not in devices and not action.blocked:
             place = f"to {action.target}" if moves else f"on {action.target or action.source}"
-            alike[verb.lower(), place].append(action.resource)
-    text = listed((f"{verb} {quoted(names)} {place}" for (verb, place), names in alike.items()), 3)
-    if following and text:
-        follow = "follow" if following[1:] else "follows"
-        return f"{text}, and with it {quoted(following)}, which {follow} it"
-    return text or (f"restart {quoted(following)}" if following else "")
+            by_action[verb.lower(), place].append(action.resource)
+    text = listed(
+        (f"{verb} {quoted(names)} {place}" for (verb, place), names in by_action.items()), 3
+    )
+    if dependents and text:
+        follow = "follow" if dependents[1:] else "follows"
+        return f"{text}, and with it {quoted(dependents)}, which {follow} it"
+    return text or (f"restart {quoted(dependents)}" if dependents else "")
 
 
 def outcome(task: str, resources: Sequence[str]) -> str:
-    """`started 'vip' and 'db'`"""
+    """Returns successful operations in words: `started 'vip' and 'db'`."""
     if task == "migrate_from":
         return f"took over {quoted(resources)} by live migration"
     verb = {"stop": "stopped", "demote": "demoted", **_ARRIVALS}[task]
