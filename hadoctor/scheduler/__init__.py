@@ -1,8 +1,10 @@
-"""Asks Pacemaker's scheduler what a cluster would do, for the verdict, the drill and repairs.
+"""Asks Pacemaker's scheduler what a cluster would do.
 
-* `simulate` runs crm_simulate on a copy of a CIB. `transition` is the only reader of its output, which
-  `text_output` first converts for Pacemaker 2.0.
-* `preview` predicts the effect of a change; `history` is its shortcut for large clusters.
-* `start` gives a configuration a status; `lean` leaves out what only slows down the simulation.
-* `moves` compares two states. `reasons` runs the search of `why` for the rules, the verdict and the drill.
+* `simulate` runs crm_simulate on a copy of a CIB. `transition` reads its output, and `graph` its
+  transition graph.
+* `start` builds a status for a configuration that has none; `status` edits an existing one.
+* `preview` repeats the simulation until the cluster has settled, and `moves` compares two states.
+* `quorum` counts votes, which the scheduler does not do.
+* `verdict/` simulates the loss of each node, and `plan/` the effects of a change.
+* `why/` explains the state of a resource or node; `reasons` does that for many resources at once.
 """

@@ -1,4 +1,4 @@
-"""Reads a transition graph, to tell where resources run afterwards without simulating each action."""
+"""Reads the scheduler's transition graph, and applies it without simulating each action."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ from hadoctor.scheduler.transition import Planned, read_summary
 # faster than `crm_simulate --simulate`, which records each action in the CIB.
 
 Places = Mapping[str, Mapping[str, bool]]
-"""By primitive and node: whether it is promoted there. Failed instances are left out. A bundle has
-the nodes of its containers, and so has the primitive in it."""
+"""Maps each primitive to its nodes, and each node to whether the primitive is promoted there. Failed
+instances are left out. A bundle and the primitive in it have the nodes of the bundle's containers."""
 _Instances = dict[tuple[str, str], bool]
 _PHASES = ("demote", "stop", "start", "migrate_from", "promote")
 _CONTAINER = re.compile(r"(.+)-(?:docker|podman|rkt)-(\d+)")
@@ -85,21 +85,24 @@ def read_graph(graph: Element) -> list[GraphAction]:
 
 
 class Outcome(NamedTuple):
+    """The placement of the resources before and after the next transition."""
+
     state: ClusterState
-    """Before the transition. Only its nodes and resources are known."""
+    """The state before the transition. Only its nodes and resources are known."""
     now: Places
     after: Places
     stopping: frozenset[str]
     """The primitives that stop somewhere, if only to start again."""
     fenced: frozenset[str]
     planned: tuple[Planned, ...]
-    size: int
-    """The number of actions, including monitors, but not those that only keep others in order."""
+    action_count: int
+    """The number of actions, including monitors but not pseudo-actions."""
 
 
 def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
-    out, graph = scheduler.next(cib)
-    root = reply(NAME, out.decode("utf-8", "replace"))
+    """Returns the outcome of the next transition. Raises SchedulerError if the output is incomplete."""
+    output, graph = scheduler.next_transition(cib)
+    root = reply(NAME, output.decode("utf-8", "replace"))
     state = read_cluster(root.first("cluster_status") or root) if root else None
     try:
         actions = read_graph(fromstring(graph))
@@ -114,7 +117,7 @@ def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
         if action.operation in _PHASES and action.primitive
     ]
     instances = _instances(state)
-    now = _by_resource(instances, state)
+    before = _by_resource(instances, state)
     instances = {key: promoted for key, promoted in instances.items() if key[1] not in fenced}
     known = {resource.id for resource in state.resources}
     for phase, name, node in sorted(steps):
@@ -126,18 +129,22 @@ def foresee(scheduler: Scheduler, cib: bytes) -> Outcome:
             instances[id_, node] = _PHASES[phase] == "promote"
     stopping = frozenset(plain(id_) for phase, id_, _ in steps if _PHASES[phase] == "stop")
     after = _by_resource(instances, state)
-    size = sum(action.tag != "pseudo_event" for action in actions)
-    return Outcome(state, now, after, stopping, fenced, tuple(_normalize(read_summary(root))), size)
+    action_count = sum(action.tag != "pseudo_event" for action in actions)
+    return Outcome(
+        state, before, after, stopping, fenced, tuple(_normalize(read_summary(root))), action_count
+    )
 
 
 def at_rest(state: ClusterState) -> Outcome:
-    """For a state in which nothing is left to do."""
-    places = _by_resource(_instances(state), state)
-    return Outcome(state, places, places, frozenset(), frozenset(), (), 0)
+    """Returns the outcome for a state in which the cluster has nothing left to do."""
+    placement = _by_resource(_instances(state), state)
+    return Outcome(state, placement, placement, frozenset(), frozenset(), (), 0)
 
 
 def _instances(state: ClusterState) -> _Instances:
-    """A node that is fenced because of a failure runs its other resources until then."""
+    """Returns whether each running instance is promoted, by id and node.
+
+    A node that is fenced because of a failure counts as running its other resources until then."""
     online = {node.name for node in state.nodes if node.online}
     return {
         (resource.id, node): is_promoted(resource.role)
@@ -149,17 +156,18 @@ def _instances(state: ClusterState) -> _Instances:
 
 
 def _by_resource(instances: _Instances, state: ClusterState) -> Places:
+    """Returns the instances by primitive, with the guest nodes of bundles replaced by their hosts."""
     bundled = {resource.id for resource in state.resources if resource.around == "bundle"}
-    found: dict[str, dict[str, bool]] = {}
+    placement: dict[str, dict[str, bool]] = {}
     hosts = {}
     for id_, node in instances:
         if id_ in bundled and (container := _CONTAINER.fullmatch(id_)):
-            found.setdefault(container[1], {})[node] = False
+            placement.setdefault(container[1], {})[node] = False
             hosts[f"{container[1]}-{container[2]}"] = node
     for (id_, node), promoted in instances.items():
-        nodes, host = found.setdefault(plain(id_), {}), hosts.get(node, node)
+        nodes, host = placement.setdefault(plain(id_), {}), hosts.get(node, node)
         nodes[host] = promoted or nodes.get(host, False)
-    return found
+    return placement
 
 
 def _normalize(summary: Iterable[Planned]) -> Iterator[Planned]:
@@ -186,18 +194,20 @@ KEY = "1:-1:0:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 
 
 class Recorded(NamedTuple):
+    """The CIB after a transition, and the nodes that the transition fenced."""
+
     cib: bytes
     fenced: frozenset[str]
 
 
 def record(cib: bytes, graph: bytes) -> Recorded | None:
-    """None if crm_simulate has to do it."""
+    """Records the actions of a graph in a CIB. Returns None if crm_simulate has to do that."""
     try:
         root, actions = fromstring(cib), _in_order(read_graph(fromstring(graph)))
     except (ParseError, CycleError, KeyError):
         return None
-    nodes = {one.get("uname", ""): one for one in node_states(root)}
-    if any(one.get("remote_node") for one in nodes.values()):
+    nodes = {state.get("uname", ""): state for state in node_states(root)}
+    if any(state.get("remote_node") for state in nodes.values()):
         return None
     fenced = set()
     for action in actions:
@@ -217,18 +227,23 @@ def record(cib: bytes, graph: bytes) -> Recorded | None:
 
 
 def _in_order(actions: list[GraphAction]) -> list[GraphAction]:
-    """Raises CycleError or KeyError if an action would wait forever."""
+    """Returns the actions in an order in which they can run.
+
+    Raises CycleError or KeyError if an action would wait forever."""
     by_id = {action.id: action for action in actions}
     sorter = TopologicalSorter({action.id: action.inputs for action in actions})
     return [by_id[id_] for id_ in sorter.static_order()]
 
 
 def _succeed(node: Element, action: GraphAction) -> None:
+    """Records the successful action in the resource history of a `node_state` element."""
     id_, operation, attributes = action.resource, action.operation, action.attributes
     resources = _child(_child(node, "lrm", node.get("id")), "lrm_resources", None)
     resource = _child(resources, "lrm_resource", id_)
-    resource.attrib.update((k, v) for k, v in action.primitive.items() if k != "long-id")
-    call = max((int(one.get("call-id", 0)) for one in resource), default=0) + 1
+    resource.attrib.update(
+        (name, value) for name, value in action.primitive.items() if name != "long-id"
+    )
+    call_id = max((int(op.get("call-id", 0)) for op in resource), default=0) + 1
     _child(resource, "lrm_rsc_op", f"{id_}_last_0").attrib.update(
         {
             "operation": operation,
@@ -236,7 +251,7 @@ def _succeed(node: Element, action: GraphAction) -> None:
             "crm_feature_set": attributes.get("crm_feature_set", ""),
             "transition-key": KEY,
             "transition-magic": f"0:0;{KEY}",
-            "call-id": str(call),
+            "call-id": str(call_id),
             "rc-code": "0",
             "op-status": "0",
             "interval": "0",
@@ -246,13 +261,17 @@ def _succeed(node: Element, action: GraphAction) -> None:
 
 
 def _child(parent: Element, tag: str, id_: str | None) -> Element:
-    found = next((one for one in parent if one.get("id") == id_ and one.tag == tag), None)
-    return SubElement(parent, tag, {"id": id_} if id_ else {}) if found is None else found
+    existing = next(
+        (child for child in parent if child.get("id") == id_ and child.tag == tag), None
+    )
+    return SubElement(parent, tag, {"id": id_} if id_ else {}) if existing is None else existing
 
 
 def digest(attributes: dict[str, str]) -> str:
-    """Tells the scheduler that the parameters have not changed. If a release escapes a value
-    differently, it restarts the resource in the next transition, which crm_simulate records."""
+    """Returns the `op-digest` that tells the scheduler that the parameters have not changed.
+
+    If a release escapes a value differently, it restarts the resource in the next transition, and
+    crm_simulate records that restart."""
     pairs = "".join(
         f' {name}="{value.translate(ESCAPES)}"'
         for name, value in sorted(attributes.items())

@@ -14,7 +14,7 @@ from hadoctor.model.pacemaker.relations import is_promoted
 
 _CONTAINER = re.compile(r"-(?:docker|podman|rkt)(-\d+)")
 Stopped = dict[str, bool]
-"""By resource: whether it still runs, but is no longer promoted anywhere."""
+"""Maps each resource that went down to True if it still runs but is no longer promoted anywhere."""
 
 
 class Move(NamedTuple):
@@ -37,53 +37,58 @@ class Down(NamedTuple):
 
 
 class Placed(NamedTuple):
-    """Where a resource runs, with all its copies."""
+    """The nodes where the instances of a resource run, and where they are promoted."""
 
     nodes: tuple[str, ...] = ()
     promoted: tuple[str, ...] = ()
 
 
 def placed(state: ClusterState, pacemaker: Pacemaker, *, apart: bool = False) -> dict[str, Placed]:
-    """Where each primitive runs, and each bundle its containers. `apart`: copies keep an id of their
-    own, such as `p:0` or `web-docker-1`. What is still listed as active on a lost node does not run."""
+    """Returns where each primitive runs, and where each bundle runs its containers.
+
+    With `apart`, each instance is listed under its own id, such as `p:0` or `web-docker-1`. A resource that
+    is still listed as active on a lost node does not count as running."""
     online = {node.name for node in state.nodes if node.online and not node.pending}
-    found: dict[str, Placed] = {}
+    placement: dict[str, Placed] = {}
     for resource in state.resources:
         name = resource.parents[0] if replica(resource) else plain(resource.id)
         if name in pacemaker.resources and not resource.orphaned:
             name = resource.id if apart else name
             nodes = tuple(node for node in resource.nodes if node in online)
             promoted = nodes if is_promoted(resource.role) else ()
-            before = found.get(name, Placed())
-            found[name] = Placed(before.nodes + nodes, before.promoted + promoted)
-    return found
+            before = placement.get(name, Placed())
+            placement[name] = Placed(before.nodes + nodes, before.promoted + promoted)
+    return placement
 
 
-def replica(one: ResourceState) -> str:
-    """For a container of a bundle: the name of the guest node in it."""
-    found = one.around == "bundle" and _CONTAINER.fullmatch(one.id, len(one.parents[0]))
-    return one.parents[0] + found[1] if found else ""
+def replica(resource: ResourceState) -> str:
+    """Returns the name of the guest node in a bundle's container; empty for any other resource."""
+    match = resource.around == "bundle" and _CONTAINER.fullmatch(
+        resource.id, len(resource.parents[0])
+    )
+    return resource.parents[0] + match[1] if match else ""
 
 
 def moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> tuple[Move, ...]:
-    """A group that moves as a whole is one move, with the group's name."""
-    ways: dict[tuple[object, ...], dict[str, Move]] = {}
+    """Returns the moves between two states. A group that moves as a whole is one move with the group's
+    name."""
+    by_route: dict[tuple[object, ...], dict[str, Move]] = {}
     for move in _moves(before, after, pacemaker):
-        ways.setdefault(move[1:], {})[move.resource] = move
+        by_route.setdefault(move[1:], {})[move.resource] = move
     return tuple(
-        same[id_]._replace(resource=name)
-        for same in ways.values()
-        for name, id_ in _together(same, pacemaker).items()
+        route_moves[id_]._replace(resource=name)
+        for route_moves in by_route.values()
+        for name, id_ in _together(route_moves, pacemaker).items()
     )
 
 
 def _moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> Iterator[Move]:
-    now, devices = (
+    placed_after, devices = (
         placed(after, pacemaker, apart=True),
         {fence_device.id for fence_device in pacemaker.fence_devices},
     )
     for id_, old in placed(before, pacemaker, apart=True).items():
-        new = Placed() if plain(id_) in devices else now.get(id_, Placed())
+        new = Placed() if plain(id_) in devices else placed_after.get(id_, Placed())
         gained = tuple(node for node in new.nodes if node not in old.nodes)
         if gained and old.nodes:
             yield Move(id_, tuple(node for node in old.nodes if node not in new.nodes), gained)
@@ -93,63 +98,78 @@ def _moves(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> I
 
 
 def stopped(before: ClusterState, after: ClusterState, pacemaker: Pacemaker) -> Stopped:
-    """What ran before and is now down, without fence devices."""
-    now, found = placed(after, pacemaker), {}
+    """Returns the resources that ran before and are now down, without fence devices."""
+    placed_after, down_resources = placed(after, pacemaker), {}
     for id_, old in placed(before, pacemaker).items():
-        new = now.get(id_, Placed())
+        new = placed_after.get(id_, Placed())
         lost = (old.nodes and not new.nodes) or (old.promoted and not new.promoted)
         if lost and not pacemaker.resources[id_].is_fencing:
-            found[id_] = bool(new.nodes)
-    return found
+            down_resources[id_] = bool(new.nodes)
+    return down_resources
 
 
 def down(
-    gone: Stopped,
+    down_resources: Stopped,
     state: ClusterState,
     pacemaker: Pacemaker,
     search: Callable[[Sequence[Question]], Reasons] = lambda _: NOT_SEARCHED,
     cause: str = "",
 ) -> tuple[Down, ...]:
-    """The stopped resources with their reasons. `cause`: what stops the whole cluster."""
-    named = {name: Question(id_, gone[id_]) for name, id_ in _together(gone, pacemaker).items()}
-    firsts = Waiting(pacemaker, state).firsts(gone)
-    # What waits for another one of them has no reason of its own.
-    own = [one for one in named.values() if firsts[one.resource] == one.resource]
-    explanation = Explanation(pacemaker, state, search(own) if own and not cause else NOT_SEARCHED)
+    """Returns the stopped resources with their reasons.
+
+    `cause` is a reason that stops the whole cluster; if it is given, `search` is not called."""
+    questions = {
+        name: Question(id_, down_resources[id_])
+        for name, id_ in _together(down_resources, pacemaker).items()
+    }
+    blockers = Waiting(pacemaker, state).firsts(down_resources)
+    # A resource that waits for another stopped resource has no reason of its own.
+    independent = [
+        question
+        for question in questions.values()
+        if blockers[question.resource] == question.resource
+    ]
+    explanation = Explanation(
+        pacemaker, state, search(independent) if independent and not cause else NOT_SEARCHED
+    )
 
     def why(question: Question) -> str:
         return "nothing is promoted: " * question.promoted + (cause or explanation.why(question))
 
-    return tuple(Down(name, why(question)) for name, question in named.items())
+    return tuple(Down(name, why(question)) for name, question in questions.items())
 
 
 def _together(ids: Iterable[str], pacemaker: Pacemaker) -> dict[str, str]:
-    """The ids by the names to use in messages: a group or bundle instead of its members. For each
-    name only the first id is kept."""
-    kept = dict.fromkeys(ids)
-    found: dict[str, str] = {}
-    for id_ in kept:
+    """Maps the names to use in messages to ids. A complete group or a bundle replaces its members.
+
+    For each name, only the first id is kept."""
+    unique_ids = dict.fromkeys(ids)
+    id_by_name: dict[str, str] = {}
+    for id_ in unique_ids:
         resource = pacemaker.resources.get(id_)
         name = id_
-        for one in resource.lineage if resource is not None else ():
-            as_one = one.kind == "group" and all(p.id in kept for p in one.primitives())
-            if as_one or (one.kind == "bundle" and one.id in kept):
-                name = one.id
-        found.setdefault(name, id_)
-    return found
+        for ancestor in resource.lineage if resource is not None else ():
+            is_whole_group = ancestor.kind == "group" and all(
+                primitive.id in unique_ids for primitive in ancestor.primitives()
+            )
+            if is_whole_group or (ancestor.kind == "bundle" and ancestor.id in unique_ids):
+                name = ancestor.id
+        id_by_name.setdefault(name, id_)
+    return id_by_name
 
 
 def without(state: ClusterState, lost: str, pacemaker: Pacemaker) -> ClusterState:
-    """The state right after a node is lost, with all guests on it, before anything reacts."""
-    gone = {lost}
-    for one in state.resources:
-        if lost in one.nodes:
-            resource = pacemaker.resources.get(one.id)
-            guest = remote_name(resource) if resource else replica(one)
-            if guest and guest != one.id:  # A remote node outlives its connection.
-                gone.add(guest)
+    """Returns the state right after a node and all its guests are lost, before the cluster reacts."""
+    lost_nodes = {lost}
+    for instance in state.resources:
+        if lost in instance.nodes:
+            resource = pacemaker.resources.get(instance.id)
+            guest = remote_name(resource) if resource else replica(instance)
+            if guest and guest != instance.id:  # A remote node outlives its connection.
+                lost_nodes.add(guest)
     return state._replace(
         nodes=tuple(
-            node._replace(online=node.online and node.name not in gone) for node in state.nodes
+            node._replace(online=node.online and node.name not in lost_nodes)
+            for node in state.nodes
         )
     )

@@ -27,17 +27,18 @@ class BusyError(SchedulerError):
 
 
 def idle(scheduler: Scheduler, cib: bytes) -> ClusterState:
-    """The state of a cluster that has nothing to do; otherwise raises BusyError."""
-    now = scheduler.run(cib)
-    if now.actions:
-        raise BusyError(f"the cluster already has a pending action: {now.actions[0]}")
-    return now.state
+    """Returns the state of a cluster that has nothing to do. Raises BusyError if it has a pending
+    action."""
+    transition = scheduler.run(cib)
+    if transition.actions:
+        raise BusyError(f"the cluster already has a pending action: {transition.actions[0]}")
+    return transition.state
 
 
 def preview(
     scheduler: Scheduler, cib: bytes, changed: bytes, steps: int = STEPS
 ) -> tuple[ClusterState, Transition]:
-    """The state of an idle cluster, and what it does when its CIB is changed."""
+    """Returns the state of an idle cluster, and what the cluster does when its CIB becomes `changed`."""
     return idle(scheduler, cib), settle(scheduler, changed, steps=steps)
 
 
@@ -49,9 +50,10 @@ def settle(
     steps: int = STEPS,
     quickly: bool = False,
 ) -> Transition:
-    """All transitions after an event as one, which is `finished` if nothing is left to do. `options`
-    apply to every run, the event only to the first. `quickly`: `history` records the first transition,
-    which has nearly all actions; they are not listed then."""
+    """Returns all transitions after an event as one, which is `finished` if nothing is left to do.
+
+    `options` apply to every run, the event only to the first. With `quickly`, the first transition is
+    recorded from its graph without crm_simulate. It has nearly all actions, which are then not listed."""
     try:
         first = record(*scheduler.plan(cib, *options, *event)) if quickly else None
     except TooSlowError:
@@ -59,28 +61,30 @@ def settle(
     except SchedulerError:  # A full run has the better message.
         first = None
     if first is not None:
-        rest = settle(scheduler, first.cib, options=options, steps=STEPS - 1)
-        return rest._replace(fenced=rest.fenced | first.fenced)
-    last = whole = scheduler.run(cib, *options, *event)
+        remaining = settle(scheduler, first.cib, options=options, steps=STEPS - 1)
+        return remaining._replace(fenced=remaining.fenced | first.fenced)
+    last = combined = scheduler.run(cib, *options, *event)
     for _ in range(steps - 1):
         if not last.actions or not last.finished:
             break
         last = scheduler.run(last.cib, *options)
-        whole = last._replace(
-            actions=whole.actions + last.actions, fenced=whole.fenced | last.fenced
+        combined = last._replace(
+            actions=combined.actions + last.actions, fenced=combined.fenced | last.fenced
         )
-    return whole._replace(finished=last.finished and not last.actions)
+    return combined._replace(finished=last.finished and not last.actions)
 
 
-# A cluster at one moment, as a question to the scheduler needs it: a CIB with a status.
+# The input for questions to the scheduler: a CIB with a status.
 
 
 class Situation(NamedTuple):
+    """A cluster at one moment: its configuration, and a CIB with a status."""
+
     pacemaker: Pacemaker
-    """The configuration, with the places in the user's text."""
+    """The configuration, with the positions in the user's text."""
     cib: bytes
     assumed: tuple[str, ...] = ()
-    """What a status that was made up assumes; empty if the status is real."""
+    """The assumptions of a synthetic status; empty if the status is real."""
     taken: float = 0.0
     """When the status was saved, in seconds since the epoch; 0 for now."""
 
@@ -98,29 +102,34 @@ def situation(
     *,
     quick: bool = False,
 ) -> Situation:
-    """A configuration without a status gets the one in which a healthy cluster comes to rest.
-    `quick`: it also loses its monitors and probes, which take nearly all of the time."""
+    """Returns the configuration with its status, or else with the status of a healthy, idle cluster.
+
+    With `quick`, that simulation leaves out monitors and probes, which take nearly all of the time."""
     if has_status(file):
         return Situation(pacemaker, file.source.data.lstrip(), taken=taken)
     corosync = facts.get(Corosync)
-    written = lean(pacemaker.configuration, pacemaker.target) if quick else None
-    first = start(
-        pacemaker, corosync if isinstance(corosync, Corosync) else None, file.cib, written
+    simplified = lean(pacemaker.configuration, pacemaker.target) if quick else None
+    initial = start(
+        pacemaker, corosync if isinstance(corosync, Corosync) else None, file.cib, simplified
     )
-    if not first.nodes:
+    if not initial.nodes:
         raise SchedulerError("the configuration has no nodes")
-    rest = settle(scheduler, first.cib(_schema(scheduler, file)), quickly=True)
-    assumed = "a healthy, idle cluster, as the input has no status", *first.assumed
-    return Situation(pacemaker, rest.cib, assumed, taken)
+    settled = settle(scheduler, initial.cib(_schema(scheduler, file)), quickly=True)
+    assumed = "a healthy, idle cluster, as the input has no status", *initial.assumed
+    return Situation(pacemaker, settled.cib, assumed, taken)
 
 
 def _schema(scheduler: Scheduler, file: PacemakerFile) -> str:
-    """A configuration for one release may be simulated by an older one."""
+    """Returns the schema that the file names, or else the newest one that the scheduler supports.
+
+    A configuration for one release may be simulated by an older one."""
     if named := file.cib and file.cib.get("validate-with"):
         return named
     series = leading_release(scheduler.version())[:2]
     wanted = newest(file.targets.pacemaker)
-    return next((one for one in (wanted, *SHIPPED) if first_with_schema(one)[:2] <= series), wanted)
+    return next(
+        (schema for schema in (wanted, *SHIPPED) if first_with_schema(schema)[:2] <= series), wanted
+    )
 
 
 # Finds the few items among many that make a difference.
@@ -129,13 +138,15 @@ T = TypeVar("T")
 
 
 def smallest(items: Sequence[T], enough: Callable[[Sequence[T]], bool]) -> list[T]:
-    """Items that are enough together, but not without any one of them; early ones are preferred.
-    All items must be enough, and none must not. `enough` may get the same question twice."""
-    found: list[T] = []
-    while items and not (found and enough(found)):
+    """Returns a minimal subset of `items` for which `enough` is true. Early items are preferred.
+
+    `enough` must be true for all items together, and false for an empty list. It may be called twice with
+    the same items."""
+    subset: list[T] = []
+    while items and not (subset and enough(subset)):
         last = bisect_left(
-            range(len(items) - 1), True, key=lambda end: enough([*items[: end + 1], *found])
+            range(len(items) - 1), True, key=lambda end: enough([*items[: end + 1], *subset])
         )
-        found.insert(0, items[last])
+        subset.insert(0, items[last])
         items = items[:last]
-    return found
+    return subset

@@ -1,13 +1,11 @@
 """Runs Pacemaker's scheduler, crm_simulate, on a private copy of the CIB.
 
-It only gets a file: it contacts no cluster, runs no agent and fences nobody. It records what it
+crm_simulate only gets a file: it contacts no cluster, runs no agent and fences no node. It records what it
 would do in a copy of the CIB. tests/scheduler/verdict traces it, to verify that it starts no program and
-opens no connection. Program, arguments and environment are fixed. It runs on this machine, or
-on a node over ssh.
+opens no connection. Program, arguments and environment are fixed. It runs locally, or on a node over ssh.
 
-Callers get the same XML from every release. Distributions backport features and bugs, so the two
-exceptions are recognised by their behaviour: 2.0 has no XML output, and 3.0.0 cuts it off.
-"""
+Callers get the same XML from every release. Distributions backport features and bugs, so the two exceptions
+are recognised by their behaviour: 2.0 has no XML output, and 3.0.0 truncates it."""
 
 from __future__ import annotations
 
@@ -42,11 +40,11 @@ class SchedulerError(Exception):
 
 
 class TooSlowError(SchedulerError):
-    """A time limit was reached, so it is no use to ask again."""
+    """A time limit was reached, so there is no point in asking again."""
 
 
 def program(name: str = NAME) -> str | None:
-    """The path of the installed scheduler, or of another of Pacemaker's tools."""
+    """Returns the path of the installed scheduler, or of another of Pacemaker's tools."""
     paths = (f"{folder}/{name}" for folder in FOLDERS)
     return next((path for path in paths if os.access(path, os.X_OK)), None)
 
@@ -65,11 +63,13 @@ class _Here(Sandbox):
 
 
 class Scheduler:
-    """Runs crm_simulate within a `with` block. `limit`: seconds for all runs together. `on`: the way to
-    the node that runs it; nothing is started or connected before the first run."""
+    """Runs crm_simulate within a `with` block.
+
+    `limit` is the timeout in seconds for all runs together. `on` is the route to the node that runs it;
+    nothing is started or connected before the first run."""
 
     def __init__(self, limit: float, on: Route | None = None) -> None:
-        self._until = time.monotonic() + limit
+        self._deadline = time.monotonic() + limit
         self._limit = limit
         self._text_only = False
         self._cuts_off = False
@@ -86,55 +86,61 @@ class Scheduler:
         self._runner.close()
 
     @property
-    def left(self) -> float:
-        """Seconds that are left."""
-        return self._until - time.monotonic()
+    def seconds_left(self) -> float:
+        """Returns the remaining time in seconds."""
+        return self._deadline - time.monotonic()
 
     def within(self, seconds: float) -> Scheduler:
-        """The same scheduler, for a task that may take only a part of the time."""
+        """Returns a copy of this scheduler for a task that may take at most `seconds`."""
         other = copy.copy(self)
         other._limit = max(1, round(seconds))
-        other._until = min(self._until, time.monotonic() + other._limit)
+        other._deadline = min(self._deadline, time.monotonic() + other._limit)
         return other
 
     def version(self) -> str:
-        """`2.1.5`; empty if it does not print a version."""
-        found = self._run(None, ["--version"])
-        words = (found.out or found.err).decode("utf-8", "replace").split()
+        """Returns the version, such as `2.1.5`; empty if crm_simulate does not print one."""
+        result = self._run(None, ["--version"])
+        words = (result.out or result.err).decode("utf-8", "replace").split()
         return words[1] if words[:1] == ["Pacemaker"] and len(words) > 1 else ""
 
     def run(self, cib: bytes, *options: str) -> Transition:
         """Simulates the next transition of the cluster in this CIB, with all its actions."""
         try:
-            out, saved, code = self._as_xml(cib, options)
-            return read(out, saved, finished=not code)
+            output, saved, code = self._as_xml(cib, options)
+            return read(output, saved, finished=not code)
         except ValueError as error:
             raise SchedulerError(str(error)) from None
 
     def now(self, cib: bytes) -> tuple[ClusterState, tuple[Action, ...]]:
-        """The nodes and resources in this CIB, and what the cluster does next. It executes nothing, so
-        it also reads a CIB of a later release. Pacemaker 2.0 gives no answer."""
-        ran = self._run(cib, ("--run", "--output-as=xml"))
-        if found := initial(ran.out):
-            return found
-        raise _refused(ran)
+        """Returns the nodes and resources in this CIB, and the actions that the cluster takes next.
 
-    def next(self, cib: bytes) -> tuple[bytes, bytes]:
-        """The state and the summary of the next transition as XML, and its graph. Pacemaker 2.0 has
-        no summary in this form."""
+        It simulates no action, so it also reads a CIB of a later release. With Pacemaker 2.0 it raises
+        SchedulerError."""
+        result = self._run(cib, ("--run", "--output-as=xml"))
+        if answer := initial(result.out):
+            return answer
+        raise _refused(result)
+
+    def next_transition(self, cib: bytes) -> tuple[bytes, bytes]:
+        """Returns the XML with the state and the summary of the next transition, and the transition graph.
+
+        With Pacemaker 2.0, the XML has no summary."""
         if self._text_only:
             return self._status(cib), self.plan(cib)[1]
-        ran = self._run(cib, ("--run", "--output-as=xml"), (_GRAPH,))
-        self._text_only = bool(re.search(_NO_XML, ran.err))
-        return self.next(cib) if self._text_only else (ran.out, _saved(ran, _GRAPH))
+        result = self._run(cib, ("--run", "--output-as=xml"), (_GRAPH,))
+        self._text_only = bool(re.search(_NO_XML, result.err))
+        return (
+            self.next_transition(cib) if self._text_only else (result.out, _saved(result, _GRAPH))
+        )
 
     def plan(self, cib: bytes, *options: str) -> tuple[bytes, bytes]:
-        """The CIB with the changes that the options make, and the graph of its next transition."""
-        ran = self._run(cib, ("--run", *options), (_INPUT, _GRAPH))
-        return _saved(ran, _INPUT), _saved(ran, _GRAPH)
+        """Returns the CIB with the changes that the options make, and the graph of its next transition."""
+        result = self._run(cib, ("--run", *options), (_INPUT, _GRAPH))
+        return _saved(result, _INPUT), _saved(result, _GRAPH)
 
     def in_parallel(self, ask: Callable[[str], T], names: Sequence[str]) -> list[T]:
-        """The questions share the time limit."""
+        """Calls `ask` for each name in threads, and returns the results in order. The calls share the time
+        limit."""
         from concurrent.futures import ThreadPoolExecutor
 
         with ThreadPoolExecutor(min(os.cpu_count() or 1, WORKERS_MAX)) as pool:
@@ -149,18 +155,18 @@ class Scheduler:
                 raise
 
     def _as_xml(self, cib: bytes, options: Sequence[str]) -> tuple[bytes, bytes, int]:
-        """The output, the resulting CIB and the exit code."""
+        """Runs a simulation, and returns its output as XML, the resulting CIB and the exit code."""
         if self._text_only:
             return self._from_text(cib, options)
         if self._cuts_off and options:
             cib, options = _saved(self._run(cib, ("--run", *options), (_INPUT,)), _INPUT), ()
-        ran = self._run(cib, ("--simulate", "--output-as=xml", *options), (_OUTPUT,))
-        if _FINAL_STATE in ran.out:
-            return ran.out, _saved(ran, _OUTPUT), ran.code
-        if re.search(_NO_XML, ran.err):
+        result = self._run(cib, ("--simulate", "--output-as=xml", *options), (_OUTPUT,))
+        if _FINAL_STATE in result.out:
+            return result.out, _saved(result, _OUTPUT), result.code
+        if re.search(_NO_XML, result.err):
             self._text_only = True
-        elif ran.code:
-            raise _refused(ran)
+        elif result.code:
+            raise _refused(result)
         elif options:
             # The output ends after the list of changes that the options make.
             self._cuts_off = True
@@ -169,11 +175,11 @@ class Scheduler:
         return self._as_xml(cib, options)
 
     def _from_text(self, cib: bytes, options: Sequence[str]) -> tuple[bytes, bytes, int]:
-        ran = self._run(cib, ("--simulate", *options), (_OUTPUT,))
-        if ENDED not in ran.out:
-            raise _refused(ran)
-        saved = _saved(ran, _OUTPUT)
-        return as_xml(ran.out, self._status(saved)), saved, ran.code
+        result = self._run(cib, ("--simulate", *options), (_OUTPUT,))
+        if ENDED not in result.out:
+            raise _refused(result)
+        saved = _saved(result, _OUTPUT)
+        return as_xml(result.out, self._status(saved)), saved, result.code
 
     def _status(self, cib: bytes) -> bytes:
         form = "--as-xml" if self._text_only else "--output-as=xml"
@@ -186,27 +192,27 @@ class Scheduler:
         saves: Sequence[str] = (),
         name: str = NAME,
     ) -> Result:
-        limit = min(self.left, ONE_RUN)
+        limit = min(self.seconds_left, ONE_RUN)
         if limit <= 0:
             raise TooSlowError(f"timeout: more than {self._limit:g} s for one configuration")
         reads = {} if cib is None else {"--xml-file": cib}
-        until = time.monotonic() + limit
-        found = self._runner.run(Job(name, arguments, reads, saves, limit))
-        if isinstance(found, str):
-            raise (SchedulerError if time.monotonic() < until else TooSlowError)(found)
-        return found
+        deadline = time.monotonic() + limit
+        result = self._runner.run(Job(name, arguments, reads, saves, limit))
+        if isinstance(result, str):
+            raise (SchedulerError if time.monotonic() < deadline else TooSlowError)(result)
+        return result
 
 
-def _saved(ran: Result, option: str) -> bytes:
-    if option not in ran.written:
-        raise _refused(ran)
-    return ran.written[option]
+def _saved(result: Result, option: str) -> bytes:
+    if option not in result.written:
+        raise _refused(result)
+    return result.written[option]
 
 
-def _refused(ran: Result) -> SchedulerError:
-    """With the last error message."""
-    text = (ran.err.strip() or ran.out.strip()).decode("utf-8", "replace")
+def _refused(result: Result) -> SchedulerError:
+    """Returns the error for a failed run, with its last error message."""
+    text = (result.err.strip() or result.out.strip()).decode("utf-8", "replace")
     lines = [line.strip() for line in text.splitlines() if line.strip()]
     errors = [line for line in lines if "error" in line.lower() and line[:2] != "</"]
-    said = (errors or lines or ["no error message"])[-1]
-    return SchedulerError(f"{NAME} cannot use this configuration: {said[:300]}")
+    message = (errors or lines or ["no error message"])[-1]
+    return SchedulerError(f"{NAME} cannot use this configuration: {message[:300]}")

@@ -1,9 +1,8 @@
-"""The initial CIB for a simulation: every node online, nothing failed, nothing running yet.
+"""Builds the initial CIB for a simulation: every node online, nothing failed, nothing running yet.
 
-A configuration does not contain what agents write to the status. So the simulation assumes that
-every copy of a promotable clone can be promoted, every ping reaches all its hosts, and every ticket
-is granted. If the CIB has a status, its node attributes are used instead.
-"""
+A configuration does not contain what agents write to the status. So the simulation assumes that every
+instance of a promotable clone can be promoted, every ping reaches all its hosts, and every ticket is
+granted. If the CIB has a status, its node attributes are used instead."""
 
 from __future__ import annotations
 
@@ -25,20 +24,20 @@ from hadoctor.target import Target
 FEATURE_SET = "3.0.14"
 """An old version: crm_simulate rejects a CIB with a newer one than its own."""
 READY = "100"
-"""The promotion score of every copy; it only has to be positive."""
+"""The promotion score of every instance; it only has to be positive."""
 UNFENCED = "#node-unfenced"
-"""When a node was last unfenced, in seconds since the epoch."""
+"""The attribute that says when a node was last unfenced, in seconds since the epoch."""
 HOLDS = ("fail-count-", "last-failure-", "shutdown", "terminate", "standby", "probe_complete")
 """Prefixes of attributes that report a current problem."""
 REPLICAS_MAX = 100
 Attributes = dict[str, str]
 _ESCAPES = {ord(character): f"&#{ord(character)};" for character in '&<>"\t\n\r'}
-"""Instead of xml.sax.saxutils, whose imports take as long as a run of the scheduler."""
+"""Replaces xml.sax.saxutils, whose imports take as long as a run of the scheduler."""
 
 
 class Start(NamedTuple):
     body: str
-    """The whole `<cib>` element."""
+    """The content of the `<cib>` element."""
     nodes: tuple[str, ...]
     """The nodes that run corosync and are online."""
     assumed: tuple[str, ...]
@@ -65,17 +64,19 @@ def start(
     cib: Element | None,
     configuration: Element | None = None,
 ) -> Start:
-    """`cib`: the `<cib>` element, if the XML has one. `configuration`: written instead of the
-    configuration itself."""
+    """Returns the initial CIB.
+
+    `cib` is the `<cib>` element, if the XML has one. `configuration`, if given, is written instead of
+    `pacemaker.configuration`."""
     members = tuple(_members(pacemaker, corosync))
-    now = _attributes(cib)
-    known = {name for attributes in now.values() for name in attributes}
+    recorded = _attributes(cib)
+    known = {name for attributes in recorded.values() for name in attributes}
     online = tuple(member.name for member in members if member.online)
-    taken = _taken(pacemaker, known)
-    states = [_state(member, {**taken, **now.get(member.id, {})}) for member in members]
+    defaults = _taken(pacemaker, known)
+    states = [_state(member, {**defaults, **recorded.get(member.id, {})}) for member in members]
     # The scheduler refers to remote nodes by name.
     for name in _others(pacemaker):
-        states.append(_remote_state(name, {**taken, **now.get(name, {})}))
+        states.append(_remote_state(name, {**defaults, **recorded.get(name, {})}))
     tickets = sorted(
         {
             constraint.ticket
@@ -85,19 +86,19 @@ def start(
     )
     status = "<status>\n" + "".join(states) + _tickets(tickets) + "</status>\n"
     body = _configuration(configuration or pacemaker.configuration, members) + status
-    said = _assumed(pacemaker, taken, tickets, members, known)
-    return Start(body, online, tuple(said))
+    assumptions = _assumed(pacemaker, defaults, tickets, members, known)
+    return Start(body, online, tuple(assumptions))
 
 
 def _members(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[_Member]:
     named = corosync_names(corosync)[0] if corosync is not None else {}
     # Nodes whose names are unknown could be any of those in the CIB.
-    sure = corosync is not None and bool(named) and len(named) == len(corosync.nodes)
+    all_named = corosync is not None and bool(named) and len(named) == len(corosync.nodes)
     seen = set()
     for node in pacemaker.members:
         if node.name:
             seen.add(node.name.lower())
-            online = not sure or node.name.lower() in named
+            online = not all_named or node.name.lower() in named
             yield _Member(node.id or node.name, node.name, online, False)
     for key, member in named.items():
         if key not in seen and member.nodeid is not None:
@@ -105,36 +106,37 @@ def _members(pacemaker: Pacemaker, corosync: Corosync | None) -> Iterator[_Membe
 
 
 def _attributes(cib: Element | None) -> dict[str, Attributes]:
-    """The transient attributes in the status of a CIB by node id, without those that report
+    """Returns the transient attributes in the status of a CIB by node id, without those that report
     problems."""
-    found: dict[str, Attributes] = {}
+    by_node: dict[str, Attributes] = {}
     status = None if cib is None else cib.first("status")
     for state in status.all("node_state") if status is not None else ():
-        here = found.setdefault(state.id, {})
+        attributes = by_node.setdefault(state.id, {})
         for transient in state.all("transient_attributes"):
-            for one in transient.all("instance_attributes"):
-                for pair in one.all("nvpair"):
+            for nvset in transient.all("instance_attributes"):
+                for pair in nvset.all("nvpair"):
                     name, value = pair.get("name"), pair.get("value")
                     if name and value is not None and not name.startswith(HOLDS):
-                        here.setdefault(name, value)
-    return found
+                        attributes.setdefault(name, value)
+    return by_node
 
 
 def _taken(pacemaker: Pacemaker, known: set[str]) -> Attributes:
-    """The attributes that every node gets unless the status says otherwise."""
-    found: Attributes = {}
+    """Returns the attributes that every node gets unless the status has them. `known` are the names in the
+    status."""
+    defaults: Attributes = {}
     for resource in pacemaker.primitives:
         if resource.promotable is not False:
             names = [f"master-{resource.id}", *_numbered(resource)]
-            found.update((name, READY) for name in names if name not in known)
+            defaults.update((name, READY) for name in names if name not in known)
     for name, resource in writers(pacemaker).items():
         if name not in known:
-            found[name] = str(reached_by(resource))
+            defaults[name] = str(reached_by(resource))
     if any(_is_unfencing(resource) for resource in pacemaker.primitives):
         # A running node has been unfenced; otherwise the scheduler would request it again and
         # again.
-        found.setdefault(UNFENCED, "1")
-    return found
+        defaults.setdefault(UNFENCED, "1")
+    return defaults
 
 
 def _is_unfencing(resource: Resource) -> bool:
@@ -146,7 +148,7 @@ def _is_unfencing(resource: Resource) -> bool:
 
 
 def _numbered(resource: Resource) -> Iterator[str]:
-    """The names of the copies of a globally unique clone."""
+    """Yields the promotion score attributes for the instances of a globally unique clone."""
     clone = resource.clone
     setting = clone.meta("globally-unique") if clone is not None else None
     if setting is not None and values.boolean(setting.value or "") is True:
@@ -154,7 +156,7 @@ def _numbered(resource: Resource) -> Iterator[str]:
 
 
 def reached_by(resource: Resource) -> int:
-    """The value that a ping agent writes if all hosts reply: their number, times the multiplier."""
+    """Returns the value that a ping agent writes if all hosts reply: their number, times the multiplier."""
     hosts = resource.param("host_list")
     number = len((hosts.value or "").split()) if hosts is not None else 1
     setting = resource.param("multiplier")
@@ -163,7 +165,7 @@ def reached_by(resource: Resource) -> int:
 
 
 def _others(pacemaker: Pacemaker) -> Iterator[str]:
-    """The nodes without corosync: remote nodes, guests, and the replicas of bundles."""
+    """Yields the nodes without corosync: remote nodes, guests, and the replicas of bundles."""
     for resource in pacemaker.primitives:
         name = remote_name(resource)
         if name:
@@ -248,28 +250,30 @@ def _tag(tag: str, *, closed: bool = True, **attributes: str) -> str:
 
 
 def _id(text: str) -> str:
-    """The text as a part of an XML id."""
-    return "".join(c if c.isascii() and (c.isalnum() or c in "-_.") else "_" for c in text)
+    """Returns the text with `_` for each character that an XML id cannot contain."""
+    return "".join(
+        char if char.isascii() and (char.isalnum() or char in "-_.") else "_" for char in text
+    )
 
 
 def _assumed(
     pacemaker: Pacemaker,
-    taken: Attributes,
+    defaults: Attributes,
     tickets: list[str],
     members: tuple[_Member, ...],
     known: set[str],
 ) -> Iterator[str]:
-    away = [member.name for member in members if not member.online]
-    if away:
-        yield f"{_names(away)} is offline: corosync.conf has no such node"
+    offline = [member.name for member in members if not member.online]
+    if offline:
+        yield f"{_names(offline)} is offline: corosync.conf has no such node"
     promoted = [
         primitive.clone.id
         for primitive in pacemaker.primitives
-        if f"master-{primitive.id}" in taken and primitive.clone is not None
+        if f"master-{primitive.id}" in defaults and primitive.clone is not None
     ]
     if promoted:
         yield f"every copy of {_names(list(dict.fromkeys(promoted)))} can be promoted"
-    pings = [name for name in writers(pacemaker) if name in taken]
+    pings = [name for name in writers(pacemaker) if name in defaults]
     if pings:
         yield f"every node reaches all ping hosts ({_names(pings)})"
     if tickets:
@@ -279,7 +283,7 @@ def _assumed(
     unknown = [
         name
         for name in readers(pacemaker)
-        if not name.startswith("#") and name not in taken and name not in known
+        if not name.startswith("#") and name not in defaults and name not in known
     ]
     if unknown:
         yield f"no node has the attribute {_names(unknown)}, which a rule uses"
@@ -297,12 +301,14 @@ def _names(names: list[str]) -> str:
 # only check state, and the simulation already knows the results: nothing runs before the start, and
 # nothing fails.
 
-PROBES = "enable-startup-probes"
+PROBES_PROPERTY = "enable-startup-probes"
 SET = "hadoctor-verdict"
 
 
 def lean(configuration: Element, target: Target) -> Element:
-    """A copy; anything that is referenced from elsewhere in the configuration is kept."""
+    """Returns a copy of the configuration without recurring operations, and with probes disabled.
+
+    Anything that is referenced from elsewhere in the configuration is kept."""
     copy = deep(configuration)
     used = {
         name.text
@@ -314,12 +320,14 @@ def lean(configuration: Element, target: Target) -> Element:
             element.children = [
                 op
                 for op in element.children
-                if not _recurs(op, target) or any(one.id in used for one in op.walk())
+                if not _recurs(op, target) or any(child.id in used for child in op.walk())
             ]
     for section in copy.all("crm_config"):
-        for pairs in section.children:
-            pairs.children = [
-                child for child in pairs.children if child.get("name") != PROBES or child.id in used
+        for nvset in section.children:
+            nvset.children = [
+                child
+                for child in nvset.children
+                if child.get("name") != PROBES_PROPERTY or child.id in used
             ]
         section.children.append(_no_probes(section))
     return copy
@@ -330,10 +338,10 @@ def _recurs(op: Element, target: Target) -> bool:
 
 
 def _no_probes(section: Element) -> Element:
-    made = Element("cluster_property_set", section.source, section.start, section.end)
-    made.attributes["id"] = Value(SET)
+    nvset = Element("cluster_property_set", section.source, section.start, section.end)
+    nvset.attributes["id"] = Value(SET)
     pair = Element("nvpair", section.source, section.start, section.end)
-    named = {"id": f"{SET}-{PROBES}", "name": PROBES, "value": "false"}
-    pair.attributes.update({name: Value(text) for name, text in named.items()})
-    made.children.append(pair)
-    return made
+    attributes = {"id": f"{SET}-{PROBES_PROPERTY}", "name": PROBES_PROPERTY, "value": "false"}
+    pair.attributes.update({name: Value(text) for name, text in attributes.items()})
+    nvset.children.append(pair)
+    return nvset

@@ -1,4 +1,4 @@
-"""Reads and edits a copy of a live CIB, to ask the scheduler about a state that is yet to come."""
+"""Reads and edits a copy of a CIB, mostly its status, to ask the scheduler about a future state."""
 
 from __future__ import annotations
 
@@ -36,6 +36,7 @@ def tickets(cib: bytes) -> frozenset[str]:
 
 
 def with_attribute(cib: bytes, node: str, name: str, value: str) -> bytes:
+    """Returns the CIB with a transient attribute of a node set."""
     root = ET.fromstring(cib)
     set_transient(node_states(root, [node]), node, name, value)
     return ET.tostring(root)
@@ -46,6 +47,7 @@ def with_standby(cib: bytes, node: str) -> bytes:
 
 
 def without_attributes(cib: bytes, nodes: Collection[str], lost: Callable[[str], bool]) -> bytes:
+    """Returns the CIB without those transient attributes of the nodes for whose name `lost` is true."""
     root = ET.fromstring(cib)
     remove_attributes(transient_sets(node_states(root, nodes)), lost)
     return ET.tostring(root)

@@ -1,4 +1,4 @@
-"""The XML output of crm_simulate: what the cluster does, and its state afterwards."""
+"""Reads the output of crm_simulate: the actions of the cluster, and its state afterwards."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from xml.etree.ElementTree import Element, ParseError, SubElement, fromstring, t
 from hadoctor.collect.probe.pacemaker import read_cluster
 from hadoctor.collect.probe.query import reply
 from hadoctor.facts.node.cluster import ClusterState
-from hadoctor.syntax.element import Element as SyntaxElementElement
+from hadoctor.syntax.element import Element as SyntaxElement
 
 
 class Planned(NamedTuple):
@@ -23,11 +23,13 @@ class Planned(NamedTuple):
     node: str
     destination: str
     cause: str
-    """In the scheduler's words; often empty."""
+    """The reason in the scheduler's words; often empty."""
     blocked: bool
 
 
 class Action(NamedTuple):
+    """An action that the cluster can run, in the form in which messages name it."""
+
     task: str
     """start, move, promote, fence …"""
     resource: str
@@ -44,43 +46,46 @@ class Action(NamedTuple):
 
 
 class Transition(NamedTuple):
+    """The result of a simulation."""
+
     state: ClusterState
-    """Afterwards. Only its nodes and resources are known."""
+    """The state afterwards. Only its nodes and resources are known."""
     cib: bytes
-    """Afterwards."""
+    """The CIB afterwards."""
     actions: tuple[Action, ...]
-    """Those that can run, fencing first."""
+    """The actions that can run, fencing first."""
     fenced: frozenset[str]
     finished: bool
     """False if actions wait for each other, so that some never run."""
 
 
-def read(out: bytes, cib: bytes, *, finished: bool) -> Transition:
-    """Raises ValueError if the output is incomplete."""
-    # The initial state is half of the output.
-    head, _, rest = out.partition(b"<cluster_status>")
-    text = (head + rest.partition(b"</cluster_status>")[2]).decode("utf-8", "replace")
+def read(output: bytes, cib: bytes, *, finished: bool) -> Transition:
+    """Reads the XML output of a simulation whose resulting CIB is `cib`. Raises ValueError if it is
+    incomplete."""
+    # The initial state is half of the output, so it is cut out before parsing.
+    head, _, tail = output.partition(b"<cluster_status>")
+    text = (head + tail.partition(b"</cluster_status>")[2]).decode("utf-8", "replace")
     root = reply("crm_simulate", text)
     end = root and root.first("revised_cluster_status")
     if root is None or end is None or (state := read_cluster(end)) is None:
         raise ValueError("crm_simulate did not print the final state")
-    fencing = (one for part in root.all("transition") for one in part.all("fencing_action"))
-    fenced = [one.get("target") or "?" for one in fencing]
+    fencing = (element for part in root.all("transition") for element in part.all("fencing_action"))
+    fenced = [element.get("target") or "?" for element in fencing]
     actions = [Action("fence", "", node) for node in fenced]
-    actions += (one for one in _runnable(root) if one.task.lower() != "leave")
+    actions += (action for action in _runnable(root) if action.task.lower() != "leave")
     return Transition(state, cib, tuple(actions), frozenset(fenced), finished)
 
 
-def initial(out: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
-    """The state before the transition, and the actions that can run."""
-    root = reply("crm_simulate", out.decode("utf-8", "replace"))
+def initial(output: bytes) -> tuple[ClusterState, tuple[Action, ...]] | None:
+    """Returns the state before the transition, and the actions that can run."""
+    root = reply("crm_simulate", output.decode("utf-8", "replace"))
     start = root and root.first("cluster_status")
     if root is None or start is None or (state := read_cluster(start)) is None:
         return None
     return state, tuple(_runnable(root))
 
 
-def read_summary(root: SyntaxElementElement) -> Iterator[Planned]:
+def read_summary(root: SyntaxElement) -> Iterator[Planned]:
     """Yields the actions in the transition summary, with the values that crm_simulate printed."""
     for element in (child for part in root.all("actions") for child in part.children):
         yield Planned(
@@ -93,7 +98,7 @@ def read_summary(root: SyntaxElementElement) -> Iterator[Planned]:
         )
 
 
-def _runnable(root: SyntaxElementElement) -> Iterator[Action]:
+def _runnable(root: SyntaxElement) -> Iterator[Action]:
     for task, resource, node, destination, _, blocked in read_summary(root):
         if not blocked:
             verb = task if resource else task.lower().partition(" ")[0]
@@ -113,19 +118,20 @@ _RESOURCE_ACTION = r" \* (\S+) +(\S+) +\(([^()]+)\) *(?! )(?:due to (.*?))?( \(b
 _NOT_NODES = ("->", "Stopped", "Started", "Slave", "Master", "Unknown")
 
 
-def as_xml(out: bytes, status: bytes) -> bytes:
-    """`status`: the XML of crm_mon for the resulting CIB. Raises ValueError rather than overlook an
-    action."""
-    _, heading, rest = out.decode("utf-8", "replace").partition("\nTransition Summary:\n")
+def as_xml(output: bytes, status: bytes) -> bytes:
+    """Converts the text output to XML. `status` is the XML of crm_mon for the resulting CIB.
+
+    Raises ValueError rather than overlook an action."""
+    _, heading, tail = output.decode("utf-8", "replace").partition("\nTransition Summary:\n")
     if not heading:
         raise ValueError("crm_simulate did not print its actions")
-    summary, _, executed = rest.partition("\nExecuting cluster transition:\n")
+    summary, _, executed = tail.partition("\nExecuting cluster transition:\n")
     root = Element("pacemaker-result")
     SubElement(root, "actions").extend(
         [_text_output_action(line) for line in summary.splitlines() if line.startswith(" * ")]
     )
     SubElement(root, "transition").extend(
-        [Element("fencing_action", one.groupdict()) for one in re.finditer(_FENCING, executed)]
+        [Element("fencing_action", match.groupdict()) for match in re.finditer(_FENCING, executed)]
     )
     SubElement(root, "revised_cluster_status").extend(_final_state(status))
     return tostring(root, "unicode").encode()
@@ -133,7 +139,7 @@ def as_xml(out: bytes, status: bytes) -> bytes:
 
 def _final_state(status: bytes) -> list[Element]:
     try:
-        parts = [one for one in fromstring(status) if one.tag in ("nodes", "resources")]
+        parts = [section for section in fromstring(status) if section.tag in ("nodes", "resources")]
     except ParseError:
         parts = []
     if not parts:
@@ -142,17 +148,17 @@ def _final_state(status: bytes) -> list[Element]:
 
 
 def _text_output_action(line: str) -> Element:
-    if found := re.match(_NODE_ACTION, line):
-        return Element("node_action", found.groupdict())
-    found = re.fullmatch(_RESOURCE_ACTION, line)
-    if found is None:
+    if match := re.match(_NODE_ACTION, line):
+        return Element("node_action", match.groupdict())
+    match = re.fullmatch(_RESOURCE_ACTION, line)
+    if match is None:
         raise ValueError(f"crm_simulate printed an unknown action: {line.strip()[:200]}")
-    action, resource, details, reason, blocked = found.groups()
-    made = Element("rsc_action", action=action.lower(), resource=resource)
+    action, resource, details, reason, blocked = match.groups()
+    element = Element("rsc_action", action=action.lower(), resource=resource)
     nodes = (word for word in details.split() if word not in _NOT_NODES)
-    made.attrib.update(zip(("source", "dest"), nodes, strict=False))
+    element.attrib.update(zip(("source", "dest"), nodes, strict=False))
     if reason:
-        made.set("reason", reason)
+        element.set("reason", reason)
     if blocked:
-        made.set("blocked", "true")
-    return made
+        element.set("blocked", "true")
+    return element

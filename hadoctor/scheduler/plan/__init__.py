@@ -1,7 +1,6 @@
 """`hadoctor plan`: predicts what a change would do to a cluster. Repairs are planned in `repair/`.
 
-`pacemaker` and `corosync` each make one part of the `forecast`.
-"""
+The package `pacemaker` and the module `corosync` each predict one part of the `Forecast`."""
 
 from __future__ import annotations
 
@@ -14,11 +13,8 @@ if TYPE_CHECKING:
     from hadoctor.finding import Reported
 
 
-# What a prediction starts from, and its result.
-
-
 class Outcome(IntEnum):
-    """The highest of all parts is that of the forecast."""
+    """How serious a change is. A forecast has the highest outcome of its parts."""
 
     HARMLESS = 0
     DISRUPTIVE = 1
@@ -33,23 +29,25 @@ class Outcome(IntEnum):
 
 
 class Current(NamedTuple):
-    """What a change is compared with."""
+    """The current configuration, with which a change is compared."""
 
     name: str
     subjects: tuple[Subject, ...]
-    """The configurations in a file; or those of each node, followed by the node itself."""
+    """The configurations in a file; or, for each node, its configurations followed by the node itself."""
     snapshots: Snapshots | None = None
     """None for a plain configuration file."""
 
 
 class Part(Protocol):
-    """The effects on one program."""
+    """The effects of a change on one program."""
 
     @property
     def outcome(self) -> Outcome: ...
 
 
 class Forecast(NamedTuple):
+    """The predicted effects of a change on all programs."""
+
     change: str
     against: str
     parts: dict[str, Part]

@@ -1,9 +1,6 @@
-"""Predicts what a new corosync.conf needs, and whether quorum holds meanwhile.
+"""Predicts the steps that roll out a new corosync.conf, and whether quorum holds during them.
 
-`model/reload.py` judges each edit. `current` finds what runs now, `commands` applies pcs commands to
-it, `steps` orders the work and counts the votes, `notes` has the warnings, and `rollout`
-the result.
-"""
+`model/reload.py` decides for each edit whether it needs a reload or a restart."""
 
 from __future__ import annotations
 
@@ -36,7 +33,9 @@ from hadoctor.target import Target
 
 
 def predict(new: Subject, current: Current, rejection: Callable[[bytes, Target], str]) -> Rollout:
-    """`rejection` says why a release of corosync would not accept a file."""
+    """Returns the plan for changing corosync.conf to `new`, which is a file or a script of pcs commands.
+
+    `rejection` returns why a release of corosync would not accept a file."""
     state = state_of(current)
     if state is None:
         return Rollout(unknown=(f"{current.name} has no readable corosync.conf to compare with",))
@@ -52,20 +51,22 @@ def predict(new: Subject, current: Current, rejection: Callable[[bytes, Target],
     if why := rejection(source.data, target):
         return plan._replace(rejected=why)
     file = Corosync(parse(source, target), target)
-    found: dict[tuple[str, str], Edit] = {}
+    edit_by_key: dict[tuple[str, str], Edit] = {}
     for old in state.configurations:
         for edit in edits(old, file):
-            known = found.setdefault((edit.key, edit.node), edit)
-            if (edit.needs, edit.fails_reload) > (known.needs, known.fails_reload):
-                found[edit.key, edit.node] = edit
-    key = found.get(("totem.key", ""))
+            previous = edit_by_key.setdefault((edit.key, edit.node), edit)
+            if (edit.needs, edit.fails_reload) > (previous.needs, previous.fails_reload):
+                edit_by_key[edit.key, edit.node] = edit
+    key = edit_by_key.get(("totem.key", ""))
     if key and key.old and key.new and not key.old.text.strip("*"):
-        del found[key.key, ""]
+        del edit_by_key[key.key, ""]
         hidden = "whether totem.key changes, as the old one is hidden"
         plan = plan._replace(unknown=(*plan.unknown, hidden))
-    if not found:
+    if not edit_by_key:
         return plan
-    ordered = sorted(found.values(), key=lambda one: (one.new is None, origin(one.at).start))
+    ordered = sorted(
+        edit_by_key.values(), key=lambda edit: (edit.new is None, origin(edit.at).start)
+    )
     plan = plan._replace(
         edits=tuple(ordered),
         needs=needs_of(ordered),
@@ -94,7 +95,7 @@ class Quorum(NamedTuple):
     votes: int
     needed: int
     holds: bool
-    """A tie breaker can keep quorum with one vote less than needed."""
+    """Whether the nodes have quorum. A tie breaker can keep it with one vote less than needed."""
 
 
 class Step(NamedTuple):
@@ -105,6 +106,8 @@ class Step(NamedTuple):
 
 
 class Note(NamedTuple):
+    """A warning or advice about the change."""
+
     kind: str
     text: str
     """`{}` is replaced by the nodes."""
@@ -113,13 +116,15 @@ class Note(NamedTuple):
 
 
 class Rollout(NamedTuple):
+    """The edits of a new corosync.conf, and the steps that put them into effect."""
+
     release: str = ""
-    """Of corosync."""
+    """The release of corosync."""
     running: bool = False
     """Whether the settings of a running daemon were compared, and not only a file."""
     edits: tuple[Edit, ...] = ()
     needs: Needs = Needs.NOTHING
-    """For the whole change."""
+    """What the change as a whole needs to take effect."""
     steps: tuple[Step, ...] = ()
     notes: tuple[Note, ...] = ()
     rejected: str = ""
@@ -149,103 +154,116 @@ class Rollout(NamedTuple):
 
 
 def script_of(subject: Subject) -> PacemakerFile | None:
+    """Returns the subject's file if it consists of pcs commands."""
     file = subject.facts.get(PacemakerFile) if subject.language == PACEMAKER else None
     return file if isinstance(file, PacemakerFile) and file.notation == PCS else None
 
 
 def programs(subject: Subject) -> set[str]:
-    """Those whose configuration pcs commands change; empty for any other input."""
+    """Returns the programs whose configuration the pcs commands change; empty for any other input."""
     script = script_of(subject)
-    found = set()
+    affected = set()
     for command in commands(script.source) if script else ():
         try:
-            known = handler(command) if command.program.text == "pcs" else None
+            dispatch = handler(command) if command.program.text == "pcs" else None
         except (MisspeltError, NotUnderstoodError):
-            found.add(PACEMAKER)
+            affected.add(PACEMAKER)
             continue
-        if known:
-            of_conf = known[0].__module__ == corosync.__name__
-            found.add(COROSYNC if of_conf else PACEMAKER)
-            if known[0] in (corosync.enable_sbd, corosync.disable_sbd):
-                found.add(PACEMAKER)
-    return found
+        if dispatch:
+            edits_conf = dispatch[0].__module__ == corosync.__name__
+            affected.add(COROSYNC if edits_conf else PACEMAKER)
+            if dispatch[0] in (corosync.enable_sbd, corosync.disable_sbd):
+                affected.add(PACEMAKER)
+    return affected
 
 
 def applied(script: PacemakerFile, file: Corosync) -> tuple[Source, tuple[str, ...]]:
-    """The new text, and why commands were left out. What they do not touch has no place in them."""
+    """Returns the text of corosync.conf after the commands, and why some of them were left out.
+
+    The sections that pcs commands do not edit are copied from `file`, and have no position in the
+    script."""
     start = Conf.of(file, Span(script.source, 0, 0))
     loaded = load(script.source, script.targets, start)
     text = loaded.confs[-1].text()
     data = file.source.data
-    rest = (
+    other_sections = (
         added(f"\n{data[section.start : section.close_end].decode('latin-1')}\n", 0)
         for path in sorted(file.schema.sections - {"totem", "nodelist", "quorum"})
         if "." not in path
         for section in file.sections(path)
     )
-    whole = Derived(text, (copy(text, 0, len(text.data)), *rest))
-    return whole, tuple(f"line {origin(one.at).line}: {one.why}" for one in loaded.not_understood)
+    complete = Derived(text, (copy(text, 0, len(text.data)), *other_sections))
+    return complete, tuple(
+        f"line {origin(skipped.at).line}: {skipped.why}" for skipped in loaded.not_understood
+    )
 
 
 # The settings that corosync uses now, as far as the input shows them.
 
 
 class State(NamedTuple):
+    """The files and running settings of corosync before the change."""
+
     file: Corosync
-    """As it is on the first node's disk."""
+    """The file on the first node's disk."""
     configurations: tuple[Corosync, ...]
-    """Of each node that runs corosync; if none does, the files."""
+    """The settings in use on each node that runs corosync; the files if no node does."""
     before: Before
-    """As the node with the most members sees it."""
+    """The cluster as seen by the node with the most members."""
     running: bool = False
     proxmox: bool = False
 
 
 def state_of(current: Current) -> State | None:
+    """Returns the state of corosync, or None if there is no readable corosync.conf."""
     if current.snapshots is None:
         nodes: list[Facts] = []
-        given = [
+        all_facts = [
             subject.facts
             for subject in current.subjects
             if subject.language == COROSYNC and subject.whole
         ]
     else:
-        nodes = given = [member.facts for member in current.snapshots.members]
-    files = [(file, one) for one in given if isinstance(file := one.get(Corosync), Corosync)]
+        nodes = all_facts = [member.facts for member in current.snapshots.members]
+    files = [
+        (file, facts) for facts in all_facts if isinstance(file := facts.get(Corosync), Corosync)
+    ]
     if not files:
         return None
     proxmox = any(node.get(Proxmox) == Proxmox(present=True) for node in nodes)
     daemons = [
         (
-            in_use(file, running, one.get(Sockets), one.get(QuorumState)),
+            in_use(file, running, facts.get(Sockets), facts.get(QuorumState)),
             running,
-            one.get(QuorumState),
+            facts.get(QuorumState),
         )
-        for file, one in files
-        if nodes and isinstance(running := one.get(RunningMap), RunningMap)
+        for file, facts in files
+        if nodes and isinstance(running := facts.get(RunningMap), RunningMap)
     ]
     if not daemons:
-        first = files[0][0]
-        down = sum(isinstance(s := node.get(Stack), Stack) and s.corosync is None for node in nodes)
+        first_file = files[0][0]
+        down = sum(
+            isinstance(stack := node.get(Stack), Stack) and stack.corosync is None for node in nodes
+        )
         # A node that was not asked may well be running.
-        stopped = down >= max(1, len(first.nodes))
-        before = Before(first, () if stopped else first.nodes, stopped)
-        return State(first, tuple(file for file, _ in files), before, proxmox=proxmox)
-    file, running, quorum = max(daemons, key=lambda one: len(one[1].joined))
+        stopped = down >= max(1, len(first_file.nodes))
+        before = Before(first_file, () if stopped else first_file.nodes, stopped)
+        return State(first_file, tuple(file for file, _ in files), before, proxmox=proxmox)
+    file, running, quorum = max(daemons, key=lambda daemon: len(daemon[1].joined))
     joined = running.joined
     members = tuple(
         node for node in file.nodes if not joined or node.nodeid is None or node.nodeid in joined
     )
-    votes = True
+    device_votes = True
     if isinstance(quorum, QuorumState) and quorum.voters:
-        votes = quorum.total > sum(voter.votes for voter in quorum.voters if voter.nodeid)
-    before = Before(file, members, device_votes=votes)
+        device_votes = quorum.total > sum(voter.votes for voter in quorum.voters if voter.nodeid)
+    before = Before(file, members, device_votes=device_votes)
     return State(
         files[0][0], tuple(daemon[0] for daemon in daemons), before, running=True, proxmox=proxmox
     )
 
 
-# The order in which to make a change, and the votes during each step (exec/votequorum.c).
+# The order in which to make a change, and the votes during each step.
 
 
 class Before(NamedTuple):
@@ -255,29 +273,32 @@ class Before(NamedTuple):
     members: tuple[Node, ...]
     """The nodes on which corosync runs."""
     stopped: bool = False
-    """Whether it is known to run on no node."""
+    """Whether corosync is known to be stopped on all nodes."""
     device_votes: bool = True
     """Whether the quorum device gives its votes, if there is one."""
 
 
-def needs_of(found: Sequence[Edit]) -> Needs:
-    """Without a reload, nodes get other keys, nodes and links only as they restart, and so at
-    different times."""
-    if any(one.fails_reload for one in found) and any(
-        one.needs is Needs.RELOAD and (one.key in (*CIPHER, *KEY) or one.key.startswith(NODE))
-        for one in found
+def needs_of(changes: Sequence[Edit]) -> Needs:
+    """Returns what the edits need together to take effect.
+
+    Without a reload, nodes get new keys, nodes and links only when they restart, and so at different times.
+    Such a change needs a full stop."""
+    if any(edit.fails_reload for edit in changes) and any(
+        edit.needs is Needs.RELOAD and (edit.key in (*CIPHER, *KEY) or edit.key.startswith(NODE))
+        for edit in changes
     ):
         return Needs.FULL_STOP
-    return max((one.needs for one in found), default=Needs.NOTHING)
+    return max((edit.needs for edit in changes), default=Needs.NOTHING)
 
 
-def steps(before: Before, new: Corosync, found: Sequence[Edit]) -> Iterator[Step]:
-    old, needs = before.file, needs_of(found)
+def steps(before: Before, new: Corosync, changes: Sequence[Edit]) -> Iterator[Step]:
+    """Yields the steps that put the edits into effect, in order."""
+    old, needs = before.file, needs_of(changes)
     pairs = paired(old, new)
     staying = [pairs[node] for node in before.members if node in pairs]
     added = [node for node in new.nodes if node not in pairs.values()]
-    effective = [one for one in found if one.needs]
-    if new.crypto.on and (not old.crypto.on or any(one.key in KEY for one in effective)):
+    effective = [edit for edit in changes if edit.needs]
+    if new.crypto.on and (not old.crypto.on or any(edit.key in KEY for edit in effective)):
         yield Step(Action.COPY_KEY, _names(new.nodes))
     elif new.crypto.on and added:
         yield Step(Action.COPY_KEY, _names(added))
@@ -291,35 +312,37 @@ def steps(before: Before, new: Corosync, found: Sequence[Edit]) -> Iterator[Step
         yield Step(Action.START, _names(new.nodes))
         return
     device = before.device_votes and bool(old.votes.device)
-    left = [node for node in before.members if node in pairs]
+    remaining = [node for node in before.members if node in pairs]
     if leaving := [node for node in before.members if node not in pairs]:
-        yield Step(Action.STOP, _names(leaving), _quorum(old, old, left, device))
-    new_device = any(one.needs is Needs.DEVICE_RESTART for one in found)
+        yield Step(Action.STOP, _names(leaving), _quorum(old, old, remaining, device))
+    new_device = any(edit.needs is Needs.DEVICE_RESTART for edit in changes)
     if new_device and old.votes.device:
         # The server accepts only nodes that agree on the algorithm and the tie breaker.
         device = False
-        yield Step(Action.STOP_DEVICE, _names(left), _quorum(old, old, left, device))
+        yield Step(Action.STOP_DEVICE, _names(remaining), _quorum(old, old, remaining, device))
     yield copy
-    reloads = not any(one.fails_reload for one in found)
-    if reloads and any(one.needs <= Needs.DEVICE_RESTART for one in effective):
+    reloads = not any(edit.fails_reload for edit in changes)
+    if reloads and any(edit.needs <= Needs.DEVICE_RESTART for edit in effective):
         yield Step(Action.RELOAD, _names(staying), _quorum(new, old, staying, device))
     if new_device and new.votes.device:
         device = True
         yield Step(Action.START_DEVICE, _names(staying))
-    every = [*staying, *added]
+    all_members = [*staying, *added]
     if added:
-        yield Step(Action.START, _names(added), _quorum(new, old, every, device))
+        yield Step(Action.START, _names(added), _quorum(new, old, all_members, device))
     if needs is Needs.ROLLING_RESTART:
         # The other nodes may have been restarted already, or not yet.
-        without = (
+        quorums = (
             _quorum(file, started, [node for node in nodes if node is not down], device)
             for file, started, nodes in (
-                (new, new, every),
-                (new, old, every) if reloads else (old, old, left),
+                (new, new, all_members),
+                (new, old, all_members) if reloads else (old, old, remaining),
             )
             for down in nodes
         )
-        worst = min(filter(None, without), key=lambda one: (one.holds, one.votes), default=None)
+        worst = min(
+            filter(None, quorums), key=lambda quorum: (quorum.holds, quorum.votes), default=None
+        )
         yield Step(Action.RESTART, _names(staying), worst)
 
 
@@ -330,8 +353,9 @@ def _names(nodes: Iterable[Node]) -> tuple[str, ...]:
 def _quorum(
     file: Corosync, started: Corosync, members: Sequence[Node], device: bool
 ) -> Quorum | None:
-    """For daemons that were started with one file, and have reloaded another. None if there are no
-    votes to count."""
+    """Returns the quorum of `members`, whose daemons were started with `started` and have reloaded `file`.
+
+    Returns None if there are no votes to count."""
     if not file.votes.counted or not file.nodes:
         return None
     node_votes, device = sum(node.votes for node in members), device and bool(members)
@@ -340,7 +364,7 @@ def _quorum(
     return Quorum(count.votes, count.needed, count.votes >= count.needed or wins_tie)
 
 
-# What else to know before a change of corosync.conf.
+# Warnings and advice about a change of corosync.conf.
 
 VERSION = "totem.config_version"
 

@@ -1,18 +1,12 @@
-"""The verdict: would this cluster survive the loss of a node? `hadoctor.scheduler` answers.
+"""The verdict: whether a cluster would survive the loss of each node.
 
-* `clusters` simulates every configuration of a run; `survive` one of them.
-* `quorum` and `fencing` add what the scheduler cannot know: whether the remaining nodes have quorum, and
-  whether a lost node can be fenced at all.
-* `types` is the verdict itself.
-"""
+This module has the types that the reports show; `survive` runs the simulations."""
 
 from __future__ import annotations
 
 from typing import NamedTuple
 
 from hadoctor.scheduler.moves import Down, Move
-
-# A verdict, as the reports show it.
 
 
 class Placement(NamedTuple):
@@ -63,6 +57,6 @@ class Verdict(NamedTuple):
     losses: tuple[Loss, ...] = ()
     """One per node; empty if nothing runs that could be lost."""
     assumed: tuple[str, ...] = ()
-    """Assumptions, because the configuration alone does not tell."""
+    """The assumptions that were made where the configuration alone does not tell."""
     placement: tuple[Placement, ...] = ()
     """Where every resource runs with all nodes online."""

@@ -1,10 +1,9 @@
-"""Would a cluster survive the loss of a node? Simulates one configuration, node by node.
+"""Simulates the loss of each node, to find out whether a cluster would survive it.
 
-First the scheduler decides where everything runs with all nodes online. Starting there, each node
-is lost in turn, as in a power failure: if fencing is on, it is fenced first. If the other nodes
-have quorum, they then start its resources. A simulation covers one transition; it is repeated until
-the cluster has settled.
-"""
+First the scheduler decides where everything runs with all nodes online. Starting there, each node is lost
+in turn, as in a power failure: if fencing is on, it is fenced first. If the other nodes have quorum, they
+then start its resources. A simulation covers one transition; it is repeated until the cluster has
+settled."""
 
 from __future__ import annotations
 
@@ -43,9 +42,9 @@ if TYPE_CHECKING:
     from hadoctor.collect.remote.route import Route
 
 LIMIT = 60.0
-"""Seconds for one configuration."""
+"""The timeout in seconds for one configuration."""
 TRIAL = 3.0
-"""Seconds for one that no known release can schedule in time."""
+"""The timeout in seconds for a configuration that no known release can schedule in time."""
 APART = (
     "colocations such as '{}' keep many resources apart, and each of them doubles the scheduler's time,"
     " also in the real cluster; utilization can keep them apart instead"
@@ -70,101 +69,111 @@ class Configuration(NamedTuple):
 
 
 def judge(configuration: Configuration, limit: float = LIMIT, on: Route | None = None) -> Verdict:
-    """`on`: the node whose scheduler is asked."""
+    """Returns the verdict on a configuration.
+
+    `limit` is the timeout in seconds. `on` is the route to the node whose scheduler is asked."""
     path = configuration.path
     pacemaker = configuration.pacemaker
-    quick = lean(pacemaker.configuration, pacemaker.target)
-    first = start(pacemaker, configuration.corosync, configuration.cib, quick)
-    if not first.nodes:
+    simplified = lean(pacemaker.configuration, pacemaker.target)
+    initial = start(pacemaker, configuration.corosync, configuration.cib, simplified)
+    if not initial.nodes:
         return Verdict(path, unchecked="it has no nodes")
-    tangle = too_many_apart(pacemaker)
+    slow_colocation = too_many_apart(pacemaker)
     try:
-        with Scheduler(min(limit, TRIAL) if tangle else limit, on) as scheduler:
-            return _Judge(configuration, scheduler, first).verdict()
+        with Scheduler(min(limit, TRIAL) if slow_colocation else limit, on) as scheduler:
+            return _Judge(configuration, scheduler, initial).verdict()
     except SchedulerError as error:
-        if tangle and isinstance(error, TooSlowError):
-            return Verdict(path, unchecked=f"{error}: {APART.format(tangle)}")
+        if slow_colocation and isinstance(error, TooSlowError):
+            return Verdict(path, unchecked=f"{error}: {APART.format(slow_colocation)}")
         return Verdict(path, unchecked=str(error))
 
 
 class _Judge:
-    def __init__(self, configuration: Configuration, scheduler: Scheduler, first: Start) -> None:
-        self.given = configuration
+    """Runs the simulations for one configuration."""
+
+    def __init__(self, configuration: Configuration, scheduler: Scheduler, initial: Start) -> None:
+        self.configuration = configuration
         self.pacemaker = configuration.pacemaker
         self.corosync = configuration.corosync
         self.scheduler = scheduler
-        self.first = first
-        self.large = len(self.pacemaker.primitives) >= LARGE
-        self.running = [(id_, node) for id_, node in configuration.running if node in first.nodes]
-        self.fencing = Fencing(self.pacemaker, first.nodes)
+        self.initial = initial
+        self.is_large = len(self.pacemaker.primitives) >= LARGE
+        self.running = [(id_, node) for id_, node in configuration.running if node in initial.nodes]
+        self.fencing = Fencing(self.pacemaker, initial.nodes)
         self.options = ("--watchdog=true",) if self.fencing.watchdog else ()
 
     def verdict(self) -> Verdict:
         version = self.scheduler.version()
-        before = self._start(version)
-        never = self._never(before)
+        before = self._start_cluster(version)
+        never_running = self._never_running(before)
         # If nothing runs, nothing can be lost.
-        nodes = self.first.nodes if self._running(before.state) else ()
-        if self.large:
-            losses = self.scheduler.in_parallel(lambda n: self._loss(n, before), nodes)
+        nodes = self.initial.nodes if self._count_running(before.state) else ()
+        if self.is_large:
+            losses = self.scheduler.in_parallel(
+                lambda node: self._simulate_loss(node, before), nodes
+            )
         else:
-            losses = [self._loss(node, before) for node in nodes]
+            losses = [self._simulate_loss(node, before) for node in nodes]
         return Verdict(
-            self.given.path,
+            self.configuration.path,
             f"{NAME} {version}".strip(),
-            nodes=self.first.nodes,
-            never=never,
+            nodes=self.initial.nodes,
+            never=never_running,
             losses=tuple(losses),
-            assumed=tuple(self._assumed(before)),
+            assumed=tuple(self._assumptions(before)),
             placement=self._placement(before.state),
         )
 
-    # The start
+    # The state with all nodes online
 
-    def _start(self, version: str) -> Transition:
-        """If the text names no schema, the newest one may be too new for the scheduler."""
+    def _start_cluster(self, version: str) -> Transition:
+        """Returns the settled cluster with all nodes online.
+
+        It tries each schema in turn: if the text names none, the newest one may be too new for the
+        scheduler."""
         first_error: SchedulerError | None = None
         series = leading_release(version)[:2]
         started = [f"--op-inject={id_}_start_0@{node}=0" for id_, node in self.running]
-        for schema in self.given.schemas:
+        for schema in self.configuration.schemas:
             if series and schema in NAMES and first_with_schema(schema)[:2] > series:
                 continue
             try:
-                return self._rest(self.first.cib(schema), *started)
+                return self._settle(self.initial.cib(schema), *started)
             except TooSlowError:
                 raise
             except SchedulerError as error:
                 first_error = first_error or error
         raise first_error or SchedulerError(
-            f"{NAME} {version} is too old for schema '{self.given.schemas[0]}'"
+            f"{NAME} {version} is too old for schema '{self.configuration.schemas[0]}'"
         )
 
-    def _rest(self, cib: bytes, *event: str, options: tuple[str, ...] = ()) -> Transition:
-        """The cluster after an event."""
+    def _settle(self, cib: bytes, *event: str, options: tuple[str, ...] = ()) -> Transition:
+        """Returns the settled cluster after an event."""
         return settle(
-            self.scheduler, cib, *event, options=(*self.options, *options), quickly=self.large
+            self.scheduler, cib, *event, options=(*self.options, *options), quickly=self.is_large
         )
 
-    def _never(self, start: Transition) -> tuple[Down, ...]:
-        found, resources = placed(start.state, self.pacemaker), self.pacemaker.resources
-        gone = {id_: False for id_, where in found.items() if not where.nodes}
-        for id_, where in found.items():
+    def _never_running(self, start: Transition) -> tuple[Down, ...]:
+        """Returns the resources that do not run, or are not promoted, even with all nodes online."""
+        placement, resources = placed(start.state, self.pacemaker), self.pacemaker.resources
+        down_resources = {id_: False for id_, where in placement.items() if not where.nodes}
+        for id_, where in placement.items():
             promotable = resources[id_].kind == "primitive" and resources[id_].promotable is True
             if promotable and where.nodes and not where.promoted:
-                gone[id_] = True
-        return self._down(gone, start)
+                down_resources[id_] = True
+        return self._explain_down(down_resources, start)
 
-    def _down(
-        self, gone: Stopped, after: Transition, lost: str = "", cause: str = ""
+    def _explain_down(
+        self, down_resources: Stopped, after: Transition, lost: str = "", cause: str = ""
     ) -> tuple[Down, ...]:
         def search(questions: Sequence[Question]) -> Reasons:
             from hadoctor.scheduler.reasons import reasons
 
             # The other losses matter more than the reasons for this one.
-            scheduler = self.scheduler.within(self.scheduler.left / 4)
+            scheduler = self.scheduler.within(self.scheduler.seconds_left / 4)
             return reasons(scheduler, Situation(self.pacemaker, after.cib), questions, lost)
 
-        return down(gone, after.state, self.pacemaker, search, cause)
+        return down(down_resources, after.state, self.pacemaker, search, cause)
 
     def _placement(self, state: ClusterState) -> tuple[Placement, ...]:
         hosts = {replica(resource): host for resource in state.resources for host in resource.nodes}
@@ -172,63 +181,68 @@ class _Judge:
         def on(nodes: Iterable[str]) -> tuple[str, ...]:
             return tuple(sorted({hosts.get(node, node) for node in nodes}))
 
-        found = placed(state, self.pacemaker)
-        return tuple(Placement(id_, on(one.nodes), on(one.promoted)) for id_, one in found.items())
+        placement = placed(state, self.pacemaker)
+        return tuple(
+            Placement(id_, on(active.nodes), on(active.promoted))
+            for id_, active in placement.items()
+        )
 
     # The loss of a node
 
-    def _loss(self, node: str, before: Transition) -> Loss:
-        left = rest(node, len(self.first.nodes), self.corosync)
+    def _simulate_loss(self, node: str, before: Transition) -> Loss:
+        quorum = rest(node, len(self.initial.nodes), self.corosync)
         notes: list[str] = []
         unfenced = self.fencing.why_not(node) if self.fencing.on and self.fencing.possible else ""
         try:
-            if unfenced or len(self.first.nodes) == 1:
+            if unfenced or len(self.initial.nodes) == 1:
                 state = without(before.state, node, self.pacemaker)
                 after = Transition(state, before.cib, (), frozenset(), finished=True)
             else:
-                options = () if left.quorate else ("--quorum=false",)
-                after = self._rest(before.cib, f"--node-fail={node}", options=options)
+                options = () if quorum.quorate else ("--quorum=false",)
+                after = self._settle(before.cib, f"--node-fail={node}", options=options)
         except SchedulerError as error:
             return Loss(node, unchecked=str(error))
-        whole = "no node is left" if len(self.first.nodes) == 1 else ""
+        cause = "no node is left" if len(self.initial.nodes) == 1 else ""
         if unfenced:
-            whole = f"{node} cannot be fenced ({unfenced}), so it may still be running"
-            notes.append(whole)
-        elif not left.quorate and len(self.first.nodes) > 1:
-            policy = self._policy()
-            said = f"the remaining nodes have no quorum ({left.votes}; no-quorum-policy={policy})"
-            notes.append(said)
-            whole = "" if policy == "ignore" else said
+            cause = f"{node} cannot be fenced ({unfenced}), so it may still be running"
+            notes.append(cause)
+        elif not quorum.quorate and len(self.initial.nodes) > 1:
+            policy = self._no_quorum_policy()
+            no_quorum = (
+                f"the remaining nodes have no quorum ({quorum.votes}; no-quorum-policy={policy})"
+            )
+            notes.append(no_quorum)
+            cause = "" if policy == "ignore" else no_quorum
         if not after.finished:
             notes.append("the cluster never settles: there are always new actions")
-        gone = stopped(before.state, after.state, self.pacemaker)
+        down_resources = stopped(before.state, after.state, self.pacemaker)
         return Loss(
             node,
             moves(before.state, after.state, self.pacemaker),
-            self._down(gone, after, node, whole),
-            running=self._running(after.state),
+            self._explain_down(down_resources, after, node, cause),
+            running=self._count_running(after.state),
             fenced=node in after.fenced,
-            quorum=left.quorate,
+            quorum=quorum.quorate,
             notes=tuple(notes),
             placement=self._placement(after.state),
         )
 
-    def _running(self, state: ClusterState) -> int:
-        """The number of running resources, without fence devices."""
+    def _count_running(self, state: ClusterState) -> int:
+        """Returns the number of running resources, without fence devices."""
         return sum(
             bool(where.nodes) and not self.pacemaker.resources[id_].is_fencing
             for id_, where in placed(state, self.pacemaker).items()
         )
 
-    def _policy(self) -> str:
+    def _no_quorum_policy(self) -> str:
         setting = self.pacemaker.property("no-quorum-policy")
         return (setting.value or "stop") if setting is not None else "stop"
 
-    def _assumed(self, before: Transition) -> Iterator[str]:
-        said = assumed(len(self.first.nodes), self.corosync)
-        if said:
-            yield said
-        if not self.fencing.on and len(self.first.nodes) > 1:
+    def _assumptions(self, before: Transition) -> Iterator[str]:
+        assumption = assumed(len(self.initial.nodes), self.corosync)
+        if assumption:
+            yield assumption
+        if not self.fencing.on and len(self.initial.nodes) > 1:
             yield (
                 "a lost node is really down: without fencing that is uncertain,"
                 " and its resources may run twice"
@@ -237,7 +251,7 @@ class _Judge:
             yield "SBD runs on every node"
         if self.running:
             yield "resources other than clones begin where they run now"
-        yield from self.first.assumed
+        yield from self.initial.assumed
         if not before.finished:
             yield (
                 "an initial state that never settles:"
@@ -252,15 +266,15 @@ class _Judge:
 # a run of Pacemaker 2.1.5 or 3.0.0 takes about half a second.
 
 CHAINS_MAX = 2**18
-"""With more, the runs of a verdict take longer than its time limit."""
+"""With more chains, the runs of a verdict take longer than its time limit."""
 
 
 def too_many_apart(pacemaker: Pacemaker) -> str:
-    """One of the colocations that do so; empty if there are not too many."""
+    """Returns the id of a colocation that is part of too many negative chains; empty if there is none."""
     graph: dict[str, dict[str, str]] = {}
     for colocation in pacemaker.colocations:
-        for one, other in _apart(colocation):
-            graph.setdefault(one, {})[other] = colocation.id
+        for dependent, avoided in _apart(colocation):
+            graph.setdefault(dependent, {})[avoided] = colocation.id
     chains: dict[str, int] = {}
     try:
         for id_ in TopologicalSorter(graph).static_order():
@@ -273,14 +287,17 @@ def too_many_apart(pacemaker: Pacemaker) -> str:
 
 
 def _apart(colocation: Colocation) -> Iterator[tuple[str, str]]:
-    """In a set with a negative score, each member avoids all earlier ones."""
+    """Yields the pairs of resources of which the first avoids the second.
+
+    In a set with a negative score, each member avoids all earlier ones."""
     if (colocation.score or 0) < 0:
-        yield from ((one.name, other.name) for one, other in colocation.pairs())
-    for one in colocation.sets:
-        score = values.score(one.element.get("score") or "") or colocation.score or 0
-        if one.sequential and score < 0:
+        yield from ((dependent.name, avoided.name) for dependent, avoided in colocation.pairs())
+    for resource_set in colocation.sets:
+        score = values.score(resource_set.element.get("score") or "") or colocation.score or 0
+        if resource_set.sequential and score < 0:
             names = (
-                member.name for member in islice(one.members("role"), CHAINS_MAX.bit_length() + 1)
+                member.name
+                for member in islice(resource_set.members("role"), CHAINS_MAX.bit_length() + 1)
             )
             yield from ((later, earlier) for earlier, later in combinations(names, 2))
 
@@ -289,15 +306,15 @@ def _apart(colocation: Colocation) -> Iterator[tuple[str, str]]:
 
 
 class Rest(NamedTuple):
-    """The remaining nodes."""
+    """Whether the nodes that remain after a loss have quorum."""
 
     quorate: bool
     votes: str = ""
-    """Their votes if those are not enough: `1 of 2 votes`."""
+    """Their votes if those are not enough, such as `1 of 2 votes`."""
 
 
 def assumed(nodes: int, corosync: Corosync | None) -> str | None:
-    """Assumptions about quorum."""
+    """Returns the assumption that the verdict makes about quorum, if any."""
     if corosync is None:
         if nodes == 2:
             return (
@@ -315,13 +332,17 @@ def assumed(nodes: int, corosync: Corosync | None) -> str | None:
 
 
 def rest(lost: str, nodes: int, corosync: Corosync | None) -> Rest:
-    """`nodes`: the number of nodes including the lost one, if corosync.conf does not tell."""
+    """Returns whether the other nodes have quorum after the loss of a node.
+
+    `nodes` is the number of nodes including the lost one. It is used if corosync.conf does not list
+    them."""
     if corosync is None or not corosync.votes.counted:
         return Rest(nodes > 1)
     node = corosync_names(corosync)[0].get(lost.lower())
     total = corosync.votes.node_votes if corosync.nodes else nodes
     count = count_votes(corosync, total - (1 if node is None else node.votes), device=True)
-    # A tie breaker whose id is unknown is assumed to be among the remaining nodes.
+    # A tie breaker whose id is unknown is assumed to be among the remaining nodes. Only an exact half of
+    # the votes counts as a tie here.
     ids = {
         UNKNOWN_ID,
         *(other.nodeid or UNKNOWN_ID for other in corosync.nodes if other is not node),
@@ -335,26 +356,30 @@ def rest(lost: str, nodes: int, corosync: Corosync | None) -> Rest:
 
 
 def verdicts(subjects: Iterable[Subject]) -> tuple[Verdict, ...]:
-    """One verdict per Pacemaker configuration. Nodes of a cluster have copies of the same one, so
-    duplicates are simulated only once."""
+    """Returns one verdict for each Pacemaker configuration.
+
+    The nodes of a cluster have copies of the same configuration, so duplicates are simulated only once."""
     subjects = [subject for subject in subjects if subject.whole]
-    found: list[Verdict] = []
+    results: list[Verdict] = []
     seen: set[str] = set()
     for corosync, subject in pairs(subjects):
         if subject is None or subject.language != PACEMAKER:
             continue
         configuration = _configuration(subject, corosync)
         if isinstance(configuration, Verdict):
-            found.append(configuration)
+            results.append(configuration)
             continue
         text = render(configuration.pacemaker.configuration)
         if text not in seen:
             seen.add(text)
-            found.append(judge(configuration))
-    return tuple(found)
+            results.append(judge(configuration))
+    return tuple(results)
 
 
 def _configuration(subject: Subject, partner: Subject | None) -> Configuration | Verdict:
+    """Returns the configuration to simulate, or a verdict that says why it cannot be simulated.
+
+    `partner` is the corosync.conf of the same cluster."""
     path = subject.input.path
     file, pacemaker = subject.facts.get(PacemakerFile), subject.facts.get(Pacemaker)
     if isinstance(file, Unknown):
@@ -383,7 +408,8 @@ def _configuration(subject: Subject, partner: Subject | None) -> Configuration |
 
 
 def _needed_output(pacemaker: Pacemaker) -> str:
-    """The command that shows what the scheduler needs and `pcs config` leaves out."""
+    """Returns the command that shows what the scheduler needs and `pcs config` leaves out; empty if nothing
+    is missing."""
     if Hidden.CAPACITIES in pacemaker.hidden and pacemaker.property("placement-strategy"):
         return "pcs node utilization"
     if Hidden.NODE_ATTRIBUTES not in pacemaker.hidden:
@@ -393,16 +419,20 @@ def _needed_output(pacemaker: Pacemaker) -> str:
         *(element.get("target-attribute") for element in pacemaker.elements),
     ]
     measured = writers(pacemaker)
-    own = any(name and name not in measured and not name.startswith("#") for name in names)
-    return "pcs node attribute" if own else ""
+    uses_attributes = any(
+        name and name not in measured and not name.startswith("#") for name in names
+    )
+    return "pcs node attribute" if uses_attributes else ""
 
 
 def _running(subject: Subject, pacemaker: Pacemaker) -> Iterator[tuple[str, str]]:
-    """Stickiness keeps resources where they are, which may not be where they would first start."""
+    """Yields each resource other than clones with the node where it runs now.
+
+    Stickiness keeps resources where they are, which may not be where they would first start."""
     state = subject.facts.get(ClusterState)
-    for one in state.resources if isinstance(state, ClusterState) else ():
-        if len(one.nodes) == 1 and not one.copied and one.id in pacemaker.resources:
-            yield one.id, one.nodes[0]
+    for resource in state.resources if isinstance(state, ClusterState) else ():
+        if len(resource.nodes) == 1 and not resource.copied and resource.id in pacemaker.resources:
+            yield resource.id, resource.nodes[0]
 
 
 def _schemas(file: PacemakerFile) -> tuple[str, ...]:

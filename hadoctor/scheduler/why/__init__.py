@@ -1,11 +1,9 @@
-"""Why a resource or node is in its state: changes a copy of the CIB, and asks the scheduler again.
+"""Explains why a resource or node is in its state: changes a copy of the CIB, and asks the scheduler again.
 
-* `answer` has the types; `goal` says when a goal is reached.
-* `obstacles/` lists the facts that may stand in the way. Each can lift itself from a `draft` of the
-  CIB, describe itself, and name the commands that remove it.
-* `search` finds the obstacles that matter and checks their remedies; `chain` puts them in order.
-* `question` chooses the goals for a resource or node, and describes its state.
-"""
+* This module describes the state of a resource or node, and chooses the goals that explain it.
+* `answer` has the types, says when a goal is reached, and puts the facts of a reason in order.
+* `obstacles/` lists the facts that may defeat a goal, with the commands that remove them.
+* `search` finds the obstacles that matter, and checks their remedies."""
 
 from __future__ import annotations
 
@@ -30,18 +28,16 @@ from hadoctor.scheduler.why.answer import (
     available,
     distances,
     nodes_of,
-    parts,
     placed,
+    primitive_ids,
     reached,
     where,
 )
 from hadoctor.scheduler.why.obstacles.history import Failed, history
 from hadoctor.scheduler.why.search import Search
 
-# Describes the state of a resource or node, and chooses the goals that explain it.
-
 COMPARED = 3
-"""How many other nodes are explained for a resource that runs, or resources for an idle node."""
+"""How many other nodes are explained for a running resource, or how many resources for an idle node."""
 NOTES = 6
 _CAUSES = {"resource definition change": "its parameters have changed since it started"}
 _TROUBLES = {
@@ -50,119 +46,139 @@ _TROUBLES = {
     "maintenance": "is not managed",
 }
 Asked = Sequence[tuple[str, Goal]]
-"""Each goal with the claim that its failure explains."""
+"""Pairs of a claim and a goal. The reasons why the goal fails explain the claim."""
 
 
 def question_about_resource(search: Search, name: str, not_on: str = "") -> Answer:
-    resource = search.scene.pacemaker.resources[name]
+    resource = search.cluster.pacemaker.resources[name]
     question = _ResourceQuestion(search, resource)
-    return question.on(not_on) if not_on else question.anywhere()
+    return question.explain_on(not_on) if not_on else question.explain()
 
 
-def _answer(search: Search, head: Answer, asked: Asked = (), *, remedies: bool = True) -> Answer:
-    found = (Topic(claim, search.explain(goal, remedies=remedies)) for claim, goal in asked)
-    topics = tuple(one for one in found if not one.explanation.met)
-    trials = search.trials
-    program = f"{NAME} {trials.version}".strip()
-    return head._replace(topics=topics, assumed=trials.assumed, scheduler=program, runs=trials.runs)
+def _answer(search: Search, head: Answer, goals: Asked = (), *, remedies: bool = True) -> Answer:
+    """Returns `head` with a topic for each goal that is not met, and with the details of the search."""
+    explained = (Topic(claim, search.explain(goal, remedies=remedies)) for claim, goal in goals)
+    topics = tuple(topic for topic in explained if not topic.explanation.met)
+    simulator = search.simulator
+    program = f"{NAME} {simulator.version}".strip()
+    return head._replace(
+        topics=topics, assumed=simulator.assumed, scheduler=program, runs=simulator.runs
+    )
 
 
-def _planned(one: Planned) -> str:
-    whom = f"'{one.resource}' " if one.resource else ""
-    place = f"from {one.node} to {one.destination}" if one.destination else f"on {one.node}"
-    action = f"{one.task} {whom}{place if whom else one.node}"
-    cause = f": {_CAUSES.get(one.cause, one.cause)}" if one.cause else ""
-    return f"the scheduler {'cannot' if one.blocked else 'plans to'} {action}{cause}"
+def _planned(entry: Planned) -> str:
+    resource = f"'{entry.resource}' " if entry.resource else ""
+    place = f"from {entry.node} to {entry.destination}" if entry.destination else f"on {entry.node}"
+    action = f"{entry.task} {resource}{place if resource else entry.node}"
+    cause = f": {_CAUSES.get(entry.cause, entry.cause)}" if entry.cause else ""
+    return f"the scheduler {'cannot' if entry.blocked else 'plans to'} {action}{cause}"
 
 
 class _ResourceQuestion:
+    """Builds the answer for one resource."""
+
     def __init__(self, search: Search, resource: Resource) -> None:
         self.search, self.resource, self.name = search, resource, f"'{resource.id}'"
-        self.pacemaker, self.outcome = search.scene.pacemaker, search.scene.outcome
-        self.own = set(parts(resource))
-        self.promotable = any(one.promotable for one in resource.primitives())
-        self.is_now = f"{self.name} {where(resource, self.outcome.now)}"
+        self.pacemaker, self.outcome = search.cluster.pacemaker, search.cluster.outcome
+        self.primitive_ids = set(primitive_ids(resource))
+        self.promotable = any(primitive.promotable for primitive in resource.primitives())
+        self.state_text = f"{self.name} {where(resource, self.outcome.now)}"
 
     def goal(self, aim: Aim, node: str = "") -> Goal:
         return Goal(aim, self.resource.id, node)
 
-    def has(self, aim: Aim, node: str = "") -> bool:
+    def holds_now(self, aim: Aim, node: str = "") -> bool:
+        """Returns whether the resource has this role, and runs on this node, before the next transition."""
         return placed(self.goal(aim, node), self.pacemaker, self.outcome.now)
 
-    def answer(self, state: str, text: str, *asked: tuple[str, Goal], well: bool = False) -> Answer:
+    def answer(self, state: str, text: str, *goals: tuple[str, Goal], well: bool = False) -> Answer:
         head = Answer(self.resource.id, "resource", state, text, well)
-        found = _answer(self.search, head, asked, remedies=not (well and asked[1:]))
-        explained = any(topic.explanation.reasons for topic in found.topics)
+        answer = _answer(self.search, head, goals, remedies=not (well and goals[1:]))
+        explained = any(topic.explanation.reasons for topic in answer.topics)
         notes = () if well else tuple(dict.fromkeys(self._notes(explained=explained)))
-        return found._replace(notes=notes[:NOTES])
+        return answer._replace(notes=notes[:NOTES])
 
     def _notes(self, *, explained: bool) -> Iterator[str]:
-        """What the scheduler says itself, where the search has nothing to add."""
+        """Yields the scheduler's own plans and the failures. If the search has found reasons, it yields
+        only fencing."""
         planned, goal = self.outcome.planned, self.goal(Aim.RUNS)
-        for one in planned:
-            if one.task == "fence" and (not explained or one.node in self._active()):
-                yield _planned(one)
+        for entry in planned:
+            if entry.task == "fence" and (not explained or entry.node in self._active_nodes()):
+                yield _planned(entry)
         if explained:
             return
-        for obstacle in history(self.search.scene, goal):
-            if isinstance(obstacle, Failed) and self.own.intersection(obstacle.resources):
+        for obstacle in history(self.search.cluster, goal):
+            if isinstance(obstacle, Failed) and self.primitive_ids.intersection(obstacle.resources):
                 fact = obstacle.fact()
                 yield "; ".join((fact.text, *fact.details))
-        yield from (_planned(one) for one in planned if one.resource in self.own)
+        yield from (_planned(entry) for entry in planned if entry.resource in self.primitive_ids)
         related = distances(self.pacemaker, goal)
-        others = (one for one in planned if one.resource in related and one.task != "start")
-        yield from map(_planned, sorted(others, key=lambda one: related[one.resource]))
+        others = (entry for entry in planned if entry.resource in related and entry.task != "start")
+        yield from map(_planned, sorted(others, key=lambda entry: related[entry.resource]))
 
-    def _active(self, *, failed: bool = False) -> list[str]:
+    def _active_nodes(self, *, failed: bool = False) -> list[str]:
+        """Returns the nodes where the resource is active; with `failed`, only where it has failed."""
         states = (
-            resource for resource in self.outcome.state.resources if plain(resource.id) in self.own
+            resource
+            for resource in self.outcome.state.resources
+            if plain(resource.id) in self.primitive_ids
         )
         return sorted(
             {node for state in states if state.failed or not failed for node in state.nodes}
         )
 
-    def on(self, node: str) -> Answer:
-        aim = Aim.PROMOTED if self.promotable and self.has(Aim.RUNS, node) else Aim.RUNS
-        if self.has(aim, node):
-            return self.anywhere(compare=False)
+    def explain_on(self, node: str) -> Answer:
+        """Returns why the resource does not run, or is not promoted, on a node."""
+        aim = Aim.PROMOTED if self.promotable and self.holds_now(Aim.RUNS, node) else Aim.RUNS
+        if self.holds_now(aim, node):
+            return self.explain(compare=False)
         role = "promoted " if aim is Aim.PROMOTED else ""
         claim = f"{self.name} is not {role}on {node}"
-        found = self.answer("elsewhere", self.is_now, (claim, self.goal(aim, node)))
-        return found if found.topics else found._replace(text=f"{claim} yet, but is about to be")
+        answer = self.answer("elsewhere", self.state_text, (claim, self.goal(aim, node)))
+        return answer if answer.topics else answer._replace(text=f"{claim} yet, but is about to be")
 
-    def anywhere(self, *, compare: bool = True) -> Answer:
-        if not self.has(Aim.RUNS):
-            return self._down()
-        if not self.resource.clone and any(len(self.outcome.now[id_]) > 1 for id_ in self.own):
-            text = f"{self.is_now}, although it may only run once"
-            asked = f"the cluster leaves {self.name} alone", self.goal(Aim.MANAGED)
-            return self.answer("multiple", text, asked)
-        if not self._stays(Aim.RUNS):
+    def explain(self, *, compare: bool = True) -> Answer:
+        """Returns the state of the resource with its reasons. With `compare`, it also explains other
+        nodes."""
+        if not self.holds_now(Aim.RUNS):
+            return self._explain_stopped()
+        if not self.resource.clone and any(
+            len(self.outcome.now[id_]) > 1 for id_ in self.primitive_ids
+        ):
+            text = f"{self.state_text}, although it may only run once"
+            claim_and_goal = f"the cluster leaves {self.name} alone", self.goal(Aim.MANAGED)
+            return self.answer("multiple", text, claim_and_goal)
+        if not self._holds_afterwards(Aim.RUNS):
             text = f"{self.name} is about to stop"
-            found = self.answer("stopping", self.is_now, (text, self.goal(Aim.RUNS)))
-            if found.topics:
-                return found
-        if self.promotable and not (self.has(Aim.PROMOTED) and self._stays(Aim.PROMOTED)):
-            return self._unpromoted()
-        if not self._stays(Aim.MANAGED):
+            answer = self.answer("stopping", self.state_text, (text, self.goal(Aim.RUNS)))
+            if answer.topics:
+                return answer
+        if self.promotable and not (
+            self.holds_now(Aim.PROMOTED) and self._holds_afterwards(Aim.PROMOTED)
+        ):
+            return self._explain_unpromoted()
+        if not self._holds_afterwards(Aim.MANAGED):
             claim = f"the cluster does not manage {self.name}"
-            return self.answer("unmanaged", self.is_now, (claim, self.goal(Aim.MANAGED)))
-        return self._changing() or self._running(compare=compare)
+            return self.answer("unmanaged", self.state_text, (claim, self.goal(Aim.MANAGED)))
+        return self._explain_change() or self._explain_running(compare=compare)
 
-    def _stays(self, aim: Aim, node: str = "") -> bool:
+    def _holds_afterwards(self, aim: Aim, node: str = "") -> bool:
+        """Returns whether the goal holds after the next transition."""
         return reached(self.goal(aim, node), self.pacemaker, self.outcome)
 
-    def _down(self) -> Answer:
+    def _explain_stopped(self) -> Answer:
         state, text, claim = "stopped", f"{self.name} is stopped", ""
         states = [
-            resource for resource in self.outcome.state.resources if plain(resource.id) in self.own
+            resource
+            for resource in self.outcome.state.resources
+            if plain(resource.id) in self.primitive_ids
         ]
         lost = [
             node.name
             for node in self.outcome.state.nodes
-            if node.unclean and node.name in self._active()
+            if node.unclean and node.name in self._active_nodes()
         ]
-        if failed := self._active(failed=True):
+        if failed := self._active_nodes(failed=True):
             state = "blocked" if any(state.blocked for state in states) else "failed"
             text = f"{self.name} has failed on {listed(failed)}"
             claim = f"{self.name} is {'blocked' if state == 'blocked' else 'not recovered'}"
@@ -172,118 +188,137 @@ class _ResourceQuestion:
         elif any(state.role == "Starting" for state in states):
             state, text = "starting", f"the start of {self.name} has not finished"
         elif nodes_of(self.resource, self.outcome.now):
-            down = [id_ for id_ in parts(self.resource) if id_ not in self.outcome.now]
+            down = [id_ for id_ in primitive_ids(self.resource) if id_ not in self.outcome.now]
             text = f"{self.name} runs without {quoted(down)}"
-        found = self.answer(state, text, (claim or text, self.goal(Aim.RUNS)))
-        if found.topics or state == "starting":
-            return found
-        rest = self.search.trials.outcome((), settled=True)
-        text += f"; it is about to start on {listed(nodes_of(self.resource, rest.after))}"
-        text += "".join(f", if {one}" for one in self.search.trials.relied_on(rest))
-        return found._replace(state="starting", text=text, notes=(*self._delays(), *found.notes))
+        answer = self.answer(state, text, (claim or text, self.goal(Aim.RUNS)))
+        if answer.topics or state == "starting":
+            return answer
+        settled = self.search.simulator.outcome((), settled=True)
+        text += f"; it is about to start on {listed(nodes_of(self.resource, settled.after))}"
+        text += "".join(
+            f", if {assumption}" for assumption in self.search.simulator.relied_on(settled)
+        )
+        return answer._replace(state="starting", text=text, notes=(*self._delays(), *answer.notes))
 
     def _delays(self) -> Iterator[str]:
-        """What keeps the cluster from doing what its scheduler would."""
-        if self.search.scene.cib.root.get("dc-uuid", "0") == "0":
+        """Yields what keeps the cluster from doing what its scheduler plans."""
+        if self.search.cluster.cib.root.get("dc-uuid", "0") == "0":
             yield "the CIB names no designated controller: nothing starts until one is elected"
         delay = self.pacemaker.property("transition-delay")
         if delay and values.interval(delay.value or "", self.pacemaker.target):
             yield f"the cluster waits for transition-delay={delay.value} before it acts"
 
-    def _unpromoted(self) -> Answer:
-        how = "is about to be demoted" if self.has(Aim.PROMOTED) else "is not promoted"
-        found = self.answer(
-            "unpromoted", self.is_now, (f"{self.name} {how}", self.goal(Aim.PROMOTED))
+    def _explain_unpromoted(self) -> Answer:
+        predicate = "is about to be demoted" if self.holds_now(Aim.PROMOTED) else "is not promoted"
+        answer = self.answer(
+            "unpromoted", self.state_text, (f"{self.name} {predicate}", self.goal(Aim.PROMOTED))
         )
-        text = f"{self.is_now}, and is about to be promoted"
-        return found if found.topics else found._replace(state="promoting", text=text)
+        text = f"{self.state_text}, and is about to be promoted"
+        return answer if answer.topics else answer._replace(state="promoting", text=text)
 
-    def _changing(self) -> Answer | None:
+    def _explain_change(self) -> Answer | None:
+        """Returns the answer for a resource that is about to move or restart, or None."""
         for aim in (Aim.RUNS, *[Aim.PROMOTED] * self.promotable):
-            now, after = (
-                nodes_of(self.resource, one, promoted=aim is Aim.PROMOTED)
-                for one in (self.outcome.now, self.outcome.after)
+            before, after = (
+                nodes_of(self.resource, placement, promoted=aim is Aim.PROMOTED)
+                for placement in (self.outcome.now, self.outcome.after)
             )
-            if left := [one for one in now if one not in after]:
-                new = listed(one for one in after if one not in now)
-                how = f"move from {left[0]} to {new}" if new else f"leave {left[0]}"
-                whom = f"the promoted role of {self.name}" if aim is Aim.PROMOTED else self.name
-                claim = f"{whom} is about to {how}"
-                found = self.answer("moving", self.is_now, (claim, self.goal(aim, left[0])))
-                return found if found.topics else found._replace(text=claim)
-        if self._stays(Aim.UNDISTURBED):
+            if leaving := [node for node in before if node not in after]:
+                new = listed(node for node in after if node not in before)
+                how = f"move from {leaving[0]} to {new}" if new else f"leave {leaving[0]}"
+                subject = f"the promoted role of {self.name}" if aim is Aim.PROMOTED else self.name
+                claim = f"{subject} is about to {how}"
+                answer = self.answer("moving", self.state_text, (claim, self.goal(aim, leaving[0])))
+                return answer if answer.topics else answer._replace(text=claim)
+        if self._holds_afterwards(Aim.UNDISTURBED):
             return None
         claim = f"{self.name} is about to restart"
-        found = self.answer("restarting", self.is_now, (claim, self.goal(Aim.UNDISTURBED)))
+        answer = self.answer("restarting", self.state_text, (claim, self.goal(Aim.UNDISTURBED)))
         # The search cannot undo a changed parameter, but the scheduler names it.
-        if any(topic.explanation.reasons for topic in found.topics):
-            return found._replace(notes=tuple(dict.fromkeys(self._notes(explained=False)))[:NOTES])
+        if any(topic.explanation.reasons for topic in answer.topics):
+            return answer._replace(notes=tuple(dict.fromkeys(self._notes(explained=False)))[:NOTES])
         how = "an instance is about to stop or" if self.resource.clone else "is about to"
-        return found._replace(text=f"{self.is_now}, but {how} restart", topics=())
+        return answer._replace(text=f"{self.state_text}, but {how} restart", topics=())
 
-    def _running(self, *, compare: bool) -> Answer:
-        local = any(one.is_fencing or remote_name(one) for one in self.resource.primitives())
-        hosts = self.search.scene.hosts
-        asked = []
-        for node in self.search.scene.candidates("") if compare else ():
-            if not self.has(Aim.RUNS, node):
-                if not (local and hosts[node].type == "remote"):
-                    asked.append((f"it is not on {node}", self.goal(Aim.RUNS, node)))
-            elif self.promotable and not self.has(Aim.PROMOTED, node):
-                asked.append((f"it is not promoted on {node}", self.goal(Aim.PROMOTED, node)))
+    def _explain_running(self, *, compare: bool) -> Answer:
+        needs_cluster_node = any(
+            primitive.is_fencing or remote_name(primitive)
+            for primitive in self.resource.primitives()
+        )
+        hosts = self.search.cluster.hosts
+        goals = []
+        for node in self.search.cluster.candidates("") if compare else ():
+            if not self.holds_now(Aim.RUNS, node):
+                if not (needs_cluster_node and hosts[node].type == "remote"):
+                    goals.append((f"it is not on {node}", self.goal(Aim.RUNS, node)))
+            elif self.promotable and not self.holds_now(Aim.PROMOTED, node):
+                goals.append((f"it is not promoted on {node}", self.goal(Aim.PROMOTED, node)))
         state = "promoted" if self.promotable else "running"
-        found = self.answer(state, self.is_now, *asked[:COMPARED], well=True)
-        more = sh("hadoctor why {} --not-on NODE", self.resource.id)
-        return found._replace(notes=(f"for one node, with commands: {more}",) * (len(asked) > 1))
+        answer = self.answer(state, self.state_text, *goals[:COMPARED], well=True)
+        command = sh("hadoctor why {} --not-on NODE", self.resource.id)
+        return answer._replace(
+            notes=(f"for one node, with commands: {command}",) * (len(goals) > 1)
+        )
 
 
 def question_about_node(search: Search, name: str) -> Answer:
-    scene = search.scene
-    node = next((node for node in scene.outcome.state.nodes if node.name == name), None)
+    cluster = search.cluster
+    node = next((node for node in cluster.outcome.state.nodes if node.name == name), None)
     if node is None:
         text = f"{name} is in the CIB, but the scheduler does not use it as a node"
         return _answer(search, Answer(name, "node", "unknown", text, False))
     notes = [
-        _planned(one) for one in scene.outcome.planned if one.node == name and not one.resource
+        _planned(entry)
+        for entry in cluster.outcome.planned
+        if entry.node == name and not entry.resource
     ]
     goal = Goal(Aim.AVAILABLE, "", name)
-    if not reached(goal, scene.pacemaker, scene.outcome):
-        state = "fencing" if name in scene.outcome.fenced else trouble(node)
+    if not reached(goal, cluster.pacemaker, cluster.outcome):
+        state = "fencing" if name in cluster.outcome.fenced else trouble(node)
         text = f"{name} {_TROUBLES.get(state, 'cannot run resources')}"
         claim = text
-        behind = next(
+        connection = next(
             (
                 primitive
-                for primitive in scene.pacemaker.primitives
+                for primitive in cluster.pacemaker.primitives
                 if remote_name(primitive) == name
             ),
             None,
         )
-        if behind and not node.online:
-            goal, claim = Goal(Aim.RUNS, behind.id), f"'{behind.id}' does not run"
-            text = f"the remote node {name} is {trouble(node)}; it needs {scene.which(behind.id)}"
+        if connection and not node.online:
+            goal, claim = Goal(Aim.RUNS, connection.id), f"'{connection.id}' does not run"
+            needed = cluster.describe_resource(connection.id)
+            text = f"the remote node {name} is {trouble(node)}; it needs {needed}"
         return _answer(
             search, Answer(name, "node", state, text, False, tuple(notes)), [(claim, goal)]
         )
-    tops = [one for one in scene.pacemaker.top if not all(p.is_fencing for p in one.primitives())]
-    if here := [top.id for top in tops if name in nodes_of(top, scene.outcome.now)]:
-        text = f"{name} is online and runs {quoted(here, 8)}"
+    tops = [
+        top
+        for top in cluster.pacemaker.top
+        if not all(primitive.is_fencing for primitive in top.primitives())
+    ]
+    if running := [top.id for top in tops if name in nodes_of(top, cluster.outcome.now)]:
+        text = f"{name} is online and runs {quoted(running, 8)}"
         return _answer(search, Answer(name, "node", "online", text, True, tuple(notes)))
     others = [top for top in tops if node.type != "remote" or not any(map(remote_name, top.walk()))]
-    others.sort(key=lambda one: not nodes_of(one, scene.outcome.now))
-    asked = [(f"'{one.id}' is not there", Goal(Aim.RUNS, one.id, name)) for one in others]
-    notes += [_planned(one) for one in scene.outcome.planned if name in (one.destination, one.node)]
-    if asked[1:]:
+    others.sort(key=lambda top: not nodes_of(top, cluster.outcome.now))
+    goals = [(f"'{top.id}' is not there", Goal(Aim.RUNS, top.id, name)) for top in others]
+    notes += [
+        _planned(entry)
+        for entry in cluster.outcome.planned
+        if name in (entry.destination, entry.node)
+    ]
+    if goals[1:]:
         notes.append(sh("for one resource, with commands: hadoctor why RESOURCE --not-on {}", name))
     head = Answer(
         name, "node", "idle", f"{name} is online, but runs no service", True, tuple(notes[-NOTES:])
     )
-    return _answer(search, head, asked[:COMPARED], remedies=not asked[1:])
+    return _answer(search, head, goals[:COMPARED], remedies=not goals[1:])
 
 
 def trouble(node: NodeState) -> str:
-    """The state of a node that is not available."""
-    found = {
+    """Returns one word for the state of a node that is not available."""
+    states = {
         "unclean": node.unclean,
         "pending": node.pending,
         "offline": not node.online,
@@ -291,10 +326,10 @@ def trouble(node: NodeState) -> str:
         "maintenance": node.maintenance,
         "standby": node.standby,
     }
-    return next((state for state, true in found.items() if true), "unhealthy")
+    return next((state for state, applies in states.items() if applies), "unhealthy")
 
 
-# The little that can be said without the scheduler: the state, and the reasons that are certain.
+# Answers without the scheduler: only the state, and the reasons that are certain.
 
 
 def _notes(error: str) -> tuple[str, ...]:
@@ -304,22 +339,25 @@ def _notes(error: str) -> tuple[str, ...]:
 def fallback_about_resource(
     pacemaker: Pacemaker, state: ClusterState, name: str, not_on: str, error: str
 ) -> Answer:
-    resource, places = pacemaker.resources[name], at_rest(state).now
-    text, word = f"'{name}' {where(resource, places)}", "running"
-    down = [Question(id_) for id_ in parts(resource) if id_ not in places]
+    resource, placement = pacemaker.resources[name], at_rest(state).now
+    text, word = f"'{name}' {where(resource, placement)}", "running"
+    down = [Question(id_) for id_ in primitive_ids(resource) if id_ not in placement]
     if down:
         word = "stopped"
-    elif not placed(Goal(Aim.RUNS, name, not_on), pacemaker, places):
+    elif not placed(Goal(Aim.RUNS, name, not_on), pacemaker, placement):
         text, word = f"{text}; no reason found why it is not on {not_on}", "elsewhere"
     elif resource.promotable:
-        word = "promoted" if placed(Goal(Aim.PROMOTED, name), pacemaker, places) else "unpromoted"
-        down = [Question(parts(resource)[0], promoted=True)] * (word == "unpromoted")
+        word = (
+            "promoted" if placed(Goal(Aim.PROMOTED, name), pacemaker, placement) else "unpromoted"
+        )
+        down = [Question(primitive_ids(resource)[0], promoted=True)] * (word == "unpromoted")
     if down:
         text += f": {Explanation(pacemaker, state, NOT_SEARCHED).why(down[0])}"
     failures = (
-        f"the {failure.task} of '{failure.resource}' failed on {failure.node} ({failure.meaning or failure.status})"
+        f"the {failure.task} of '{failure.resource}' failed on {failure.node}"
+        f" ({failure.meaning or failure.status})"
         for failure in state.failures
-        if plain(failure.resource) in parts(resource)
+        if plain(failure.resource) in primitive_ids(resource)
     )
     well = word in ("running", "promoted")
     return Answer(name, "resource", word, text, well, (*failures, *_notes(error)))

@@ -1,4 +1,6 @@
-"""What the search returns. Texts are for people; code reads the other fields."""
+"""The goals and results of the search, and the functions that check a goal and word a reason.
+
+The texts in the results are for people; code reads the other fields."""
 
 from __future__ import annotations
 
@@ -17,12 +19,14 @@ from hadoctor.source import Span
 
 
 class Aim(Enum):
+    """The state that a goal asks for."""
+
     RUNS = "runs"
-    """All its primitives run; of a clone, at least one instance."""
+    """All primitives of the resource run; for a clone, at least one instance."""
     PROMOTED = "promoted"
     MANAGED = "managed"
     UNDISTURBED = "undisturbed"
-    """It runs, and is not restarted."""
+    """The resource runs, and is not restarted."""
     AVAILABLE = "available"
     """The node can run resources."""
 
@@ -36,7 +40,7 @@ class Goal(NamedTuple):
 
 
 class Kind(IntEnum):
-    """The kinds of facts, in the order in which one would rather change them."""
+    """The kinds of facts. A remedy prefers to change the earlier kinds."""
 
     FAILURE = auto()
     SETTING = auto()
@@ -67,8 +71,9 @@ class Kind(IntEnum):
     """A remote or guest node needs a resource."""
 
     @property
-    def link(self) -> bool:
-        """Returns whether it only ties a resource to something else. Such a fact is usually intended."""
+    def is_link(self) -> bool:
+        """Returns whether the fact only ties a resource to something else. Such a fact is usually
+        intended."""
         return self >= Kind.NEEDS_TICKET
 
 
@@ -115,9 +120,9 @@ class Explanation(NamedTuple):
     met: bool
     """Whether the cluster reaches the goal by itself."""
     reasons: tuple[Reason, ...] = ()
-    """Each is enough to defeat it. Empty if none was found."""
+    """Each reason is enough to defeat the goal. Empty if none was found."""
     remedies: tuple[Remedy, ...] = ()
-    """Each is enough to reach it; the best comes first."""
+    """Each remedy is enough to reach the goal; the best comes first."""
     limit: str = ""
     """Why the search ended early, so that there may be more reasons."""
 
@@ -129,6 +134,8 @@ class Topic(NamedTuple):
 
 
 class Answer(NamedTuple):
+    """The answer of `hadoctor why` for one resource or node."""
+
     name: str
     kind: str
     """resource or node."""
@@ -136,7 +143,7 @@ class Answer(NamedTuple):
     """One word for programs, e.g. stopped or standby."""
     text: str
     well: bool
-    """Whether it is as it should be, or where the user expects it."""
+    """Whether the resource or node is as it should be, or where the user expects it."""
     notes: tuple[str, ...] = ()
     """What the scheduler plans, and what was left out."""
     topics: tuple[Topic, ...] = ()
@@ -150,52 +157,74 @@ class Answer(NamedTuple):
 
 FAR = 10**6
 _EVERYWHERE = (Kind.SETTING, Kind.PROPERTY, Kind.QUORUM, Kind.NO_FENCE_DEVICE, Kind.TICKET)
-"""These do not rule out single nodes."""
+"""The kinds of facts that apply to all nodes alike."""
 
 
 def distances(pacemaker: Pacemaker, goal: Goal) -> dict[str, int]:
-    """The number of constraints between the resource of the goal and each related one, closest first.
-    Any resource may need a remote node."""
+    """Returns the number of constraints between the goal's resource and each related one, the closest
+    first.
+
+    Any resource may need a remote node, so the resources of remote nodes count as related."""
     ties: dict[str, list[list[Resource]]] = {}
     for constraint in (*pacemaker.orders, *pacemaker.colocations):
-        tied = [one.top for member in constraint.members() for one in pacemaker.named(member.name)]
-        for one in tied:
-            ties.setdefault(one.id, []).append(tied)
-    own = pacemaker.resources.get(goal.resource)
+        tied = [
+            resource.top
+            for member in constraint.members()
+            for resource in pacemaker.named(member.name)
+        ]
+        for resource in tied:
+            ties.setdefault(resource.id, []).append(tied)
+    goal_resource = pacemaker.resources.get(goal.resource)
     remotes = [primitive.top for primitive in pacemaker.primitives if remote_name(primitive)]
-    found: dict[str, int] = {}
+    distance_by_id: dict[str, int] = {}
     seen: set[int] = set()
     distance = 0
-    for ring in ([own.top] if own else [], remotes):
-        while ring := [one for one in dict.fromkeys(ring) if one.id not in found]:
-            found.update((one.id, distance) for top in ring for one in top.walk())
-            unseen = {id(t): t for top in ring for t in ties.get(top.id, ()) if id(t) not in seen}
+    for frontier in ([goal_resource.top] if goal_resource else [], remotes):
+        while frontier := [top for top in dict.fromkeys(frontier) if top.id not in distance_by_id]:
+            distance_by_id.update(
+                (member.id, distance) for top in frontier for member in top.walk()
+            )
+            unseen = {
+                id(tied): tied
+                for top in frontier
+                for tied in ties.get(top.id, ())
+                if id(tied) not in seen
+            }
             seen.update(unseen)
-            ring = [one for tied in unseen.values() for one in tied]
+            frontier = [resource for tied in unseen.values() for resource in tied]
             distance += 1
-    return found
+    return distance_by_id
 
 
 def reason(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Reason:
-    """`facts`: the closest first."""
-    ordered = sorted(facts, key=lambda one: (not one.kind.link, not one.resources))
+    """Returns the reason that the facts make up. `facts` must have the closest fact first."""
+    ordered = sorted(facts, key=lambda fact: (not fact.kind.is_link, not fact.resources))
     return Reason(_summary(goal, facts), tuple(dict.fromkeys(_linked(pacemaker, goal, ordered))))
 
 
 def _linked(pacemaker: Pacemaker, goal: Goal, facts: Sequence[Fact]) -> Iterator[Fact]:
-    """With what no constraint says: the order in a group, and the resource behind a remote node."""
-    known = [one for one in [pacemaker.resources.get(goal.resource)] if one]
+    """Yields the facts, and the links that no constraint states: the order in a group, and the resource of
+    a remote node."""
+    known = [resource for resource in [pacemaker.resources.get(goal.resource)] if resource]
     for fact in facts:
         named = [pacemaker.resources[id_] for id_ in fact.resources]
-        kin = [(other, one) for one in named for other in known if other.top is one.top]
-        if kin and not any(a in b.lineage or b in a.lineage for a, b in kin):
-            yield _in_group(*kin[0])
-        for one in () if kin else named:
-            if node := remote_name(one):
-                what = "its connection" if is_connection(one) else "its virtual machine"
-                text = f"the remote node {node} needs {what}, the resource '{one.id}'"
-                yield Fact(Kind.CONNECTION, text, one.span, (one.id,), node)
-        known += named if fact.kind.link else [one for one in named if one.kind == "primitive"]
+        relatives = [
+            (other, resource) for resource in named for other in known if other.top is resource.top
+        ]
+        if relatives and not any(
+            earlier in later.lineage or later in earlier.lineage for earlier, later in relatives
+        ):
+            yield _in_group(*relatives[0])
+        for resource in () if relatives else named:
+            if node := remote_name(resource):
+                what = "its connection" if is_connection(resource) else "its virtual machine"
+                text = f"the remote node {node} needs {what}, the resource '{resource.id}'"
+                yield Fact(Kind.CONNECTION, text, resource.span, (resource.id,), node)
+        known += (
+            named
+            if fact.kind.is_link
+            else [resource for resource in named if resource.kind == "primitive"]
+        )
         yield fact
 
 
@@ -210,14 +239,14 @@ def _in_group(known: Resource, other: Resource) -> Fact:
 
 
 def _summary(goal: Goal, facts: Sequence[Fact]) -> str:
-    causes = [fact for fact in facts if not fact.kind.link]
+    causes = [fact for fact in facts if not fact.kind.is_link]
     if not causes:
         kind = "constraints" if facts[1:] else "constraint"
         return f"of the {kind} {quoted([fact.id for fact in facts])}"
     if not causes[1:] or goal.node or any(cause.kind in _EVERYWHERE for cause in causes):
         return listed((cause.text for cause in causes), 2)
-    whom = {id_ for cause in causes for id_ in cause.resources}
-    name = f"'{whom.pop()}'" if len(whom) == 1 and facts != causes else "it"
+    ids = {id_ for cause in causes for id_ in cause.resources}
+    name = f"'{ids.pop()}'" if len(ids) == 1 and facts != causes else "it"
     if goal.aim is Aim.PROMOTED or any(cause.kind is Kind.PROMOTION_SCORE for cause in causes):
         return f"no node is left on which {name} can be promoted"
     return f"no node is left for {name}"
@@ -226,26 +255,28 @@ def _summary(goal: Goal, facts: Sequence[Fact]) -> str:
 # When a goal is reached, and how to say where a resource is.
 
 
-def parts(resource: Resource) -> list[str]:
-    """Its names in `Places`."""
-    return [one.id for one in resource.primitives()] or [resource.id]
+def primitive_ids(resource: Resource) -> list[str]:
+    """Returns the ids under which a placement lists the resource: its primitives, or else its own id."""
+    return [primitive.id for primitive in resource.primitives()] or [resource.id]
 
 
-def nodes_of(resource: Resource, places: Places, *, promoted: bool = False) -> list[str]:
-    """The nodes on which any part of it runs, or is promoted."""
-    found = (places.get(id_, {}).items() for id_ in parts(resource))
-    return sorted({node for some in found for node, high in some if high or not promoted})
+def nodes_of(resource: Resource, placement: Places, *, promoted: bool = False) -> list[str]:
+    """Returns the nodes on which any part of the resource runs, or is promoted."""
+    instances = (placement.get(id_, {}).items() for id_ in primitive_ids(resource))
+    return sorted(
+        {node for nodes in instances for node, is_promoted in nodes if is_promoted or not promoted}
+    )
 
 
-def where(resource: Resource, places: Places) -> str:
-    """`runs on alpha`, `is stopped`"""
-    nodes, promoted = nodes_of(resource, places), nodes_of(resource, places, promoted=True)
+def where(resource: Resource, placement: Places) -> str:
+    """Returns the state of a resource as a predicate, such as `runs on alpha` or `is stopped`."""
+    nodes, promoted = nodes_of(resource, placement), nodes_of(resource, placement, promoted=True)
     others = [node for node in nodes if node not in promoted]
     if promoted:
         return f"is promoted on {listed(promoted)}"
     if not nodes:
         return "is stopped"
-    partly = "" if all(id_ in places for id_ in parts(resource)) else "partly "
+    partly = "" if all(id_ in placement for id_ in primitive_ids(resource)) else "partly "
     return f"{partly}runs {'unpromoted ' if resource.promotable else ''}on {listed(others)}"
 
 
@@ -253,30 +284,31 @@ def available(node: NodeState) -> bool:
     return node.steady and not (node.standby or node.maintenance or node.health == "red")
 
 
-def placed(goal: Goal, pacemaker: Pacemaker, places: Places) -> bool:
+def placed(goal: Goal, pacemaker: Pacemaker, placement: Places) -> bool:
     """Returns whether the resource has the role and the node of the goal."""
     promoted = goal.aim is Aim.PROMOTED
-    found = (
+    matches = (
         any(
-            goal.node in ("", node) and (high or not promoted)
-            for node, high in places.get(id_, {}).items()
+            goal.node in ("", node) and (is_promoted or not promoted)
+            for node, is_promoted in placement.get(id_, {}).items()
         )
-        for id_ in parts(pacemaker.resources[goal.resource])
+        for id_ in primitive_ids(pacemaker.resources[goal.resource])
     )
-    return any(found) if promoted else all(found)
+    return any(matches) if promoted else all(matches)
 
 
 def reached(goal: Goal, pacemaker: Pacemaker, outcome: Outcome) -> bool:
+    """Returns whether the goal holds after the transition."""
     if goal.aim is Aim.AVAILABLE:
         usable = (node.name for node in outcome.state.nodes if available(node))
         return goal.node in usable and goal.node not in outcome.fenced
-    own = set(parts(pacemaker.resources[goal.resource]))
+    ids = set(primitive_ids(pacemaker.resources[goal.resource]))
     if goal.aim is Aim.MANAGED:
         return all(
             resource.managed and not resource.blocked
             for resource in outcome.state.resources
-            if plain(resource.id) in own or goal.resource in resource.parents
+            if plain(resource.id) in ids or goal.resource in resource.parents
         )
-    if goal.aim is Aim.UNDISTURBED and not own.isdisjoint(outcome.stopping):
+    if goal.aim is Aim.UNDISTURBED and not ids.isdisjoint(outcome.stopping):
         return False
     return placed(goal, pacemaker, outcome.after)

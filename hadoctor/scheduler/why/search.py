@@ -41,223 +41,276 @@ from hadoctor.target import leading_release
 RUNS = 200
 REMEDIES = 3
 VARIANTS = 6
-"""Of one way, e.g. nodes on which it is tried."""
+"""The maximum number of variants that are tried for one remedy, e.g. on different nodes."""
 
 
 class Search:
-    """For any number of goals in one cluster, which share the limit of `runs`. Raises SchedulerError
-    if the scheduler cannot read the CIB."""
+    """Explains any number of goals in one cluster, with at most `runs` simulations in total.
+
+    Raises SchedulerError if the scheduler cannot read the CIB."""
 
     def __init__(
         self, scheduler: Scheduler, situation: Situation, shell: Shell = Shell.CRM, runs: int = RUNS
     ) -> None:
-        self.trials = Trials(scheduler, situation, shell, runs)
-        self.scene = self.trials.scene
+        self.simulator = Trials(scheduler, situation, shell, runs)
+        self.cluster = self.simulator.cluster
 
     def explain(self, goal: Goal, *, remedies: bool = True) -> Explanation:
-        """At a limit, it returns what has been confirmed so far."""
-        case, limit = _Case(self.trials, goal), ""
-        found: list[Remedy] = []
+        """Returns the reasons and remedies for a goal. At a limit, it returns what has been confirmed so
+        far."""
+        case, limit = _Case(self.simulator, goal), ""
+        confirmed: list[Remedy] = []
         try:
-            if case.met():
+            if case.is_met():
                 return Explanation(goal, met=True)
             case.find_reasons()
-            if remedies and case.reasons and not case.lasting():
+            if remedies and case.reasons and not case.is_lasting():
                 case.find_reasons()
             for remedy in islice(case.remedies(), REMEDIES if remedies else 0):
-                found.append(remedy)  # noqa: PERF402 - kept if the next one hits the limit
+                confirmed.append(remedy)  # noqa: PERF402 - kept if the next one hits the limit
         except SchedulerError as error:
             limit = str(error)
         # Next to a real reason, the lack of a preference only matters for the remedy.
-        every = [[one.fact() for one in some] for some in case.reasons.values()]
-        chosen = [some for some in every if any(one.kind is not Kind.NO_PREFERENCE for one in some)]
-        reasons = (answer.reason(self.scene.pacemaker, goal, some) for some in chosen or every)
-        return Explanation(goal, False, tuple(reasons), tuple(found), limit)
+        all_facts = [
+            [obstacle.fact() for obstacle in obstacles] for obstacles in case.reasons.values()
+        ]
+        relevant = [
+            facts
+            for facts in all_facts
+            if any(fact.kind is not Kind.NO_PREFERENCE for fact in facts)
+        ]
+        reasons = (
+            answer.reason(self.cluster.pacemaker, goal, facts) for facts in relevant or all_facts
+        )
+        return Explanation(goal, False, tuple(reasons), tuple(confirmed), limit)
 
 
 class _Case:
-    def __init__(self, trials: Trials, goal: Goal) -> None:
-        self.trials, self.goal, self.pacemaker = trials, goal, trials.scene.pacemaker
+    """The search for one goal."""
+
+    def __init__(self, simulator: Trials, goal: Goal) -> None:
+        self.simulator, self.goal, self.pacemaker = simulator, goal, simulator.cluster.pacemaker
         self.settled = False
         self.reasons: dict[Obstacle, list[Obstacle]] = {}
-        """By the obstacle in each that one would rather remove."""
+        """Maps the obstacle of each reason that is best removed to all obstacles of that reason."""
 
     def holds(self, edits: Sequence[Edit], *, settled: bool = False) -> bool:
-        outcome = self.trials.outcome(edits, settled=settled or self.settled)
+        """Returns whether the goal is reached after the edits."""
+        outcome = self.simulator.outcome(edits, settled=settled or self.settled)
         return reached(self.goal, self.pacemaker, outcome)
 
-    def without(self, obstacles: Sequence[Obstacle]) -> bool:
+    def holds_without(self, obstacles: Sequence[Obstacle]) -> bool:
+        """Returns whether the goal is reached with these obstacles lifted."""
         return self.holds([obstacle.lift for obstacle in obstacles])
 
-    def met(self) -> bool:
-        """Some goals take several transitions; in a loop of orders, the planned actions never run."""
-        first = self.holds([])
+    def is_met(self) -> bool:
+        """Returns whether the cluster reaches the goal by itself.
+
+        Some goals take several transitions; in a loop of orders, the planned actions never run."""
+        at_once = self.holds([])
         if self.goal.aim not in (Aim.RUNS, Aim.PROMOTED):
-            return first
-        self.settled = first
+            return at_once
+        self.settled = at_once
         return self.holds([], settled=True)
 
     # Reasons
 
-    def lasting(self) -> bool:
-        """Returns whether the goal still holds when the cluster has come to rest without these reasons. If
-        not, every further trial runs until then."""
-        lasts = self.holds([reason.lift for reason in self.reasons], settled=self._lasts)
+    def is_lasting(self) -> bool:
+        """Returns whether the goal still holds once the cluster has settled without these reasons.
+
+        If not, every further simulation runs until the cluster has settled."""
+        lasts = self.holds([reason.lift for reason in self.reasons], settled=self._must_last)
         self.settled = self.settled or not lasts
         return lasts
 
     def find_reasons(self) -> None:
-        left = self._suspects()
-        self.reasons = {} if left else self.reasons
+        remaining = self._suspects()
+        self.reasons = {} if remaining else self.reasons
         # Among equal nodes, anything can tip the balance; that would not be a useful reason.
-        tie = [one for one in left if one.kind is Kind.NO_PREFERENCE]
-        left = tie if tie and self.without(tie) else left
+        tie = [obstacle for obstacle in remaining if obstacle.kind is Kind.NO_PREFERENCE]
+        remaining = tie if tie and self.holds_without(tie) else remaining
         lifted: list[Obstacle] = []
 
         def defeat(kept: Sequence[Obstacle]) -> bool:
             staying = set(kept)
-            return not self.without([*lifted, *(one for one in left if one not in staying)])
+            return not self.holds_without(
+                [*lifted, *(obstacle for obstacle in remaining if obstacle not in staying)]
+            )
 
-        while left and not self.without(lifted):
-            found = smallest(left, defeat)
-            chosen = min(found, key=lambda one: one.kind)
-            self.reasons[chosen] = found
+        while remaining and not self.holds_without(lifted):
+            minimal = smallest(remaining, defeat)
+            chosen = min(minimal, key=lambda obstacle: obstacle.kind)
+            self.reasons[chosen] = minimal
             lifted.append(chosen)
-            left.remove(chosen)
-        # Lifting a later obstacle may have done away with an earlier reason too.
-        for one in lifted[:-1]:
-            if self.without([other for other in self.reasons if other is not one]):
-                del self.reasons[one]
+            remaining.remove(chosen)
+        # Lifting a later obstacle may have removed an earlier reason too.
+        for obstacle in lifted[:-1]:
+            if self.holds_without([other for other in self.reasons if other is not obstacle]):
+                del self.reasons[obstacle]
 
     def _suspects(self) -> list[Obstacle]:
-        """Obstacles without which the goal is reached, the closest first; none if there are no such."""
-        scene, goal = self.trials.scene, self.goal
+        """Returns obstacles without which the goal is reached, the closest first; empty if there is no such
+        set."""
+        cluster, goal = self.simulator.cluster, self.goal
         distances = answer.distances(self.pacemaker, goal)
 
-        def distance(one: Obstacle) -> float:
-            if one.kind is Kind.FAILURE and one.node == goal.node and not goal.resource:
+        def distance(obstacle: Obstacle) -> float:
+            if obstacle.kind is Kind.FAILURE and obstacle.node == goal.node and not goal.resource:
                 return 0
-            return min((distances.get(id_, answer.FAR) for id_ in one.resources), default=0.5)
+            return min((distances.get(id_, answer.FAR) for id_ in obstacle.resources), default=0.5)
 
-        every = [
-            *history(scene, goal),
-            *settings(scene, goal),
-            *nodes(scene, [*distances]),
-            *locations(scene, goal),
-            *dependencies(scene),
+        obstacles = [
+            *history(cluster, goal),
+            *settings(cluster, goal),
+            *nodes(cluster, [*distances]),
+            *locations(cluster, goal),
+            *dependencies(cluster),
         ]
-        every.sort(key=lambda one: (distance(one), one.kind))
-        related = [one for one in every if distance(one) < answer.FAR]
+        obstacles.sort(key=lambda obstacle: (distance(obstacle), obstacle.kind))
+        related = [obstacle for obstacle in obstacles if distance(obstacle) < answer.FAR]
         # A resource that is freed can take the place of another one.
-        causes = [one for one in related if distance(one) < 1 or one.kind.link]
-        choices = (related, every, causes)
-        found = next(filter(self.without, choices), None)
-        if found is None and not self.settled:
-            # The goal may take several transitions, so every further trial runs until rest.
+        causes = [
+            obstacle for obstacle in related if distance(obstacle) < 1 or obstacle.kind.is_link
+        ]
+        choices = (related, obstacles, causes)
+        sufficient = next(filter(self.holds_without, choices), None)
+        if sufficient is None and not self.settled:
+            # The goal may take several transitions, so every further simulation runs until the cluster has
+            # settled.
             self.settled = True
-            found = next(filter(self.without, choices), None)
-        return found or []
+            sufficient = next(filter(self.holds_without, choices), None)
+        return sufficient or []
 
     # Remedies
 
     def remedies(self) -> Iterator[Remedy]:
-        """The best one; then others that differ in one step."""
+        """Yields the best remedy, and then others that differ from it in one step."""
         plan: dict[Obstacle, Way | None] = dict.fromkeys(self.reasons)
         for chosen in plan:
-            plan[chosen] = next(self._ways(chosen, plan), None)
+            plan[chosen] = next(self._working_options(chosen, plan), None)
         if not plan or not all(plan.values()):
             return
         seen = set()
-        for ways in self._plans(plan):
-            for way in ways[::-1] if ways[1:] else ():
-                rest = [one for one in ways if one is not way]
-                ways = rest if rest and self.holds([one.edit for one in rest]) else ways
-            edits, steps = [way.edit for way in ways], tuple(way.step for way in ways)
-            if steps not in seen and self.holds(edits, settled=self._lasts):
+        for options in self._plans(plan):
+            for option in options[::-1] if options[1:] else ():
+                others = [other for other in options if other is not option]
+                options = (
+                    others if others and self.holds([other.edit for other in others]) else options
+                )
+            edits, steps = (
+                [option.edit for option in options],
+                tuple(option.step for option in options),
+            )
+            if steps not in seen and self.holds(edits, settled=self._must_last):
                 seen.add(steps)
-                yield self._remedy(ways)
+                yield self._remedy(options)
 
     @property
-    def _lasts(self) -> bool:
+    def _must_last(self) -> bool:
+        """Returns whether the goal must still hold once the cluster has settled."""
         return self.goal.aim in (Aim.RUNS, Aim.PROMOTED)
 
     def _plans(self, best: dict[Obstacle, Way | None]) -> Iterator[list[Way]]:
         def steps(plan: dict[Obstacle, Way | None]) -> list[Way]:
-            return list({way.step: way for way in plan.values() if way}.values())
+            return list({option.step: option for option in plan.values() if option}.values())
 
         yield steps(best)
-        for chosen, way in best.items():
-            if len(best) == 1 or (way and not way.step.commands):
-                yield from (steps({**best, chosen: one}) for one in self._ways(chosen, best))
+        for chosen, option in best.items():
+            if len(best) == 1 or (option and not option.step.commands):
+                yield from (
+                    steps({**best, chosen: alternative})
+                    for alternative in self._working_options(chosen, best)
+                )
 
-    def _ways(self, chosen: Obstacle, plan: dict[Obstacle, Way | None]) -> Iterator[Way]:
-        """The ways out of one reason that work together with the rest of the plan."""
-        rest = [way.edit if way else one.lift for one, way in plan.items() if one is not chosen]
-        obstacles = sorted(self.reasons[chosen], key=lambda one: one.kind)
-        found = False
+    def _working_options(self, chosen: Obstacle, plan: dict[Obstacle, Way | None]) -> Iterator[Way]:
+        """Yields the ways to remove one reason that work together with the rest of the plan."""
+        other_edits = [
+            option.edit if option else obstacle.lift
+            for obstacle, option in plan.items()
+            if obstacle is not chosen
+        ]
+        obstacles = sorted(self.reasons[chosen], key=lambda obstacle: obstacle.kind)
+        has_option = False
         for obstacle in obstacles:
-            if obstacle.kind.link and found and not chosen.kind.link:
+            if obstacle.kind.is_link and has_option and not chosen.kind.is_link:
                 return
-            for variants in obstacle.ways():
+            for variants in obstacle.remedy_options():
                 tried = (*variants[:-1][: VARIANTS - 1], *variants[-1:])
-                if way := next((one for one in tried if self.holds([*rest, one.edit])), None):
-                    found = True
-                    yield way
+                if option := next(
+                    (variant for variant in tried if self.holds([*other_edits, variant.edit])), None
+                ):
+                    has_option = True
+                    yield option
 
-    def _remedy(self, ways: Sequence[Way]) -> Remedy:
-        edits, goal = [way.edit for way in ways], self.goal
-        first, last = (self.trials.outcome(edits, settled=one) for one in (False, self._lasts))
+    def _remedy(self, options: Sequence[Way]) -> Remedy:
+        edits, goal = [option.edit for option in options], self.goal
+        first, last = (
+            self.simulator.outcome(edits, settled=settled) for settled in (False, self._must_last)
+        )
         if goal.aim is Aim.AVAILABLE:
             result = f"{goal.node} can run resources"
         elif goal.aim is Aim.MANAGED:
             result = f"the cluster manages '{goal.resource}'"
         else:
-            result = listed(f"'{one.id}' {where(one, last.after)}" for one in self._freed(last))
-        steps = tuple(way.step for way in ways)
-        return Remedy(steps, result, tuple(self._effects(first)), self.trials.relied_on(last))
+            result = listed(
+                f"'{resource.id}' {where(resource, last.after)}"
+                for resource in self._started_resources(last)
+            )
+        steps = tuple(option.step for option in options)
+        return Remedy(steps, result, tuple(self._effects(first)), self.simulator.relied_on(last))
 
-    def _freed(self, outcome: Outcome) -> list[Resource]:
-        """The resource of the goal, after the others in the reasons that start with it."""
-        resources, now = self.pacemaker.resources, self.trials.scene.outcome.now
-        own = resources[self.goal.resource]
+    def _started_resources(self, outcome: Outcome) -> list[Resource]:
+        """Returns up to two other resources of the reasons that now start, followed by the resource of the
+        goal."""
+        resources, current = self.pacemaker.resources, self.simulator.cluster.outcome.now
+        goal_resource = resources[self.goal.resource]
         named = dict.fromkeys(resources[id_] for reason in self.reasons for id_ in reason.resources)
-        down = (one for one in named if one.top is not own.top and not nodes_of(one, now))
-        return [*[one for one in down if nodes_of(one, outcome.after)][:2], own]
+        down = (
+            resource
+            for resource in named
+            if resource.top is not goal_resource.top and not nodes_of(resource, current)
+        )
+        return [
+            *[resource for resource in down if nodes_of(resource, outcome.after)][:2],
+            goal_resource,
+        ]
 
     def _effects(self, outcome: Outcome) -> Iterator[str]:
-        """What the remedy disturbs, beyond what the cluster does anyway."""
+        """Describes what the remedy disturbs, beyond what the cluster does anyway."""
         resource = self.pacemaker.resources.get(self.goal.resource)
-        own = {one.id for one in resource.walk()} if resource else set()
-        anyway = {one[:3] for one in self.trials.outcome(()).planned if not one.blocked}
+        goal_ids = {member.id for member in resource.walk()} if resource else set()
+        pending = {entry[:3] for entry in self.simulator.outcome(()).planned if not entry.blocked}
         by_task: dict[str, dict[str, None]] = {}
-        for one in outcome.planned:
+        for entry in outcome.planned:
             harmless = (
-                one.blocked or one.task in ("start", "promote", "reload") or one[:3] in anyway
+                entry.blocked
+                or entry.task in ("start", "promote", "reload")
+                or entry[:3] in pending
             )
             if (
                 not harmless
-                and one.resource not in own
-                and (one.resource or one.node in outcome.fenced)
+                and entry.resource not in goal_ids
+                and (entry.resource or entry.node in outcome.fenced)
             ):
-                by_task.setdefault(one.task, {})[one.resource or one.node] = None
+                by_task.setdefault(entry.task, {})[entry.resource or entry.node] = None
         return (f"{task}s {quoted([*names], 5)}" for task, names in by_task.items())
 
 
-# Runs the scheduler on edited copies of one CIB, within a limit.
-
 TRANSITIONS = 4
 WORK_MAX = 8_000_000
-"""Actions times the bytes of the CIB, which crm_simulate searches to record each of them. That takes
-about half a second; a larger transition is judged by its graph alone."""
+"""The limit for the number of actions times the bytes of the CIB, which crm_simulate searches to record
+each action. This much takes about half a second; a larger transition is judged by its graph alone."""
 
 
 class Trials:
-    """Raises SchedulerError if the scheduler cannot read the CIB, and later at a limit."""
+    """Runs the scheduler on edited copies of one CIB, at most `runs` times, and caches the outcomes.
+
+    Raises SchedulerError if the scheduler cannot read the CIB, and later when a limit is reached."""
 
     def __init__(self, scheduler: Scheduler, situation: Situation, shell: Shell, runs: int) -> None:
-        self._scheduler, self._most = scheduler, runs
-        self._known: dict[tuple[frozenset[Edit], bool], Outcome] = {}
-        self._actions_max = WORK_MAX // len(situation.cib)
+        self._scheduler, self._max_runs = scheduler, runs
+        self._outcomes: dict[tuple[frozenset[Edit], bool], Outcome] = {}
+        self._max_actions = WORK_MAX // len(situation.cib)
         self.runs = 0
         self.version = scheduler.version()
         self.assumed = situation.assumed
@@ -267,15 +320,17 @@ class Trials:
             raise SchedulerError(f"the CIB is not valid XML: {error}") from None
         if situation.taken:
             self._root.attrib.setdefault("execution-date", str(int(situation.taken)))
-        self._fit_release()
+        self._adapt_to_release()
         self._base = Draft(deepcopy(self._root))
-        self.scene = Scene(situation.pacemaker, self._base, self.outcome(()), shell)
-        self._scored = assume_scores(self.scene, Draft(self._root, "assumed"))
+        self.cluster = Scene(situation.pacemaker, self._base, self.outcome(()), shell)
+        self._scored = assume_scores(self.cluster, Draft(self._root, "assumed"))
         if self._scored:
-            self._known.clear()
+            self._outcomes.clear()
 
-    def _fit_release(self) -> None:
-        """Validation takes half of the time of a run, and is only needed to upgrade an old CIB."""
+    def _adapt_to_release(self) -> None:
+        """Adapts the CIB to the scheduler's release, and disables validation if possible.
+
+        Validation takes half of the time of a run, and is only needed to upgrade an old CIB."""
         root, series = self._root, leading_release(self.version)
         schema = root.get("validate-with", "")
         root.set("crm_feature_set", FEATURE_SET)
@@ -289,24 +344,26 @@ class Trials:
             )
 
     def relied_on(self, outcome: Outcome) -> tuple[str, ...]:
-        """The assumptions without which an outcome would be different."""
+        """Returns the assumptions without which an outcome would be different."""
         ids = sorted({id_ for id_, node in self._scored if outcome.after.get(id_, {}).get(node)})
         return (f"the agent of {quoted(ids)} allows a promotion after the start",) if ids else ()
 
     def outcome(self, edits: Iterable[Edit], *, settled: bool = False) -> Outcome:
-        """`settled`: after all transitions, which takes longer."""
+        """Returns the outcome of the next transition after the edits.
+
+        With `settled`, it is the outcome of all transitions, which takes longer."""
         edits = tuple(dict.fromkeys(edits))
         key = frozenset(edits), settled
-        if key not in self._known:
+        if key not in self._outcomes:
             first = self.outcome(edits) if settled else None
-            if first and not 0 < first.size <= self._actions_max:
+            if first and not 0 < first.action_count <= self._max_actions:
                 return first
-            self._known[key] = self._run(edits, settled)
-        return self._known[key]
+            self._outcomes[key] = self._run(edits, settled)
+        return self._outcomes[key]
 
     def _run(self, edits: Iterable[Edit], settled: bool) -> Outcome:
-        if self.runs >= self._most:
-            raise SchedulerError(f"the limit of {self._most} simulations was reached")
+        if self.runs >= self._max_runs:
+            raise SchedulerError(f"the limit of {self._max_runs} simulations was reached")
         self.runs += 1
         draft = Draft(deepcopy(self._root))
         for edit in edits:
@@ -314,8 +371,8 @@ class Trials:
         cib = tostring(draft.root)
         if not settled:
             return foresee(self._scheduler, cib)
-        rest = settle(self._scheduler, cib, steps=TRANSITIONS)
+        final = settle(self._scheduler, cib, steps=TRANSITIONS)
         stopping = (
-            action.resource for action in rest.actions if action.task not in ("start", "promote")
+            action.resource for action in final.actions if action.task not in ("start", "promote")
         )
-        return at_rest(rest.state)._replace(stopping=frozenset(stopping), fenced=rest.fenced)
+        return at_rest(final.state)._replace(stopping=frozenset(stopping), fenced=final.fenced)

@@ -1,11 +1,9 @@
-"""What a change would make Pacemaker do.
+"""Predicts what a change would make Pacemaker do. This module has the types of the result.
 
-* `predict` is the entry point. `change` decides whether a text replaces the configuration or adds to it.
-* `script` goes through a list of commands; `crm`, `pcs` and `operate` apply each to a `draft`.
-* Each commit goes to the `trial`, a simulated cluster: `reaction` asks the scheduler and reads its
-  `graph`, and `status` does what agents and the controller would do between two transitions.
-* `blame` finds the edits (`model/versions/`) that cause each action.
-"""
+* `predict` is the entry point, and decides whether a text replaces the configuration or adds to it.
+* `script` goes through a list of commands; `crm` and `pcs` apply each command to a `draft`.
+* `trial` takes each commit to a simulated cluster, and finds the edits that cause each action.
+* `status` does what agents and the controller would do between two transitions."""
 
 from __future__ import annotations
 
@@ -15,8 +13,6 @@ from typing import NamedTuple
 from hadoctor.scheduler.plan import Outcome
 from hadoctor.scheduler.verdict import Verdict
 from hadoctor.source import Span
-
-# A prediction for Pacemaker, as the reports show it.
 
 
 class Kind(Enum):
@@ -32,6 +28,7 @@ class Kind(Enum):
 
     @property
     def disturbs(self) -> bool:
+        """Returns whether the action can interrupt a service."""
         return self not in (Kind.RELOAD, Kind.START, Kind.PROMOTE)
 
 
@@ -45,7 +42,7 @@ class Action(NamedTuple):
 
 
 class Mode(Enum):
-    """How a text was taken."""
+    """How a text is applied to the current configuration."""
 
     REPLACE = "replace"
     UPDATE = "update"
@@ -53,19 +50,22 @@ class Mode(Enum):
 
 
 class Edit(NamedTuple):
+    """One difference between the old and the new configuration."""
+
     text: str
-    """For people; never with a secret."""
+    """A description for people, which never contains a secret."""
     at: Span
-    """For something that a new configuration leaves out: its place in the old one."""
+    """The position of the edit. For an object that the new configuration leaves out, its position in the
+    old one."""
 
 
 class Cause(NamedTuple):
-    """Edits that lead to these actions together, but not without one of them."""
+    """A set of edits that together cause these actions, and from which no edit can be left out."""
 
     edits: tuple[Edit, ...]
     actions: tuple[Action, ...]
     links: dict[str, str]
-    """For resources that were not edited: how they depend on one that has an action."""
+    """Maps resources that were not edited to how they depend on another resource that has an action."""
     later: frozenset[Action] = frozenset()
     """The actions that follow in a later transition."""
     minimal: bool = True
@@ -73,11 +73,11 @@ class Cause(NamedTuple):
 
 
 class Effects(NamedTuple):
-    """Of one commit, or of the end of maintenance."""
+    """The effects of one commit, or of the end of maintenance."""
 
     actions: tuple[Action, ...] = ()
     causes: tuple[Cause, ...] = ()
-    """An action is in several if each of them is enough."""
+    """An action appears in several causes if each of them is enough to cause it."""
     harmless: tuple[Edit, ...] = ()
 
 
@@ -87,6 +87,8 @@ class Note(NamedTuple):
 
 
 class Prediction(NamedTuple):
+    """The predicted effects of a change on Pacemaker."""
+
     mode: Mode
     program: str = ""
     """The scheduler and its version."""
@@ -103,7 +105,8 @@ class Prediction(NamedTuple):
     verdict: Verdict | None = None
     """Whether the cluster survives the loss of each node afterwards."""
     survived: frozenset[str] | None = None
-    """The nodes whose loss it survived before; only asked for if it does not survive all now."""
+    """The nodes whose loss the cluster survived before the change; None if it survives every loss
+    afterwards."""
 
     @property
     def actions(self) -> tuple[Action, ...]:
@@ -113,5 +116,5 @@ class Prediction(NamedTuple):
     def outcome(self) -> Outcome:
         if self.rejected or self.unknown:
             return Outcome.REJECTED if self.rejected else Outcome.INCOMPLETE
-        disturbs = any(one.kind.disturbs for one in (*self.actions, *self.deferred.actions))
+        disturbs = any(action.kind.disturbs for action in (*self.actions, *self.deferred.actions))
         return Outcome.DISRUPTIVE if disturbs else Outcome.HARMLESS

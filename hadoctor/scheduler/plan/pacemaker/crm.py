@@ -1,4 +1,5 @@
-"""Applies commands of the crm shell to a draft. Those of `configure` wait for the next commit."""
+"""Applies commands of the crm shell to a draft. Commands of the `configure` level wait for the next
+commit."""
 
 from __future__ import annotations
 
@@ -13,14 +14,24 @@ from hadoctor.model.crm.reading import read
 from hadoctor.model.crm.session import COMMANDS
 from hadoctor.model.pcs import resources
 from hadoctor.model.refusal import Refusal
-from hadoctor.scheduler.plan.pacemaker import draft
-from hadoctor.scheduler.plan.pacemaker import draft as operate
 from hadoctor.scheduler.plan.pacemaker.draft import (
+    EXPIRES,
+    SETS,
     Draft,
     ExistsError,
     RejectedError,
     UnknownError,
+    all_nodes,
+    ban,
+    clean_up,
+    clear,
+    delete,
+    move,
     note,
+    put,
+    rename,
+    set_nodes,
+    set_resource,
     unknown,
 )
 from hadoctor.source import Span
@@ -45,7 +56,7 @@ _OF_NODES = {
 }
 _CLEARS = ("clear", "unmove", "unban", "unmigrate")
 _VERBS = {
-    "resource": {*_META, *operate.SETS, *_CLEARS}.union(
+    "resource": {*_META, *SETS, *_CLEARS}.union(
         "restart move migrate ban cleanup refresh reprobe maintenance promote demote failcount"
         " secret trace untrace status show list locate constraints operations scores".split()
     ),
@@ -68,8 +79,10 @@ def only_reads(words: Sequence[str]) -> bool:
 
 
 class Crm:
-    """One run of the shell. `loads`: the ids in a file for `load update`, which may replace objects.
-    `at_top`: for a command line, where `node NAME` does not define a node."""
+    """One run of the crm shell.
+
+    `loads` has the ids in a file for `load update`, which may replace existing objects. `at_top` is for a
+    command line, where `node NAME` does not define a node."""
 
     def __init__(
         self,
@@ -87,14 +100,14 @@ class Crm:
     def run(self, statement: Statement) -> None:
         words, at = [word.text for word in statement.words], statement.span
         level, skipped = self.level, 0
-        if found := _LEVEL.fullmatch(words[0]) if words and not self.loads else None:
-            named = CONFIGURE if found[1] else "resource" if found[2] else "node"
+        if match := _LEVEL.fullmatch(words[0]) if words and not self.loads else None:
+            named_level = CONFIGURE if match[1] else "resource" if match[2] else "node"
             if not words[1:]:
-                self.level = named
+                self.level = named_level
                 return
-            if named == CONFIGURE or words[1] in _VERBS[named] or self.at_top:
-                level, skipped = named, 1
-        verb, *rest = words[skipped:] or [""]
+            if named_level == CONFIGURE or words[1] in _VERBS[named_level] or self.at_top:
+                level, skipped = named_level, 1
+        verb, *arguments = words[skipped:] or [""]
         if verb in _LEAVES:
             self.level = self.level if verb == "commit" else CONFIGURE
             self.draft.commit(at)
@@ -102,18 +115,18 @@ class Crm:
             return
         elif level != CONFIGURE:
             self.draft.commit(at)
-            (self._resource if level == "resource" else self._node)(verb, rest, at)
+            (self._resource if level == "resource" else self._run_node)(verb, arguments, at)
             self.draft.commit(at)
         elif verb in COMMANDS and not self.loads:
-            self._command(verb, rest, at)
+            self._run_configure(verb, arguments, at)
         elif verb in ("cluster", "corosync", "maintenance", "options", "site", "script", "sbd"):
             raise UnknownError(_NOT_KNOWN)
         else:
-            self._statement(statement._replace(words=statement.words[skipped:]))
+            self._define_object(statement._replace(words=statement.words[skipped:]))
 
-    # configure
+    # The `configure` level
 
-    def _statement(self, statement: Statement) -> None:
+    def _define_object(self, statement: Statement) -> None:
         element = read(statement, self.dialect)
         if isinstance(element, Refusal):
             raise RejectedError(note(element).text)
@@ -122,33 +135,33 @@ class Crm:
         exists = element.tag not in (*SETTINGS, "node") and self.draft.cib.find(element.id, *KINDS)
         if exists and not self.loads:
             raise ExistsError(element.id)
-        self._complete(element)
-        draft.put(self.draft, element, self.loads)
+        self._generate_ids(element)
+        put(self.draft, element, self.loads)
 
-    def _complete(self, element: Element) -> None:
-        """Gives it the ids that the shell generates."""
+    def _generate_ids(self, element: Element) -> None:
+        """Gives the element the ids that the shell generates."""
         ids = Ids(self.dialect.crmsh)
         if element.tag == "op":
             ids.identify(element, element.get("rsc") or "")
-        for one in element.children if element.tag in DEFAULTS else [element]:
-            if element.tag in SETTINGS and not one.id:
-                one.attributes["id"] = Value(KINDS[element.tag].default_id)
-            for referring in ids.fill(one):
+        for target in element.children if element.tag in DEFAULTS else [element]:
+            if element.tag in SETTINGS and not target.id:
+                target.attributes["id"] = Value(KINDS[element.tag].default_id)
+            for referring in ids.fill(target):
                 owner = self.draft.cib.find(referring.get("id-ref") or "", *KINDS)
-                if meant := owner and next(
-                    (e for e in owner.walk() if e.tag == referring.tag), None
+                if referenced := owner and next(
+                    (child for child in owner.walk() if child.tag == referring.tag), None
                 ):
-                    referring.attributes["id-ref"] = Value(meant.id)
+                    referring.attributes["id-ref"] = Value(referenced.id)
         if element.tag in ("primitive", "template"):
             mend(element, self.draft.targets.pacemaker)
 
     def _object(self, name: str) -> Element:
-        found = self.draft.cib.find(name, *KINDS)
-        if found is None:
+        element = self.draft.cib.find(name, *KINDS)
+        if element is None:
             raise unknown("object", name, self.draft.cib.configuration)
-        return found
+        return element
 
-    def _command(self, verb: str, words: Sequence[str], at: Span) -> None:
+    def _run_configure(self, verb: str, words: Sequence[str], at: Span) -> None:
         if verb in ("delete", "rm", "remove") and words:
             self._delete([word for word in words if word[:1] != "-"], "--force" in words, at)
             return
@@ -157,7 +170,7 @@ class Crm:
                 if cib.find(words[1]):
                     raise RejectedError(f"'{words[1]}' already exists")
                 self._refuse_running(self._object(words[0]), "rename")
-                draft.rename(cib, self._object(words[0]), words[1])
+                rename(cib, self._object(words[0]), words[1])
             elif verb == "modgroup" and words[2:] and words[1] in ("add", "remove"):
                 self._modgroup(*words[:5])
             elif verb == "set" and len(words) == 2 and words[0].count(".") in (1, 2):
@@ -168,13 +181,15 @@ class Crm:
                 raise UnknownError(_NOT_KNOWN)
 
     def _is_running(self, element: Element) -> bool:
-        """As far as the shell cares: a group can be dissolved, and an unmanaged resource left."""
-        resource = self.draft.trial.pacemaker.resources.get(element.id)
+        """Returns whether the shell considers the resource running.
+
+        It does not for a group, which can be dissolved, or for an unmanaged resource."""
+        resource = self.draft.simulation.pacemaker.resources.get(element.id)
         if resource is None or element.tag == "group":
             return False
         states = (
             resource
-            for resource in self.draft.trial.state().resources
+            for resource in self.draft.simulation.state().resources
             if resource.nodes and resource.managed
         )
         return any(element.id in (state.id, *state.parents) for state in states)
@@ -185,57 +200,68 @@ class Crm:
 
     def _delete(self, names: Sequence[str], force: bool, at: Span) -> None:
         force |= self.force
-        found = [self._object(name) for name in names if not force or self.draft.cib.find(name)]
-        if force and (active := [one.id for one in found if self._is_running(one)]):
+        elements = [self._object(name) for name in names if not force or self.draft.cib.find(name)]
+        if force and (active := [element.id for element in elements if self._is_running(element)]):
             self._set_meta(active, "target-role", "Stopped", at)
-        for name in (one.id for one in found):
+        for name in (element.id for element in elements):
             with self.draft.command(at) as cib:
                 if element := cib.find(name):
                     self._refuse_running(element, "delete")
-                    draft.delete(cib, element)
+                    delete(cib, element)
 
     def _modgroup(self, name: str, verb: str, id_: str, where: str = "", other: str = "") -> None:
         cib, group, member = self.draft.cib, self.draft.resource(name), self.draft.resource(id_)
-        beside = self.draft.resource(other) if other else None
+        neighbour = self.draft.resource(other) if other else None
         if group.tag != "group" or member.tag != "primitive":
             raise RejectedError(f"'{name}' must be a group, and '{id_}' a primitive")
         if (cib.parent(member) is group) == (verb == "add") or (
-            beside and cib.parent(beside) is not group
+            neighbour and cib.parent(neighbour) is not group
         ):
             raise RejectedError(f"this does not fit the members of group '{name}'")
-        index = group.children.index(beside) + (where != "before") if beside else None
+        index = group.children.index(neighbour) + (where != "before") if neighbour else None
         cib.move(member, group if verb == "add" else cib.section("resources"), index)
 
     def _set(self, path: list[str], value: str) -> None:
         tag, name = "op" if path[2:] else "nvpair", path[1]
-        found = [e for e in self._object(path[0]).walk() if (e.tag, e.get("name")) == (tag, name)]
-        if len(found) != 1:
+        matches = [
+            child
+            for child in self._object(path[0]).walk()
+            if (child.tag, child.get("name")) == (tag, name)
+        ]
+        if len(matches) != 1:
             raise RejectedError(f"'{path[0]}' does not have exactly one '{name}'")
-        self.draft.cib.update(found[0], {path[2] if path[2:] else "value": value})
+        self.draft.cib.update(matches[0], {path[2] if path[2:] else "value": value})
 
-    # resource and node
+    # The `resource` and `node` levels
 
     def _set_meta(self, names: Sequence[str], name: str, value: str, at: Span) -> None:
-        """On the outermost resource, unless it is a member of a group."""
+        """Sets a meta attribute and commits. It is set on the outermost resource, except for a member of a
+        group."""
         with self.draft.command(at) as cib:
             tags = [cib.find(name, "tag") for name in names]
             tagged = [ref.id for tag in tags if tag for ref in tag.children]
-            for id_ in tagged + [one for one, tag in zip(names, tags, strict=True) if not tag]:
-                found = self.draft.resource(id_)
-                if cib.parent(found).tag != "group":
-                    found = (found, *resources.around(cib, found))[-1]
-                for member in resources.members(found) if found.tag in resources.CLONES else ():
+            for id_ in tagged + [word for word, tag in zip(names, tags, strict=True) if not tag]:
+                resource = self.draft.resource(id_)
+                if cib.parent(resource).tag != "group":
+                    resource = (resource, *resources.around(cib, resource))[-1]
+                for member in (
+                    resources.members(resource) if resource.tag in resources.CLONES else ()
+                ):
                     resources.set_meta(cib, member, name, "", at)
-                resources.set_meta(cib, found, name, value, at)
-                inside = (one for one in resources.inside(found) if cib.parent(one).tag == "group")
-                others = (one for one in inside if one is not found)
-                if any(resources.setting(one, resources.META, name) for one in others):
+                resources.set_meta(cib, resource, name, value, at)
+                group_members = (
+                    child
+                    for child in resources.inside(resource)
+                    if cib.parent(child).tag == "group"
+                )
+                others = (child for child in group_members if child is not resource)
+                if any(resources.setting(child, resources.META, name) for child in others):
                     raise UnknownError(f"the shell asks whether to override {name} of the members")
         self.draft.commit(at)
 
     def _resource(self, verb: str, words: list[str], at: Span) -> None:
         draft, force = self.draft, self.force or "force" in words[1:]
-        name, second, *more = *(word for word in words if word != "force"), "", ""
+        name, second, *further_words = *(word for word in words if word != "force"), "", ""
         if verb in _META and name:
             self._set_meta(words, *_META[verb], at)
         elif verb == "restart" and name:
@@ -247,40 +273,40 @@ class Crm:
             role = "Promoted" if verb == "promote" else "Unpromoted"
             self._set_meta([name], "target-role", role, at)
         elif verb in ("move", "migrate", "ban") and name:
-            if any(re.match(r"P[\dT]", one) for one in (second, *more)):
-                draft.trial.assumed.append(operate.EXPIRES)
+            if any(re.match(r"P[\dT]", word) for word in (second, *further_words)):
+                draft.simulation.assumed.append(EXPIRES)
             node = "" if re.match(r"P[\dT]", second) else second
             if verb == "ban":
-                operate.ban(draft, name, node, at)
+                ban(draft, name, node, at)
             elif node or force:
-                operate.move(draft, name, node, at, force=force)
+                move(draft, name, node, at, force=force)
             else:
                 raise RejectedError("a move needs a node or 'force'")
         elif verb in _CLEARS and name:
-            operate.clear(draft, name, "", at)
+            clear(draft, name, "", at)
         elif verb in ("cleanup", "refresh", "reprobe"):
-            operate.clean_up(draft, name, second, at)
-        elif verb in operate.SETS and (pair := _pair(words[1:])):
-            operate.set_resource(draft, name, verb, *pair, at)
+            clean_up(draft, name, second, at)
+        elif verb in SETS and (pair := _pair(words[1:])):
+            set_resource(draft, name, verb, *pair, at)
         elif "show" not in words[1:2]:
             raise UnknownError(_NOT_KNOWN)
 
-    def _node(self, verb: str, words: list[str], at: Span) -> None:
+    def _run_node(self, verb: str, words: list[str], at: Span) -> None:
         draft = self.draft
         if verb in _OF_NODES:
             names = [word for word in words if word not in ("reboot", "forever")]
-            nodes = operate.all_nodes(draft) if "--all" in names else names
-            operate.set_nodes(draft, nodes, *_OF_NODES[verb], at)
+            nodes = all_nodes(draft) if "--all" in names else names
+            set_nodes(draft, nodes, *_OF_NODES[verb], at)
         elif verb == "attribute" and (pair := _pair(words[1:])):
-            operate.set_nodes(draft, words[:1], *pair, at)
+            set_nodes(draft, words[:1], *pair, at)
         elif verb == "utilization" and (pair := _pair(words[1:])):
-            operate.set_nodes(draft, words[:1], *pair, at, verb)
+            set_nodes(draft, words[:1], *pair, at, verb)
         elif "show" not in words[1:2]:
             raise UnknownError(_NOT_KNOWN)
 
 
 def _pair(words: Sequence[str]) -> tuple[str, str] | None:
-    """For `set NAME VALUE` and `delete NAME`."""
+    """Returns the name and value from `set NAME VALUE`, or with an empty value from `delete NAME`."""
     if (len(words), *words[:1]) in ((3, "set"), (2, "delete")):
         return words[1], "".join(words[2:])
     return None

@@ -1,4 +1,5 @@
-"""A configuration that commands change, until it is committed."""
+"""The uncommitted configuration of a prediction, and the changes that commands of both shells make to
+it."""
 
 from __future__ import annotations
 
@@ -42,21 +43,24 @@ class UnknownError(Exception):
 
 
 def note(refusal: Refusal) -> Note:
+    """Returns the note for a refusal, with secrets redacted."""
     return Note(discreet(Finding(refusal.text, refusal.at)).message, origin(refusal.at))
 
 
 class Draft:
+    """A configuration that commands change until it is committed to the simulated cluster."""
+
     cib: Cib
 
-    def __init__(self, trial: Trial, targets: Targets) -> None:
-        self.trial, self.targets = trial, targets
+    def __init__(self, simulation: Trial, targets: Targets) -> None:
+        self.simulation, self.targets = simulation, targets
         self.reload()
-        self.places: dict[Part, Span] = {}
+        self.edit_spans: dict[Part, Span] = {}
         """The command that changed each part since the last commit."""
 
     @contextmanager
     def command(self, at: Span) -> Iterator[Cib]:
-        """For one command. If it raises an error, nothing is changed."""
+        """Yields the CIB for one command to edit. If the command raises an error, nothing is changed."""
         before = deep(self.cib.configuration)
         self.cib.source = at.source
         try:
@@ -64,47 +68,60 @@ class Draft:
         except Exception:
             self.cib = Cib.of(before, self.targets)
             raise
-        self.places |= dict.fromkeys(changed(objects(before), objects(self.cib.configuration)), at)
+        self.edit_spans |= dict.fromkeys(
+            changed(objects(before), objects(self.cib.configuration)), at
+        )
 
     def commit(self, at: Span) -> None:
-        """A configuration that Pacemaker would not accept is dropped."""
-        old, new = self.trial.pacemaker.configuration, with_unique_ids(self.cib.configuration)
-        places, self.places = self.places, {}
+        """Commits the changes, if there are any. A configuration that Pacemaker would not accept is
+        dropped."""
+        old, new = self.simulation.pacemaker.configuration, with_unique_ids(self.cib.configuration)
+        spans, self.edit_spans = self.edit_spans, {}
         before, after = objects(old), objects(new)
         orders = {
-            tuple(key for key in one if key.section == "resources") for one in (before, after)
+            tuple(key for key in version if key.section == "resources")
+            for version in (before, after)
         }
         if len(orders) == 1 and not any(changed(before, after)):
             return
         schema = number_of(newest(self.targets.pacemaker))
-        refusal = next((one for one in validate(new, schema) if one.refused), None)
+        refusal = next((problem for problem in validate(new, schema) if problem.refused), None)
         if refusal and not any(validate(old, schema)):
             self.reload()
-            self.trial.rejected.append(Note(refusal.text, origin(at)))
+            self.simulation.rejected.append(Note(refusal.text, origin(at)))
         else:
-            self.trial.commit(new, places)
+            self.simulation.commit(new, spans)
 
     def reload(self) -> None:
-        self.cib = Cib.of(deep(self.trial.pacemaker.configuration), self.targets)
+        """Replaces the draft with the last committed configuration."""
+        self.cib = Cib.of(deep(self.simulation.pacemaker.configuration), self.targets)
 
     def resource(self, name: str) -> Element:
-        found = self.cib.find(name, *RESOURCES)
-        if found is None:
+        element = self.cib.find(name, *RESOURCES)
+        if element is None:
             raise unknown("resource", name, self.cib.section("resources"))
-        return found
+        return element
 
     def node(self, name: str) -> Element | None:
-        """None for a remote node that has no attributes yet."""
+        """Returns the element of a node, or None for a remote node that has no attributes yet.
+
+        Raises RejectedError for an unknown node."""
         nodes = self.cib.section("nodes")
-        found = next((child for child in nodes.children if child.get("uname") == name), None)
-        if found is None and all(node.name != name for node in self.trial.state().nodes):
+        element = next((child for child in nodes.children if child.get("uname") == name), None)
+        if element is None and all(node.name != name for node in self.simulation.state().nodes):
             raise unknown("node", name, nodes)
-        return found
+        return element
 
 
-def unknown(what: str, name: str, among: Element) -> RejectedError:
-    names = [one.get("uname") or one.id for one in among.walk() if one.tag in (*RESOURCES, "node")]
-    return RejectedError(f"unknown {what} '{name}'{did_you_mean(suggest(name, names))}")
+def unknown(kind: str, name: str, section: Element) -> RejectedError:
+    """Returns the error for an unknown name, with a suggestion from the resources and nodes in
+    `section`."""
+    names = [
+        element.get("uname") or element.id
+        for element in section.walk()
+        if element.tag in (*RESOURCES, "node")
+    ]
+    return RejectedError(f"unknown {kind} '{name}'{did_you_mean(suggest(name, names))}")
 
 
 # Changes to the objects of a configuration, as the crm shell makes them.
@@ -114,12 +131,13 @@ _NAMING = ("rsc", "with-rsc", "first", "then", "reference")
 
 
 def put(draft: Draft, element: Element, moves: Collection[str] = ()) -> None:
-    """Adds an object, or replaces the one with its id. Settings and nodes are merged. `moves`: the
-    containers that it may take members from, as they are replaced too."""
+    """Adds an object, or replaces the one with its id. Settings and nodes are merged.
+
+    `moves` names the containers from which the object may take members, because they are replaced too."""
     cib = draft.cib
     if element.tag in DEFAULTS:
-        for around in element.children:
-            _merge_set(cib, cib.section(element.tag), around)
+        for nvset in element.children:
+            _merge_set(cib, cib.section(element.tag), nvset)
     elif element.tag == "cluster_property_set":
         _merge_set(cib, cib.section("crm_config"), element)
     elif element.tag == "node":
@@ -136,42 +154,42 @@ def put(draft: Draft, element: Element, moves: Collection[str] = ()) -> None:
 
 def _merge_node(cib: Cib, node: Element) -> None:
     nodes = cib.section("nodes")
-    known = next(
+    existing = next(
         (child for child in nodes.children if child.get("uname") == node.get("uname")), None
     )
-    if known is None:
+    if existing is None:
         cib.insert(node, nodes)
         return
-    for around in node.children:
-        _merge_pairs(cib, known.first(around.tag), around, known)
+    for nvset in node.children:
+        _merge_pairs(cib, existing.first(nvset.tag), nvset, existing)
 
 
-def _merge_set(cib: Cib, section: Element, around: Element) -> None:
-    known = cib.find(around.id, around.tag)
-    if known is None and section.tag in DEFAULTS and around.id == KINDS[section.tag].default_id:
-        known = section.children[-1] if section.children else None
-    _merge_pairs(cib, known, around, section)
+def _merge_set(cib: Cib, section: Element, nvset: Element) -> None:
+    existing = cib.find(nvset.id, nvset.tag)
+    if existing is None and section.tag in DEFAULTS and nvset.id == KINDS[section.tag].default_id:
+        existing = section.children[-1] if section.children else None
+    _merge_pairs(cib, existing, nvset, section)
 
 
-def _merge_pairs(cib: Cib, known: Element | None, new: Element, parent: Element) -> None:
-    if known is None:
+def _merge_pairs(cib: Cib, existing: Element | None, new: Element, parent: Element) -> None:
+    if existing is None:
         cib.insert(new, parent)
         return
     for child in new.children:
         name = child.get("name")
         for old in [
-            old for old in known.children if (old.tag, old.get("name")) == (child.tag, name)
+            old for old in existing.children if (old.tag, old.get("name")) == (child.tag, name)
         ]:
             cib.remove(old)
-        cib.insert(child, known)
+        cib.insert(child, existing)
 
 
 def _replace(draft: Draft, element: Element, moves: Collection[str]) -> None:
-    cib, made = draft.cib, bare(element)
-    for name in (one.id for one in element.all(MEMBER)):
-        holder = cib.parent(draft.resource(name))
-        if name == element.id or holder.id not in ("", element.id, *moves):
-            raise RejectedError(f"'{name}' is already in '{holder.id or name}'")
+    cib, replacement = draft.cib, bare(element)
+    for name in (member.id for member in element.all(MEMBER)):
+        container = cib.parent(draft.resource(name))
+        if name == element.id or container.id not in ("", element.id, *moves):
+            raise RejectedError(f"'{name}' is already in '{container.id or name}'")
     parent, index = cib.section(KINDS[element.tag].section), None
     if old := cib.find(element.id, *KINDS):
         for member in resources.members(old):
@@ -179,27 +197,27 @@ def _replace(draft: Draft, element: Element, moves: Collection[str]) -> None:
         parent = cib.parent(old)
         index = parent.children.index(old)
         cib.remove(old)
-    cib.insert(made, parent, index)
+    cib.insert(replacement, parent, index)
     for child in element.children:
         if child.tag in RESOURCES:
             _replace(draft, child, moves)
         if child.tag in (MEMBER, *RESOURCES):
-            cib.move(draft.resource(child.id), made)
+            cib.move(draft.resource(child.id), replacement)
         else:
-            cib.insert(child, made)
+            cib.insert(child, replacement)
 
 
 def delete(cib: Cib, element: Element) -> None:
-    """The members of a container stay, and the first inherits its constraints."""
-    gone = resources.outermost(cib, element) if element.tag in RESOURCES else element
+    """Deletes an object. The members of a container stay, and the first member inherits its constraints."""
+    deleted = resources.outermost(cib, element) if element.tag in RESOURCES else element
     members = resources.members(element)
     for member in members:
         cib.move(member, cib.section("resources"))
-    for one in resources.inside(gone):
+    for resource in resources.inside(deleted):
         if members:
-            _rename_in(cib, one.id, members[0].id, lists=False)
-        resources.remove_references(cib, one.id)
-    cib.remove(gone)
+            _rename_in(cib, resource.id, members[0].id, lists=False)
+        resources.remove_references(cib, resource.id)
+    cib.remove(deleted)
     for child in list(cib.section("constraints").children):
         names = [name for name in map(child.get, _NAMING) if name]
         if len(set(names)) < len(names):
@@ -212,9 +230,10 @@ def rename(cib: Cib, element: Element, name: str) -> None:
 
 
 def _rename_in(cib: Cib, old: str, new: str, *, lists: bool) -> None:
-    for one in cib.mentions(old):
-        keys = ("id",) if lists and one.tag in REFERENCES else _NAMING
-        cib.update(one, {key: new for key in keys if one.get(key) == old})
+    """Updates the references to `old`. With `lists`, this includes the members of sets and tags."""
+    for element in cib.mentions(old):
+        keys = ("id",) if lists and element.tag in REFERENCES else _NAMING
+        cib.update(element, {key: new for key in keys if element.get(key) == old})
 
 
 # The commands that operate a cluster, which both shells leave to crm_resource and crm_attribute.
@@ -224,58 +243,74 @@ SETS = {"param": resources.PARAMETERS, "meta": resources.META, "utilization": "u
 
 
 def running(draft: Draft, resource: Element, *, promoted: bool = False) -> list[str]:
-    """The nodes where any part of it runs."""
-    names = {one.id for one in resources.inside(resource)}
-    states = (resource for resource in draft.trial.state().resources if plain(resource.id) in names)
+    """Returns the nodes where any part of the resource runs."""
+    names = {member.id for member in resources.inside(resource)}
+    states = (
+        resource for resource in draft.simulation.state().resources if plain(resource.id) in names
+    )
     wanted = (state for state in states if not promoted or is_promoted(state.role))
-    return sorted({node for one in wanted for node in one.nodes})
+    return sorted({node for state in wanted for node in state.nodes})
 
 
 def move(
     draft: Draft, name: str, node: str, at: Span, *, promoted: bool = False, force: bool = False
 ) -> None:
-    """Without a node, it is banned from where it runs. `force`: also with one."""
+    """Moves a resource to a node. Without a node, or with `force`, it is banned from where it runs."""
     resource = draft.resource(name)
     if not node:
         ban(draft, name, "", at, promoted=promoted)
         return
     draft.node(node)
-    now = running(draft, resource, promoted=promoted)
-    if now == [node]:
+    current_nodes = running(draft, resource, promoted=promoted)
+    if current_nodes == [node]:
         raise RejectedError(f"'{name}' is already on {node}")
     with draft.command(at):
         _remove(draft, [f"cli-prefer-{name}", f"cli-ban-{name}-on-{node}"])
         _locate(draft, f"cli-prefer-{name}", name, node, "INFINITY", promoted, at)
-        for left in now if force and len(now) == 1 else ():
-            _locate(draft, f"cli-ban-{name}-on-{left}", name, left, "-INFINITY", promoted, at)
+        for current_node in current_nodes if force and len(current_nodes) == 1 else ():
+            _locate(
+                draft,
+                f"cli-ban-{name}-on-{current_node}",
+                name,
+                current_node,
+                "-INFINITY",
+                promoted,
+                at,
+            )
     draft.commit(at)
 
 
 def ban(draft: Draft, name: str, node: str, at: Span, *, promoted: bool = False) -> None:
-    """Without a node: from where it runs, or where a clone is promoted."""
+    """Bans a resource from a node. The default is the node where it runs, or where a clone is promoted."""
     resource = draft.resource(name)
     if node:
         draft.node(node)
     else:
-        now = running(draft, resource, promoted=promoted)
-        now = running(draft, resource, promoted=True) if now[1:] else now
-        if len(now) != 1:
+        current_nodes = running(draft, resource, promoted=promoted)
+        current_nodes = (
+            running(draft, resource, promoted=True) if current_nodes[1:] else current_nodes
+        )
+        if len(current_nodes) != 1:
             raise RejectedError(f"name a node: '{name}' does not run on exactly one")
-        node = now[0]
+        node = current_nodes[0]
     with draft.command(at):
         _locate(draft, f"cli-ban-{name}-on-{node}", name, node, "-INFINITY", promoted, at)
     draft.commit(at)
 
 
 def clear(draft: Draft, name: str, node: str, at: Span) -> None:
+    """Removes the constraints that moves and bans of a resource have left, for one node or for all."""
     draft.resource(name)
-    own = draft.cib.section("constraints").children
+    constraints = draft.cib.section("constraints").children
     ids = [
-        one.id
-        for one in own
-        if one.get("rsc") == name
-        and one.id.startswith(("cli-prefer-", "cli-ban-"))
-        and (not node or any(node in (e.get("node"), e.get("value")) for e in one.walk()))
+        constraint.id
+        for constraint in constraints
+        if constraint.get("rsc") == name
+        and constraint.id.startswith(("cli-prefer-", "cli-ban-"))
+        and (
+            not node
+            or any(node in (child.get("node"), child.get("value")) for child in constraint.walk())
+        )
     ]
     with draft.command(at):
         _remove(draft, ids)
@@ -283,8 +318,8 @@ def clear(draft: Draft, name: str, node: str, at: Span) -> None:
 
 
 def _remove(draft: Draft, ids: Iterable[str]) -> None:
-    for found in filter(None, map(draft.cib.find, ids)):
-        draft.cib.remove(found)
+    for element in filter(None, map(draft.cib.find, ids)):
+        draft.cib.remove(element)
 
 
 def _locate(
@@ -292,18 +327,19 @@ def _locate(
 ) -> None:
     _remove(draft, [id_])
     role = "Master" if draft.targets.pacemaker.before("2.1") else "Promoted"
-    made: Attributes = {"id": id_, "rsc": name, "node": node, "score": score}
-    made = {**made, "role": role if promoted else "Started"}
-    draft.cib.add(draft.cib.section("constraints"), "rsc_location", at, made)
+    attributes: Attributes = {"id": id_, "rsc": name, "node": node, "score": score}
+    attributes = {**attributes, "role": role if promoted else "Started"}
+    draft.cib.add(draft.cib.section("constraints"), "rsc_location", at, attributes)
 
 
 def set_resource(draft: Draft, name: str, kind: str, key: str, value: str, at: Span) -> None:
-    """`kind`: a key of SETS. An empty value removes the setting."""
+    """Sets a parameter, meta attribute or utilization; `kind` says which. An empty value removes the
+    setting."""
     with draft.command(at) as cib:
-        found = draft.resource(name)
-        if cib.parent(found).tag in resources.CLONES and kind == "meta":
+        resource = draft.resource(name)
+        if cib.parent(resource).tag in resources.CLONES and kind == "meta":
             raise UnknownError("name the clone: crm_resource may change either of the two")
-        cib.set_list(found, SETS[kind], [implied(key, value, at)])
+        cib.set_list(resource, SETS[kind], [implied(key, value, at)])
     draft.commit(at)
 
 
@@ -315,21 +351,23 @@ def set_nodes(
     at: Span,
     tag: str = resources.PARAMETERS,
 ) -> None:
-    """An empty value removes the attribute, also one that would last until a reboot."""
+    """Sets an attribute of nodes. An empty value removes the attribute, even a transient one."""
     if not nodes:
         raise UnknownError("name the node: the command acts on the one where it is run")
     with draft.command(at) as cib:
         for node in nodes:
             if draft.node(node) is None:
-                made = {"id": node, "uname": node, "type": "remote"}
-                cib.add(cib.section("nodes"), "node", at, made)
+                attributes = {"id": node, "uname": node, "type": "remote"}
+                cib.add(cib.section("nodes"), "node", at, attributes)
             set_for_node(cib, Word(node, at), tag, [implied(name, value, at)])
-    passing = [node for node in nodes if not value and draft.trial.status.attribute(node, name)]
-    for node in passing:
-        draft.trial.status.set_attribute(node, name, None)
-    if passing:
-        edit = Edit(f"{', '.join(passing)}: {name} is removed", origin(at))
-        draft.trial.commit(draft.cib.configuration, draft.places, edit)
+    transient_nodes = [
+        node for node in nodes if not value and draft.simulation.status.attribute(node, name)
+    ]
+    for node in transient_nodes:
+        draft.simulation.status.set_attribute(node, name, None)
+    if transient_nodes:
+        edit = Edit(f"{', '.join(transient_nodes)}: {name} is removed", origin(at))
+        draft.simulation.commit(draft.cib.configuration, draft.edit_spans, edit)
     draft.commit(at)
 
 
@@ -338,17 +376,20 @@ def all_nodes(draft: Draft) -> list[str]:
 
 
 def clean_up(draft: Draft, name: str, node: str, at: Span) -> None:
-    """Without a name: all resources. A group or clone is cleaned up as a whole."""
+    """Cleans up a resource, or all resources if `name` is empty. A group or clone is cleaned up as a
+    whole."""
     top = draft.cib.section("resources")
     if name:
-        found = draft.resource(name)
-        top = (found, *resources.around(draft.cib, found))[-1]
+        resource = draft.resource(name)
+        top = (resource, *resources.around(draft.cib, resource))[-1]
     if node:
         draft.node(node)
-    trial = draft.trial
-    known = trial.status.clean_up({one.id for one in resources.inside(top)}, node)
-    trial.assumed.append("after a cleanup, the probes find each resource in its recorded state")
+    simulation = draft.simulation
+    state_known = simulation.status.clean_up({member.id for member in resources.inside(top)}, node)
+    simulation.assumed.append(
+        "after a cleanup, the probes find each resource in its recorded state"
+    )
     what = f"cleanup of '{name}'" if name else "cleanup of all resources"
-    trial.commit(draft.cib.configuration, {}, Edit(what, origin(at)))
-    if not known:
+    simulation.commit(draft.cib.configuration, {}, Edit(what, origin(at)))
+    if not state_known:
         raise UnknownError("the last action failed, so only a probe can tell what runs")

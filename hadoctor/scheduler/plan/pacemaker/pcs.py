@@ -14,13 +14,20 @@ from hadoctor.model.pcs.load import file_of
 from hadoctor.model.versions import changed, objects
 from hadoctor.phrase import did_you_mean
 from hadoctor.scheduler.plan.pacemaker import Note
-from hadoctor.scheduler.plan.pacemaker import draft as operate
 from hadoctor.scheduler.plan.pacemaker.draft import (
+    EXPIRES,
     Draft,
     ExistsError,
     RejectedError,
     UnknownError,
+    all_nodes,
+    ban,
+    clean_up,
+    clear,
+    move,
     note,
+    running,
+    set_nodes,
 )
 from hadoctor.source import Span
 from hadoctor.syntax.derived import origin
@@ -40,10 +47,10 @@ _NOT_KNOWN = "the effect of this pcs command on the cluster is unknown"
 
 
 def only_reads(words: Sequence[str], *, cut: bool = False) -> bool:
-    """`cut`: whether further words follow that are not known."""
+    """Returns whether a command changes nothing. `cut` means that unknown words follow."""
     line = " ".join(word for word in words if not word.startswith("-"))
-    rests = (" x", " update x") if line in ("", "cluster config") else (" x",)
-    return all(_READS.fullmatch(line + rest) for rest in (rests if cut else ("",)))
+    suffixes = (" x", " update x") if line in ("", "cluster config") else (" x",)
+    return all(_READS.fullmatch(line + suffix) for suffix in (suffixes if cut else ("",)))
 
 
 def is_for_corosync(words: Sequence[str]) -> bool:
@@ -52,18 +59,23 @@ def is_for_corosync(words: Sequence[str]) -> bool:
 
 
 class Pcs:
-    """`corosync`: whether the commands for corosync.conf have a prediction of their own."""
+    """Interprets a sequence of pcs commands.
+
+    `corosync` says whether the commands for corosync.conf are predicted separately."""
 
     def __init__(self, draft: Draft, *, corosync: bool) -> None:
         self.draft, self.corosync = draft, corosync
         self.files: dict[str, tuple[Draft, int]] = {}
         """Each copy of the CIB, with the number of commits before it was made."""
 
-    def run(self, given: Invocation, outputs: Sequence[str] = ()) -> None:
-        """`outputs`: the files that its output is redirected to."""
-        words = [word.text for word in given.words]
-        line, file = " ".join(words), file_of(given)
-        if "--simulate" in given.options or {"-h", "--help", "--version"} & given.options.keys():
+    def run(self, invocation: Invocation, outputs: Sequence[str] = ()) -> None:
+        """Applies one command. `outputs` are the files to which its output is redirected."""
+        words = [word.text for word in invocation.words]
+        line, file = " ".join(words), file_of(invocation)
+        if (
+            "--simulate" in invocation.options
+            or {"-h", "--help", "--version"} & invocation.options.keys()
+        ):
             return
         if words[:2] == ["cluster", "cib"]:
             # Without a name, the output may be piped to any file.
@@ -71,26 +83,27 @@ class Pcs:
             self.files = self.files if names else {}
             self.files |= {basename(name): self._copy() for name in names}
         elif words[:2] == ["cluster", "cib-push"]:
-            self._push(words[2:], given.at)
+            self._push(words[2:], invocation.at)
         elif _READS.fullmatch(line) or (self.corosync and _FOR_COROSYNC.match(line)):
             return
         elif file is None:
-            if not self._operate(given, words):
-                self._configure(self.draft, given)
-                self.draft.commit(given.at)
+            if not self._operate(invocation, words):
+                self._configure(self.draft, invocation)
+                self.draft.commit(invocation.at)
         else:
             if file not in self.files:
                 self.files[file] = self._copy()
-            self._configure(self.files[file][0], given)
+            self._configure(self.files[file][0], invocation)
 
     def finish(self) -> None:
+        """Pushes each copy of the CIB that was changed but not pushed, and records that assumption."""
         for name, (copy, _) in list(self.files.items()):
-            if copy.places:
-                self.draft.trial.assumed.append(f"the file '{name}' is pushed to the cluster")
-                self._push([name], max(copy.places.values(), key=lambda at: at.start))
+            if copy.edit_spans:
+                self.draft.simulation.assumed.append(f"the file '{name}' is pushed to the cluster")
+                self._push([name], max(copy.edit_spans.values(), key=lambda at: at.start))
 
     def _copy(self) -> tuple[Draft, int]:
-        return Draft(self.draft.trial, self.draft.targets), len(self.draft.trial.commits)
+        return Draft(self.draft.simulation, self.draft.targets), len(self.draft.simulation.commits)
 
     def _push(self, words: list[str], at: Span) -> None:
         name = next((basename(word) for word in words if "=" not in word), "")
@@ -98,33 +111,35 @@ class Pcs:
             raise UnknownError("the content of the pushed file is not in this text")
         copy, commits = self.files[name]
         partly = any("=" in word and word != "scope=configuration" for word in words)
-        if partly and (commits != len(copy.trial.commits) or "scope=" in " ".join(words)):
+        if partly and (commits != len(copy.simulation.commits) or "scope=" in " ".join(words)):
             raise UnknownError("only a part of the file is pushed")
-        if commits != len(copy.trial.commits):
+        if commits != len(copy.simulation.commits):
             # The push reverts what has been changed since the copy was made.
-            now, pushed = copy.trial.pacemaker.configuration, copy.cib.configuration
-            copy.places = dict.fromkeys(changed(objects(now), objects(pushed)), at) | copy.places
+            current, pushed = copy.simulation.pacemaker.configuration, copy.cib.configuration
+            copy.edit_spans = (
+                dict.fromkeys(changed(objects(current), objects(pushed)), at) | copy.edit_spans
+            )
         copy.commit(at)
-        self.files[name] = copy, len(copy.trial.commits)
+        self.files[name] = copy, len(copy.simulation.commits)
         self.draft.reload()
 
-    def _configure(self, draft: Draft, given: Invocation) -> None:
-        words = [word.text for word in given.words]
+    def _configure(self, draft: Draft, invocation: Invocation) -> None:
+        words = [word.text for word in invocation.words]
         if words[0] == "cluster" and not re.search("-(?:remote|guest)", " ".join(words[:3])):
             raise UnknownError(_NOT_KNOWN)
         if words[1:2] == ["create"] and words[2:] and draft.cib.find(words[2]):
             raise ExistsError(words[2])
         if words[0] == "node" and words[2:]:
             draft.node(words[2])
-        with draft.command(given.at) as cib:
+        with draft.command(invocation.at) as cib:
             before = canonical(cib.configuration)
-            for noticed in cib.notices:
-                noticed.clear()
+            for notices in cib.notices:
+                notices.clear()
             try:
-                found = handler(given)
-                if found is None or words[0] in ("quorum", "booth") or words[1] == "sbd":
+                dispatch = handler(invocation)
+                if dispatch is None or words[0] in ("quorum", "booth") or words[1] == "sbd":
                     raise UnknownError(_NOT_KNOWN)
-                found[0](cib, found[1])
+                dispatch[0](cib, dispatch[1])
             except MisspeltError as error:
                 raise RejectedError(f"{error.why}{did_you_mean(error.near)}") from None
             except NotUnderstoodError as error:
@@ -137,14 +152,16 @@ class Pcs:
             if cib.notices.elsewhere or (removes and canonical(cib.configuration) == before):
                 raise RejectedError("what it removes is not in the configuration")
 
-    def _operate(self, given: Invocation, words: list[str]) -> bool:
-        """False if the command has more to do, or is about the configuration."""
-        draft, at, options = self.draft, given.at, given.options
+    def _operate(self, invocation: Invocation, words: list[str]) -> bool:
+        """Applies a command that operates the cluster, such as a move or a cleanup.
+
+        Returns False if the command still has to be applied to the configuration."""
+        draft, at, options = self.draft, invocation.at, invocation.options
         settings = dict(word.split("=", 1) for word in words[2:] if "=" in word)
         names = [word for word in words[2:] if "=" not in word]
-        if of_nodes := _OF_NODES.match(" ".join(words)):
-            nodes = operate.all_nodes(draft) if "--all" in options else names
-            operate.set_nodes(draft, nodes, of_nodes[2], "" if of_nodes[1] else "on", at)
+        if node_command := _OF_NODES.match(" ".join(words)):
+            nodes = all_nodes(draft) if "--all" in options else names
+            set_nodes(draft, nodes, node_command[2], "" if node_command[1] else "on", at)
             return True
         verb = words[1] if words[0] in ("resource", "stonith") else ""
         if verb == "failcount" and names[:1] == ["reset"]:
@@ -152,18 +169,20 @@ class Pcs:
         name, node, *_ = *names, "", ""
         promoted = "--promoted" in options or "--master" in options
         if "lifetime" in settings:
-            draft.trial.assumed.append(operate.EXPIRES)
+            draft.simulation.assumed.append(EXPIRES)
         if verb in ("cleanup", "refresh"):
-            old = options["--node"].value if "--node" in options else None
-            operate.clean_up(draft, name, old.text if old else settings.get("node", node), at)
+            node_option = options["--node"].value if "--node" in options else None
+            clean_up(
+                draft, name, node_option.text if node_option else settings.get("node", node), at
+            )
         elif verb in ("move", "move-with-constraint") and name:
-            operate.move(draft, name, node, at, promoted=promoted)
+            move(draft, name, node, at, promoted=promoted)
             if verb == "move" and (draft.targets.pcs.since("0.11") or "--autodelete" in options):
                 self._unconstrain(name, at)
         elif verb == "ban" and name:
-            operate.ban(draft, name, node, at, promoted=promoted)
+            ban(draft, name, node, at, promoted=promoted)
         elif verb == "clear" and name and "--expired" not in options:
-            operate.clear(draft, name, node, at)
+            clear(draft, name, node, at)
         elif verb == "restart" and name and not node:
             self._restart(name, at)
         else:
@@ -173,19 +192,19 @@ class Pcs:
         return True
 
     def _unconstrain(self, name: str, at: Span) -> None:
-        """Since 0.11, a move removes its constraint as soon as the resource has arrived."""
+        """Removes the constraint of a move, as pcs does since 0.11 once the resource has arrived."""
         constraints = self.draft.cib.section("constraints").children
         with self.draft.command(at) as cib:
-            for made in [
+            for added in [
                 constraint for constraint in constraints if constraint.source is at.source
             ]:
-                cib.remove(made)
+                cib.remove(added)
         self.draft.commit(at)
-        trial, moved = self.draft.trial, resources.inside(self.draft.resource(name))
-        actions = (action for last in trial.commits[-1:] for action in last.actions)
-        if {one.id for one in moved}.intersection(action.resource for action in actions):
+        simulation, moved = self.draft.simulation, resources.inside(self.draft.resource(name))
+        actions = (action for last in simulation.commits[-1:] for action in last.actions)
+        if {resource.id for resource in moved}.intersection(action.resource for action in actions):
             text = f"'{name}' would move back, so pcs refuses this; use move-with-constraint"
-            trial.warnings.append(Note(text, origin(at)))
+            simulation.warnings.append(Note(text, origin(at)))
 
     def _target_role(self, names: list[str], role: str, at: Span) -> None:
         with self.draft.command(at) as cib:
@@ -195,15 +214,16 @@ class Pcs:
 
     def _restart(self, name: str, at: Span) -> None:
         resource = self.draft.resource(name)
-        if not operate.running(self.draft, resource):
+        if not running(self.draft, resource):
             raise RejectedError(f"'{name}' does not run")
-        around = resources.around(self.draft.cib, resource)
-        whole = around[-1] if around and around[-1].tag != "group" else resource
-        role = resources.setting(whole, resources.META, "target-role") or ""
-        self._target_role([whole.id], "Stopped", at)
-        self._target_role([whole.id], role, at)
+        ancestors = resources.around(self.draft.cib, resource)
+        restarted = ancestors[-1] if ancestors and ancestors[-1].tag != "group" else resource
+        role = resources.setting(restarted, resources.META, "target-role") or ""
+        self._target_role([restarted.id], "Stopped", at)
+        self._target_role([restarted.id], role, at)
 
     def _stop_first(self, names: list[str], at: Span) -> None:
-        """Its constraints still apply then, so its dependents stop too."""
-        active = [name for name in names if operate.running(self.draft, self.draft.resource(name))]
+        """Stops resources before they are deleted. Their constraints still apply, so their dependents stop
+        too."""
+        active = [name for name in names if running(self.draft, self.draft.resource(name))]
         self._target_role(active, "Stopped", at)

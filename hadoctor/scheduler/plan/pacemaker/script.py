@@ -1,4 +1,4 @@
-"""Goes through the commands of a text in order, without running any."""
+"""Interprets the commands of a script or document in order, without running any."""
 
 from __future__ import annotations
 
@@ -16,10 +16,22 @@ from hadoctor.model.crm.objects import KINDS
 from hadoctor.model.crm.session import CRM_PROMPT
 from hadoctor.model.pcs.arguments import implied
 from hadoctor.scheduler.plan.pacemaker import Note
-from hadoctor.scheduler.plan.pacemaker import draft as operate
 from hadoctor.scheduler.plan.pacemaker.crm import CONFIGURE, Crm
 from hadoctor.scheduler.plan.pacemaker.crm import only_reads as crm_reads
-from hadoctor.scheduler.plan.pacemaker.draft import Draft, ExistsError, RejectedError, UnknownError
+from hadoctor.scheduler.plan.pacemaker.draft import (
+    EXPIRES,
+    SETS,
+    Draft,
+    ExistsError,
+    RejectedError,
+    UnknownError,
+    ban,
+    clean_up,
+    clear,
+    move,
+    set_nodes,
+    set_resource,
+)
 from hadoctor.scheduler.plan.pacemaker.pcs import Pcs, is_for_corosync
 from hadoctor.scheduler.plan.pacemaker.pcs import only_reads as pcs_reads
 from hadoctor.source import Source, Span
@@ -37,21 +49,24 @@ _RANKS = {kind.keyword: kind.rank for kind in KINDS.values()}
 
 
 class Script:
-    """`builds`: whether it may be the script that has built the cluster. It then ends with ExistsError
-    if it creates what is already there."""
+    """Applies the commands of a script to a draft.
+
+    `builds` says whether this may be the script that has built the cluster. If it then creates an object
+    that already exists, ExistsError is raised."""
 
     def __init__(self, draft: Draft, *, corosync: bool = False, builds: bool = False) -> None:
-        self.draft, self.trial = draft, draft.trial
+        self.draft, self.simulation = draft, draft.simulation
         self.pcs, self.session = Pcs(draft, corosync=corosync), Crm(draft)
         self._builds = builds
         self._branches: dict[int, int] = {}
 
     def follow(self, commands: Commands) -> None:
+        """Applies the commands in order, and commits the result."""
         source = commands.source
-        self.trial.unknown += (
+        self.simulation.unknown += (
             Note("hadoctor cannot tell what this does", at) for at in commands.unread
         )
-        self.trial.unknown += _in_prose(source.file)
+        self.simulation.unknown += _in_prose(source.file)
         at = source.span(0, 0)
         for step in commands.steps:
             piece = step.lead if isinstance(step, Call) else step.piece
@@ -62,7 +77,7 @@ class Script:
             at = source.span(piece.start, piece.end)
             with self._noted(at, certain=isinstance(step, Other) or step.certain):
                 if isinstance(step, Call):
-                    self._call(step, source, at)
+                    self._run_call(step, source, at)
                 else:
                     self._typed(step, source)
         self.draft.commit(at)
@@ -72,7 +87,8 @@ class Script:
     def load(
         self, source: Source, *, update: bool, force: bool = False, at_top: bool = False
     ) -> None:
-        """Input for the crm shell; or, for `load update`, statements in any order."""
+        """Applies input for the crm shell. With `update`, these are statements in any order, as for `load
+        update`."""
         statements = list(crm.parse(source).statements)
         ids = (
             {word.text for statement in statements for word in statement.words[1:2]}
@@ -80,7 +96,11 @@ class Script:
             else ()
         )
         if update:
-            statements.sort(key=lambda one: _RANKS.get(one.words[0].text if one.words else "", 9))
+            statements.sort(
+                key=lambda statement: _RANKS.get(
+                    statement.words[0].text if statement.words else "", 9
+                )
+            )
         shell = Crm(self.draft, force=force, loads=ids, at_top=at_top)
         for statement in statements:
             with self._noted(statement.span):
@@ -88,9 +108,10 @@ class Script:
         self.draft.commit(statements[-1].span if statements else source.span(0, 0))
 
     @staticmethod
-    def left_out(commands: Commands, old: Source) -> Iterator[Note]:
-        """If a script is read as the configuration that it builds: its new commands that do something
-        else."""
+    def ignored_commands(commands: Commands, old: Source) -> Iterator[Note]:
+        """Yields a note for each new command that does not build the configuration.
+
+        This is for a script that is read as the configuration that it builds."""
         for step in commands.steps:
             if isinstance(step, Call) and not _is_idle(step):
                 words = " ".join(
@@ -102,31 +123,34 @@ class Script:
 
     @contextmanager
     def _noted(self, at: Span, *, certain: bool = True) -> Iterator[None]:
+        """Turns the errors of the command at `at` into notes."""
         try:
             yield
         except UnknownError as error:
-            self.trial.unknown.append(Note(str(error), origin(at)))
+            self.simulation.unknown.append(Note(str(error), origin(at)))
         except RejectedError as error:
             if self._builds and isinstance(error, ExistsError):
                 raise
             # A command with a condition or an `||` is written for that case.
-            notes = self.trial.rejected if certain else self.trial.warnings
+            notes = self.simulation.rejected if certain else self.simulation.warnings
             text = str(error) if certain else f"left out, as it would fail: {error}"
             notes.append(Note(text, origin(at)))
 
     def _typed(self, line: Other, source: Source) -> None:
-        """A line at a prompt of the crm shell, or a statement between commands."""
+        """Applies a line at a prompt of the crm shell, or a statement between commands."""
         if line.kind == "control":
             raise UnknownError("a template decides which commands run")
         text, start, end = line.piece
         if prompt := re.match(rf"\s*{CRM_PROMPT}", text):
-            levels = (one for one in ("resource", "node") if re.search(rf"\){one}\s*#", prompt[0]))
+            levels = (
+                level for level in ("resource", "node") if re.search(rf"\){level}\s*#", prompt[0])
+            )
             self.session.level = next(levels, CONFIGURE)
             text, start = text[prompt.end() :], start + prompt.end()
         for statement in crm.parse(Derived(source, [Piece(text, start, end)])).statements:
             self.session.run(statement)
 
-    def _call(self, call: Call, source: Source, at: Span) -> None:
+    def _run_call(self, call: Call, source: Source, at: Span) -> None:
         name, arguments = call.program.name, call.program.arguments
         if changes_files(call, corosync=self.pcs.corosync):
             raise UnknownError("it changes a file that the cluster or the kernel depends on")
@@ -136,8 +160,8 @@ class Script:
             self._typed(Other("crm", call.lead), source)
             return
         if name not in ("crm", "pcs", *NAMES):
-            known = f"'{name}'" if re.fullmatch(r"[a-z_-]{1,30}", name) else "this command"
-            raise UnknownError(f"the effect of {known} on the cluster is unknown")
+            label = f"'{name}'" if re.fullmatch(r"[a-z_-]{1,30}", name) else "this command"
+            raise UnknownError(f"the effect of {label} on the cluster is unknown")
         texts = [argument.text for argument in arguments]
         count = len(list(takewhile(bool, _known(call))))
         is_known = count == len(arguments) + bool(call.input)
@@ -146,25 +170,27 @@ class Script:
             return
         if not is_known:
             raise UnknownError("the value of a variable in this command is not known")
-        if any(self._branches.setdefault(choice, n) != n for choice, n in call.branches):
+        if any(
+            self._branches.setdefault(choice, branch) != branch for choice, branch in call.branches
+        ):
             raise UnknownError(
                 "a condition decides whether this runs instead of an earlier command"
             )
         if not call.certain:
-            self.trial.assumed.append("commands run whatever their conditions are")
+            self.simulation.assumed.append("commands run whatever their conditions are")
         if name == "pcs":
             text = Derived(
                 source,
                 [added("pcs", at.start), *_joined(argument.written for argument in arguments)],
             )
-            for given in pcs.commands(text):
-                self.pcs.run(given, [path for path, _ in call.outputs])
+            for invocation in pcs.commands(text):
+                self.pcs.run(invocation, [path for path, _ in call.outputs])
         elif name in NAMES:
             run(self.draft, name, options_of(name, texts), at)
         else:
-            self._crm(call, source)
+            self._run_crm(call, source)
 
-    def _crm(self, call: Call, source: Source) -> None:
+    def _run_crm(self, call: Call, source: Source) -> None:
         arguments, force = list(call.program.arguments), False
         while arguments and arguments[0].text.startswith("-"):
             if not _FLAGS.fullmatch(flag := arguments.pop(0).text):
@@ -184,7 +210,7 @@ class Script:
 
 
 def beyond_corosync(commands: Commands | Source | None) -> Iterator[Note]:
-    """The commands that a corosync.conf is not enough to predict."""
+    """Yields a note for each command whose effect cannot be predicted from a corosync.conf alone."""
     if not isinstance(commands, Commands):
         return
     for step in commands.steps:
@@ -196,18 +222,20 @@ def beyond_corosync(commands: Commands | Source | None) -> Iterator[Note]:
 
 
 def _known(call: Call) -> Iterator[bool]:
-    """For each argument, and the input. The name of a copy of the CIB does not matter."""
-    before = ""
+    """Yields whether the value of each argument, and then of the input, is known.
+
+    The name of a copy of the CIB does not matter, so it counts as known."""
+    previous = ""
     words = [*call.program.arguments, *([call.input.content] if call.input else [])]
     for word in words:
-        is_copy = before in ("-f", "cib", "cib-push") or word.text.startswith("diff-against=")
+        is_copy = previous in ("-f", "cib", "cib-push") or word.text.startswith("diff-against=")
         known = word.known and not re.search(r"\{\{|\{%|<%", word.text)
         yield known or (is_copy and call.program.name == "pcs")
-        before = word.text
+        previous = word.text
 
 
 def _reads(name: str, words: Sequence[str], *, cut: bool = False) -> bool:
-    """Returns whether a command of the cluster changes nothing. `cut`: unknown words follow."""
+    """Returns whether a cluster command changes nothing. `cut` means that unknown words follow."""
     if name in NAMES:
         with suppress(UnknownError):
             return not cut and not options_of(name, words)
@@ -221,11 +249,13 @@ def _is_idle(call: Call) -> bool:
 
 
 def _in_prose(source: Source) -> Iterator[Note]:
-    """In a sentence, a command may be a step, an alternative or a warning."""
-    for found in _INLINE.finditer(source.text) if container(source) == "document" else ():
-        if not _reads(found[1], words := found[2].split()) and (words[1:] or found[1] != "crm"):
+    """Yields a note for each changing command inside a sentence of a document.
+
+    Such a command may be a step, an alternative or a warning."""
+    for match in _INLINE.finditer(source.text) if container(source) == "document" else ():
+        if not _reads(match[1], words := match[2].split()) and (words[1:] or match[1] != "crm"):
             text = "a command in a sentence; if it is a step, put it in a code block"
-            yield Note(text, source.span(*found.span()))
+            yield Note(text, source.span(*match.span()))
 
 
 def _joined(words: Iterable[Sequence[Piece]]) -> list[Piece]:
@@ -261,14 +291,16 @@ _CONF = re.compile(r"(?:/etc/(?:corosync|pve)/)?corosync\.conf")
 
 
 def is_harmless(call: Call) -> bool:
-    """Apart from the files that it writes."""
+    """Returns whether the command changes nothing, apart from the files that it writes."""
     name, words = call.program.name, " ".join(argument.text for argument in call.program.arguments)
     return name in _ANY or (name in _SOME and bool(re.fullmatch(_SOME[name], words, re.DOTALL)))
 
 
 def changes_files(call: Call, *, corosync: bool) -> bool:
-    """Returns whether it writes or removes a file that the cluster, an agent or the kernel acts on.
-    `corosync`: whether a corosync.conf in the text has a prediction of its own."""
+    """Returns whether the command writes or removes a file that the cluster, an agent or the kernel acts
+    on.
+
+    `corosync` says whether a corosync.conf in the text is predicted separately."""
     predicted = corosync and call.program.name in ("cat", "tee")
     paths = map(normpath, _written(call))
     return any(
@@ -289,7 +321,7 @@ def _written(call: Call) -> Iterator[str]:
 # The everyday forms of crm_resource and crm_attribute.
 
 Options = dict[str, str]
-"""By their long names."""
+"""The values of options, by their long names."""
 _OPTIONS = {
     "crm_resource": "r:resource= N:node= H:host= f:force Q:quiet V:verbose T:timeout= :output-as="
     " M:move B:ban U:clear u:lifetime= :promoted :master C:cleanup R:refresh m:meta z:utilization"
@@ -298,77 +330,82 @@ _OPTIONS = {
     "crm_attribute": "n:name= N:node= t:type= l:lifetime= q:quiet V:verbose z:utilization"
     " v:update= D:delete G:query d:default=",
 }
-"""Each as `short:long`, with `=` if it takes a value. Any other option is not predicted."""
+"""The supported options as `short:long`, with `=` if they take a value. Any other option is not
+predicted."""
 _CHANGES = "move ban clear cleanup refresh set-parameter delete-parameter update delete".split()
 NAMES = frozenset(_OPTIONS)
 _NOT_KNOWN = "the effect of {} with these options is unknown"
 
 
 def options_of(program: str, words: Sequence[str]) -> Options:
-    """Empty if the command only reads."""
-    table = [one.split(":") for one in _OPTIONS[program].split()]
+    """Returns the options of a command; empty if it only reads."""
+    table = [option.split(":") for option in _OPTIONS[program].split()]
     shorts = "".join(short + ":" * long.endswith("=") for short, long in table if short)
     names = {f"-{short}": f"--{long.rstrip('=')}" for short, long in table}
     try:
-        given, rest = gnu_getopt(list(words), shorts, [long for _, long in table])
+        parsed, operands = gnu_getopt(list(words), shorts, [long for _, long in table])
     except GetoptError:
         raise UnknownError(_NOT_KNOWN.format(program)) from None
-    found = {names.get(name, name)[2:]: value for name, value in given}
-    changes = found.keys() & _CHANGES
-    if rest or len(changes) > 1:
+    options = {names.get(name, name)[2:]: value for name, value in parsed}
+    changes = options.keys() & _CHANGES
+    if operands or len(changes) > 1:
         raise UnknownError(_NOT_KNOWN.format(program))
-    return found if changes else {}
+    return options if changes else {}
 
 
-def run(draft: Draft, program: str, given: Options, at: Span) -> None:
-    if not (_resource if program == "crm_resource" else _attribute)(draft, given, at):
+def run(draft: Draft, program: str, options: Options, at: Span) -> None:
+    if not (_resource if program == "crm_resource" else _attribute)(draft, options, at):
         raise UnknownError(_NOT_KNOWN.format(program))
 
 
-def _resource(draft: Draft, given: Options, at: Span) -> bool:
-    name, node = given.get("resource", ""), given.get("node") or given.get("host", "")
-    promoted = "promoted" in given or "master" in given
-    if "lifetime" in given:
-        draft.trial.assumed.append(operate.EXPIRES)
-    if "cleanup" in given or "refresh" in given:
-        operate.clean_up(draft, name, node, at)
-    elif not name or ("set-parameter" in given and not given.get("parameter-value")):
+def _resource(draft: Draft, options: Options, at: Span) -> bool:
+    """Applies a command of crm_resource. Returns False if its effect is unknown."""
+    name, node = options.get("resource", ""), options.get("node") or options.get("host", "")
+    promoted = "promoted" in options or "master" in options
+    if "lifetime" in options:
+        draft.simulation.assumed.append(EXPIRES)
+    if "cleanup" in options or "refresh" in options:
+        clean_up(draft, name, node, at)
+    elif not name or ("set-parameter" in options and not options.get("parameter-value")):
         return False
-    elif "move" in given:
-        operate.move(draft, name, node, at, promoted=promoted, force="force" in given)
-    elif "ban" in given:
-        operate.ban(draft, name, node, at, promoted=promoted)
-    elif "clear" in given:
-        operate.clear(draft, name, node, at)
+    elif "move" in options:
+        move(draft, name, node, at, promoted=promoted, force="force" in options)
+    elif "ban" in options:
+        ban(draft, name, node, at, promoted=promoted)
+    elif "clear" in options:
+        clear(draft, name, node, at)
     else:
-        kind = next((one for one in ("meta", "utilization") if one in given), "param")
-        key = given.get("set-parameter") or given.get("delete-parameter", "")
-        value = given["parameter-value"] if "set-parameter" in given else ""
-        operate.set_resource(draft, name, kind, key, value, at)
+        kind = next((option for option in ("meta", "utilization") if option in options), "param")
+        key = options.get("set-parameter") or options.get("delete-parameter", "")
+        value = options["parameter-value"] if "set-parameter" in options else ""
+        set_resource(draft, name, kind, key, value, at)
     return True
 
 
-def _attribute(draft: Draft, given: Options, at: Span) -> bool:
-    name, value = given.get("name", ""), given.get("update", "")
-    of_node = not {"node", "utilization"}.isdisjoint(given)
-    section = given.get("lifetime") or given.get("type") or ("nodes" if of_node else "crm_config")
+def _attribute(draft: Draft, options: Options, at: Span) -> bool:
+    """Applies a command of crm_attribute. Returns False if its effect is unknown."""
+    name, value = options.get("name", ""), options.get("update", "")
+    for_node = not {"node", "utilization"}.isdisjoint(options)
+    section = (
+        options.get("lifetime") or options.get("type") or ("nodes" if for_node else "crm_config")
+    )
     # The CIB calculates a value such as `value++`.
-    if not name or not (value or "delete" in given) or "++" in value or "+=" in value:
+    if not name or not (value or "delete" in options) or "++" in value or "+=" in value:
         return False
     if section in ("nodes", "forever"):
-        tag = operate.SETS["utilization" if "utilization" in given else "param"]
-        operate.set_nodes(draft, given.get("node", "").split(), name, value, at, tag)
+        tag = SETS["utilization" if "utilization" in options else "param"]
+        set_nodes(draft, options.get("node", "").split(), name, value, at, tag)
     elif section == "crm_config":
         with draft.command(at) as cib:
-            top, made = cib.section(section), {"id": "cib-bootstrap-options"}
-            having = (
+            crm_config, attributes = cib.section(section), {"id": "cib-bootstrap-options"}
+            matching_sets = (
                 child
-                for child in top.children
+                for child in crm_config.children
                 if any(child.get("name") == name for child in child.children)
             )
-            around = next(having, None) or cib.find(made["id"])
-            around = around or cib.add(top, "cluster_property_set", at, made)
-            cib.set_pairs(around, [implied(name, value, at)])
+            nvset = next(matching_sets, None) or cib.find(attributes["id"])
+            nvset = nvset or cib.add(crm_config, "cluster_property_set", at, attributes)
+            cib.set_pairs(nvset, [implied(name, value, at)])
         draft.commit(at)
     else:
         return False

@@ -30,6 +30,7 @@ _FAILURES = re.compile(r"(?:fail-count|last-failure)-([^#]+)")
 
 
 def parsed(text: bytes) -> Element:
+    """Parses XML. Raises SchedulerError if it is not well-formed."""
     try:
         return fromstring(text)
     except ParseError as error:
@@ -37,22 +38,25 @@ def parsed(text: bytes) -> Element:
 
 
 class Status:
-    """`assumed`: it was made up. Nothing has failed then, so probes and monitors can be left out."""
+    """The status section of the simulated CIB.
+
+    `assumed` means that the status is synthetic. Nothing has failed then, so probes and monitors can be
+    left out."""
 
     def __init__(self, cib: Element, *, assumed: bool) -> None:
         self.assumed = assumed
         self.attributes = cib.attrib
-        """Those of `<cib>`."""
+        """The attributes of the `<cib>` element."""
         self.is_current = False
-        """Whether the scheduler can use its schema without an upgrade."""
-        found = cib.find("status")
-        self._status = Element("status") if found is None else found
+        """Whether the scheduler can use the CIB's schema without an upgrade."""
+        section = cib.find("status")
+        self._status = Element("status") if section is None else section
 
     def copy(self) -> Status:
         return deepcopy(self)
 
     def after(self, cib: bytes) -> Status:
-        """The status in the result of a simulation."""
+        """Returns the status in `cib`, which is the result of a simulation."""
         status = Status(parsed(cib), assumed=self.assumed)
         if self.is_current:
             status.attributes["validate-with"] = self.attributes["validate-with"]
@@ -60,16 +64,20 @@ class Status:
         return status
 
     def cib(self, pacemaker: Pacemaker, *, validate: bool = False) -> bytes:
-        """Validation takes half of the time of a run, so it is done once for each configuration."""
-        skipped = {"validate-with": "none"} if self.is_current and not validate else {}
+        """Returns the CIB with this status and the given configuration.
+
+        Validation takes half of the time of a run, so callers ask for it only once for each
+        configuration."""
+        overrides = {"validate-with": "none"} if self.is_current and not validate else {}
         configuration = pacemaker.once(_lean_text if self.assumed else _text)
-        head = tostring(Element("cib", self.attributes | skipped), short_empty_elements=False)
+        head = tostring(Element("cib", self.attributes | overrides), short_empty_elements=False)
         body = configuration.encode("utf-8", "replace") + tostring(self._status)
         return head.removesuffix(b"</cib>") + body + b"</cib>"
 
     # Nodes
 
     def join(self, id_: str, name: str) -> None:
+        """Adds a node as an online member, unless it already has a state."""
         if not self._nodes(name):
             member = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
             SubElement(self._status, "node_state", member, id=id_, uname=name)
@@ -82,27 +90,35 @@ class Status:
         set_transient(self._nodes(node), node, name, value)
 
     def _nodes(self, name: str) -> list[Element]:
-        """All of them for an empty name."""
+        """Returns the `node_state` elements of a node, or of all nodes if `name` is empty."""
         return node_states(self._status, [name] if name else None)
 
     # Resources
 
     def _histories(self, names: Collection[str], node: str = "") -> Iterator[Element]:
-        every = (one for state in self._nodes(node) for one in state.iter("lrm_resource"))
-        return (one for one in every if plain(one.get("id", "")) in names)
+        histories = (
+            history for state in self._nodes(node) for history in state.iter("lrm_resource")
+        )
+        return (history for history in histories if plain(history.get("id", "")) in names)
 
     def started(self) -> set[str]:
-        """The resources with more than a probe in their history."""
-        every = self._status.iter("lrm_resource")
-        active = (one for one in every if any(op.get("operation") != "monitor" for op in one))
-        return {plain(one.get("id", "")) for one in active}
+        """Returns the resources whose history has more than probes and monitors."""
+        histories = self._status.iter("lrm_resource")
+        active = (
+            history
+            for history in histories
+            if any(op.get("operation") != "monitor" for op in history)
+        )
+        return {plain(history.get("id", "")) for history in active}
 
     def compare_secrets(self, names: Collection[str]) -> None:
-        """With this digest, crm_simulate takes a new password for a masked one, and ignores it."""
+        """Makes the scheduler notice changed passwords, by removing `op-secure-digest`.
+
+        With that digest, crm_simulate treats a new password as a masked one, and ignores it."""
         for op in (op for history in self._histories(names) for op in history):
             op.attrib.pop("op-secure-digest", None)
 
-    def started_with(self, resources: Iterable[Resource], node: str = "") -> None:
+    def record_restart_parameters(self, resources: Iterable[Resource], node: str = "") -> None:
         """Records the parameters that need a restart, so that a change of any other is a reload."""
         by_name = {resource.id: resource for resource in resources}
         for history in self._histories(by_name, node):
@@ -116,29 +132,34 @@ class Status:
                     op.attrib |= {"op-force-restart": names, "op-restart-digest": digest(values)}
 
     def record_agents(self, resources: Iterable[Resource]) -> None:
-        """crm_simulate leaves a former agent in the history, and would restart the resource forever."""
+        """Writes the current agents of the resources to their history.
+
+        crm_simulate leaves a former agent there, and would restart the resource forever."""
         agents = {resource.id: resource.agent for resource in resources if resource.agent}
         for history in self._histories(agents):
             agent = agents[plain(history.get("id", ""))]
-            named = {"class": agent.class_, "provider": agent.provider, "type": agent.type}
+            attributes = {"class": agent.class_, "provider": agent.provider, "type": agent.type}
             history.attrib.pop("provider", None)
-            history.attrib |= {key: value for key, value in named.items() if value}
+            history.attrib |= {key: value for key, value in attributes.items() if value}
 
     def clean_up(self, names: Collection[str], node: str = "") -> bool:
-        """Forgets failures. False if one was the last operation, so that only a probe can tell the
-        state of the resource."""
+        """Removes the failures of the resources.
+
+        Returns False if a failure was the last operation, so that only a probe can tell the state of the
+        resource."""
         remove_attributes(
             transient_sets(self._nodes(node)),
             lambda name: (match := _FAILURES.match(name)) and plain(match[1]) in names,
         )
-        known = True
+        state_known = True
         for history in self._histories(names, node):
             for op in [op for op in history if _failed(op)]:
                 history.remove(op)
-                known &= op.get("operation") in ("monitor", "start") or "_last_0" not in op.get(
-                    "id", ""
-                )
-        return known
+                state_known &= op.get("operation") in (
+                    "monitor",
+                    "start",
+                ) or "_last_0" not in op.get("id", "")
+        return state_known
 
 
 def _text(pacemaker: Pacemaker) -> str:
@@ -150,7 +171,8 @@ def _lean_text(pacemaker: Pacemaker) -> str:
 
 
 def _failed(op: Element) -> bool:
-    """The third field of the key is the expected exit code."""
+    """Returns whether an operation failed. The third field of its transition key is the expected exit
+    code."""
     expected = op.get("transition-key", "").split(":")[2:3]
     probe = op.get("operation") == "monitor" and op.get("interval") == "0"
     if probe and op.get("rc-code") in ("0", "7", "8"):
@@ -159,13 +181,17 @@ def _failed(op: Element) -> bool:
 
 
 def _needing_restart(resource: Resource) -> str:
-    """As the controller writes them; empty if the agent cannot reload."""
+    """Returns the parameters that cannot be reloaded, as the controller writes them to `op-force-restart`.
+
+    The result is empty if the agent cannot reload."""
     agent = resource.facts
     if agent is None or agent.presumed or resource.is_fencing:
         return ""
     actions, parameters = {action.name for action in agent.actions}, agent.parameters.items()
     if "reload-agent" in actions:
-        return f" {' '.join(name for name, one in parameters if not one.reloadable)} "
-    if "reload" in actions and not any(one.reloadable or one.unique_group for _, one in parameters):
-        return f" {' '.join(name for name, one in parameters if one.unique)} "
+        return f" {' '.join(name for name, parameter in parameters if not parameter.reloadable)} "
+    if "reload" in actions and not any(
+        parameter.reloadable or parameter.unique_group for _, parameter in parameters
+    ):
+        return f" {' '.join(name for name, parameter in parameters if parameter.unique)} "
     return ""

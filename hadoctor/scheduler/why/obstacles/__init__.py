@@ -1,7 +1,9 @@
 """The facts in a CIB that can keep a resource from running, or a node from being used.
 
-Lifting an obstacle must only ever permit more. Otherwise the search would invent reasons.
-"""
+This module has the base class and the editable copy of the CIB. The obstacles are in `history`,
+`locations`, `nodes` and `settings`.
+
+Lifting an obstacle must only ever permit more. Otherwise the search would invent reasons."""
 
 from __future__ import annotations
 
@@ -27,18 +29,16 @@ from hadoctor.scheduler.why.answer import Fact, Kind, Step, available, where
 from hadoctor.source import Span
 from hadoctor.util.secrets import is_secret
 
-# What every obstacle has, and what it can look at.
-
 
 class Scene:
-    """The cluster as it is."""
+    """The unchanged cluster, in which obstacles are looked for."""
 
     def __init__(self, pacemaker: Pacemaker, cib: Draft, outcome: Outcome, shell: Shell) -> None:
         self.pacemaker, self.cib, self.outcome, self.shell = pacemaker, cib, outcome, shell
 
     @cached_property
     def hosts(self) -> dict[str, NodeState]:
-        """The nodes, without those inside bundles."""
+        """Returns the nodes by name, without the guest nodes of bundles."""
         state = self.outcome.state
         inside = {resource.id for resource in state.resources if resource.around == "bundle"}
         return {node.name: node for node in state.nodes if node.name not in inside}
@@ -51,36 +51,41 @@ class Scene:
         }
 
     def candidates(self, wanted: str) -> list[str]:
-        """The nodes on which to try a remedy, the most promising first."""
-        nodes = sorted(self.hosts.values(), key=lambda one: (not available(one), one.type))
+        """Returns the nodes on which to try a remedy, the most promising first; only `wanted` if it is
+        given."""
+        nodes = sorted(self.hosts.values(), key=lambda node: (not available(node), node.type))
         return [wanted] if wanted else [node.name for node in nodes]
 
-    def permanent(self, node: str, name: str) -> Span | None:
-        """The place of a node's attribute in the configuration."""
-        found = (one.attributes.get(name) for one in self.pacemaker.nodes if one.name == node)
-        return next((one.span for one in found if one), None)
+    def permanent_span(self, node: str, name: str) -> Span | None:
+        """Returns the position of a node's permanent attribute in the configuration, if it has one."""
+        settings = (
+            entry.attributes.get(name) for entry in self.pacemaker.nodes if entry.name == node
+        )
+        return next((setting.span for setting in settings if setting), None)
 
-    def transient(self, node: str, name: str) -> bool:
+    def has_transient(self, node: str, name: str) -> bool:
+        """Returns whether the node has a transient attribute with this name."""
         return name in dict(read_attributes(transient_sets([self.cib.state(node)])))
 
-    def shown(self, node: str, name: str) -> str:
+    def format_attribute(self, node: str, name: str) -> str:
+        """Returns the value of a node's attribute for a message, with secrets masked."""
         value = self.attributes[node].get(name)
         return "not set" if value is None else hidden(name, value)
 
-    def masked(self, message: str) -> str:
-        """An agent may repeat a password in its error message."""
+    def mask_message(self, message: str) -> str:
+        """Returns an agent's error message with passwords masked, as the agent may repeat them."""
         from hadoctor.util.secrets import Masks
 
         return (
             Masks([self.pacemaker.source.data]).messages(message.encode()).decode(errors="replace")
         )
 
-    def which(self, name: str) -> str:
-        """`'db', which is stopped`"""
+    def describe_resource(self, name: str) -> str:
+        """Returns the name of a resource with its state, such as `'db', which is stopped`."""
         if (resource := self.pacemaker.resources.get(name)) is None:
             return f"'{name}'"
-        now, after = where(resource, self.outcome.now), where(resource, self.outcome.after)
-        return f"'{name}', which {now if now == after else f'{after} after the next transition'}"
+        current, after = where(resource, self.outcome.now), where(resource, self.outcome.after)
+        return f"'{name}', which {current if current == after else f'{after} after the next transition'}"
 
 
 def hidden(name: str, value: str) -> str:
@@ -88,30 +93,36 @@ def hidden(name: str, value: str) -> str:
 
 
 class Way(NamedTuple):
-    """A step, and what it does to the CIB."""
+    """One way to remove an obstacle: the step for the user, and the edit that it makes to the CIB."""
 
     step: Step
     edit: Edit
 
 
 class Obstacle:
+    """A fact that may defeat a goal. It can remove itself from a CIB, describe itself, and propose
+    remedies."""
+
     kind: Kind
     resources: tuple[str, ...] = ()
-    """Those that it is about; empty if it can affect all."""
+    """The resources that the obstacle is about; empty if it can affect all."""
     node = ""
 
-    def __init__(self, scene: Scene) -> None:
-        self.scene = scene
+    def __init__(self, cluster: Scene) -> None:
+        self.cluster = cluster
 
     def lift(self, draft: Draft) -> None:
+        """Edits the draft so that the obstacle no longer applies."""
         raise NotImplementedError
 
     def fact(self) -> Fact:
+        """Returns the description of the obstacle."""
         raise NotImplementedError
 
-    def ways(self) -> Iterator[Sequence[Way]]:
-        """How a person can remove it, the best first. Each comes in variants, e.g. for each node,
-        of which the first that works is shown."""
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
+        """Yields the ways in which a person can remove the obstacle, the best first.
+
+        Each comes as a list of variants, e.g. one for each node. The first variant that works is shown."""
         raise NotImplementedError
 
     def _fact(
@@ -120,52 +131,53 @@ class Obstacle:
         return Fact(self.kind, text, at, self.resources, self.node, id_, tuple(details))
 
     def _lifting(self, text: str, *commands: Command) -> list[Way]:
-        """The way that does the same as `lift`."""
+        """Returns the single variant of a remedy whose commands have the same effect as `lift`."""
         return [Way(Step(text, commands), self.lift)]
 
-
-# A copy of a CIB, with the edits that obstacles and remedies make.
 
 Edit = Callable[["Draft"], object]
 
 
 class Draft:
-    """An edit of something that is not there does nothing."""
+    """A copy of a CIB that obstacles and remedies edit. An edit of a missing object does nothing."""
 
     def __init__(self, root: Element, prefix: str = "edit") -> None:
         self.root, self._prefix = root, prefix
         self._made = 0
 
     def add(self, parent: Element, tag: str, attributes: dict[str, str] | None = None) -> Element:
-        """With an id of its own."""
+        """Adds a child element with a new, unique id."""
         self._made += 1
         return SubElement(
             parent, tag, {"id": f"hadoctor-{self._prefix}-{self._made}", **(attributes or {})}
         )
 
     def section(self, path: str) -> Element:
-        found = self.root
+        """Returns the element at `path`, which is created if it is missing."""
+        element = self.root
         for tag in path.split("/"):
-            child = found.find(tag)
-            found = SubElement(found, tag) if child is None else child
-        return found
+            child = element.find(tag)
+            element = SubElement(element, tag) if child is None else child
+        return element
 
     def override(self, owner: Element | None, tag: str, name: str, value: str) -> None:
-        """Adds a set that counts before all others."""
+        """Adds a set with one value that takes precedence over all other sets."""
         if owner is not None:
-            pairs = self.add(owner, tag, {"score": "INFINITY"})
-            self.add(pairs, "nvpair", {"name": name, "value": value})
+            nvset = self.add(owner, tag, {"score": "INFINITY"})
+            self.add(nvset, "nvpair", {"name": name, "value": value})
 
     # The configuration
 
     @cached_property
     def resources(self) -> dict[str, Element]:
-        every = self.section("configuration/resources").iter()
-        return {one.get("id", ""): one for one in every if one.tag in KINDS}
+        elements = self.section("configuration/resources").iter()
+        return {element.get("id", ""): element for element in elements if element.tag in KINDS}
 
     @cached_property
     def constraints(self) -> dict[str, Element]:
-        return {one.get("id", ""): one for one in self.section("configuration/constraints")}
+        return {
+            element.get("id", ""): element for element in self.section("configuration/constraints")
+        }
 
     def set_meta(self, resource: str, name: str, value: str) -> None:
         self.override(self.resources.get(resource), "meta_attributes", name, value)
@@ -176,12 +188,17 @@ class Draft:
                 pair.set("value", value)
 
     def remove_constraint(self, id_: str) -> None:
-        if (found := self.constraints.pop(id_, None)) is not None:
-            self.section("configuration/constraints").remove(found)
+        if (constraint := self.constraints.pop(id_, None)) is not None:
+            self.section("configuration/constraints").remove(constraint)
 
-    def locate(self, resource: str, node: str, score: str, role: str = "") -> None:
-        named = {"rsc": resource, "node": node, "score": score, **({"role": role} if role else {})}
-        self.add(self.section("configuration/constraints"), "rsc_location", named)
+    def add_location(self, resource: str, node: str, score: str, role: str = "") -> None:
+        attributes = {
+            "rsc": resource,
+            "node": node,
+            "score": score,
+            **({"role": role} if role else {}),
+        }
+        self.add(self.section("configuration/constraints"), "rsc_location", attributes)
 
     # Nodes
 
@@ -190,24 +207,25 @@ class Draft:
         return next((node for node in nodes if node.get("uname") == name), None)
 
     def state(self, name: str) -> Element:
-        """The `node_state`; it is added if the node has none."""
+        """Returns the `node_state` element of a node, which is added if it is missing."""
         node, status = self.node(name), self.section("status")
         id_ = name if node is None else node.get("id", name)
-        for one in node_states(status):
-            if one.get("id") == id_ or one.get("uname") == name:
-                return one
+        for state in node_states(status):
+            if state.get("id") == id_ or state.get("uname") == name:
+                return state
         remote = node is None or node.get("type") == "remote"
-        named = {"id": id_, "uname": name, **({"remote_node": "true"} if remote else {})}
-        return SubElement(status, "node_state", named)
+        attributes = {"id": id_, "uname": name, **({"remote_node": "true"} if remote else {})}
+        return SubElement(status, "node_state", attributes)
 
     def attribute_sets(self, node: str) -> Iterator[Element]:
-        """The permanent ones first, as the others override them."""
+        """Yields the attribute sets of a node. The permanent ones come first, as the transient ones
+        override them."""
         configured = self.node(node)
         yield from () if configured is None else configured.iterfind("instance_attributes")
         yield from transient_sets([self.state(node)])
 
-    def remove_attributes(self, node: str, chosen: Callable[[str], object]) -> None:
-        remove_attributes(self.attribute_sets(node), chosen)
+    def remove_attributes(self, node: str, matches: Callable[[str], object]) -> None:
+        remove_attributes(self.attribute_sets(node), matches)
 
     def set_attribute(self, node: str, name: str, value: str) -> None:
         self.remove_attributes(node, name.__eq__)

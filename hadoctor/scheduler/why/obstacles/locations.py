@@ -1,4 +1,4 @@
-"""Location constraints, and the lack of one."""
+"""Obstacles in location constraints, or in the lack of one."""
 
 from __future__ import annotations
 
@@ -21,26 +21,27 @@ PROMOTED = "Master"
 """The name of the role that all releases accept."""
 
 
-def locations(scene: Scene, goal: Goal) -> Iterator[Obstacle]:
-    pacemaker = scene.pacemaker
+def locations(cluster: Scene, goal: Goal) -> Iterator[Obstacle]:
+    pacemaker = cluster.pacemaker
     for location in pacemaker.locations:
         elsewhere = goal.node and (location.node or "").lower() != goal.node.lower()
         if _bans(location) or _exclusive(location) or (elsewhere and any(_scores(location))):
-            yield Located(scene, location, goal)
+            yield Located(cluster, location, goal)
     symmetric = pacemaker.property("symmetric-cluster")
     if symmetric and values.boolean(symmetric.value or "") is False:
-        yield from (OptIn(scene, one, goal) for one in pacemaker.top)
+        yield from (OptIn(cluster, resource, goal) for resource in pacemaker.top)
     if goal.node and goal.resource:
-        yield NoPreference(scene, goal)
+        yield NoPreference(cluster, goal)
 
 
 def _scores(location: Location) -> list[int]:
-    """One that comes from an attribute can have any value."""
-    found = (
+    """Returns the scores of a location. A score from an attribute can have any value, so it counts as
+    negative."""
+    rule_scores = (
         -1 if rule.get("score-attribute") else values.score(rule.get("score") or "0")
         for rule in location.rules
     )
-    return [score or 0 for score in (found if location.rules else [location.score])]
+    return [score or 0 for score in (rule_scores if location.rules else [location.score])]
 
 
 def _bans(location: Location) -> bool:
@@ -51,33 +52,37 @@ def _exclusive(location: Location) -> bool:
     return location.element.get("resource-discovery") == "exclusive"
 
 
-def _names(scene: Scene, location: Location) -> tuple[str, ...]:
-    named = (scene.pacemaker.named(member.name) for member in location.members())
-    return tuple(dict.fromkeys(one.id for some in named for one in some))
+def _names(cluster: Scene, location: Location) -> tuple[str, ...]:
+    named = (cluster.pacemaker.named(member.name) for member in location.members())
+    return tuple(dict.fromkeys(resource.id for resources in named for resource in resources))
 
 
-def moving(scene: Scene, goal: Goal) -> list[Way]:
-    """The move command, which leaves a constraint. A clone can only have its promoted role moved."""
-    resource, promoted = scene.pacemaker.resources[goal.resource], goal.aim is Aim.PROMOTED
+def moving(cluster: Scene, goal: Goal) -> list[Way]:
+    """Returns the remedy that moves the resource, which leaves a constraint.
+
+    A clone can only have its promoted role moved."""
+    resource, promoted = cluster.pacemaker.resources[goal.resource], goal.aim is Aim.PROMOTED
     moved = resource.top
 
     def edit(draft: Draft) -> None:
         if not moved.clone:
             draft.remove_constraint(f"cli-prefer-{moved.id}")
-        draft.locate(moved.id, goal.node, "INFINITY", PROMOTED if promoted else "")
+        draft.add_location(moved.id, goal.node, "INFINITY", PROMOTED if promoted else "")
 
     if not moved.clone:
-        text = f"move it, and remove the constraint later with: {scene.shell.clear(moved.id)}"
-        return [Way(Step(text, (scene.shell.move(moved.id, goal.node),)), edit)]
-    command = scene.shell.locate(moved.id, goal.node, "INFINITY", promoted=promoted)
+        text = f"move it, and remove the constraint later with: {cluster.shell.clear(moved.id)}"
+        return [Way(Step(text, (cluster.shell.move(moved.id, goal.node),)), edit)]
+    command = cluster.shell.locate(moved.id, goal.node, "INFINITY", promoted=promoted)
     return [Way(Step(f"let '{moved.id}' prefer {goal.node}", (command,)), edit)]
 
 
 class Located(Obstacle):
-    def __init__(self, scene: Scene, location: Location, goal: Goal) -> None:
-        super().__init__(scene)
+    """A location constraint that bans a resource, or prefers another node."""
+
+    def __init__(self, cluster: Scene, location: Location, goal: Goal) -> None:
+        super().__init__(cluster)
         self.location, self.goal = location, goal
-        self.resources, self.node = _names(scene, location), location.node or ""
+        self.resources, self.node = _names(cluster, location), location.node or ""
         self.kind = Kind.BAN if _bans(location) or _exclusive(location) else Kind.PREFERENCE
         if location.id.startswith(LEFTOVERS):
             self.kind = Kind.LEFTOVER
@@ -87,114 +92,131 @@ class Located(Obstacle):
 
     def fact(self) -> Fact:
         location = self.location
-        given = [member.name for member in location.members()]
-        whom = quoted(given) if given else f"resources that match '{location.pattern}'"
-        if tags := [one for one in given if one not in self.scene.pacemaker.resources]:
-            kind = "tag" if tags[0] in self.scene.pacemaker.tags else "template"
-            whom = f"{quoted(self.resources)} (through {kind} {quoted(tags)})"
-        roles = (location.role, *(one.role for one in location.members()))
+        names = [member.name for member in location.members()]
+        subject = quoted(names) if names else f"resources that match '{location.pattern}'"
+        if tags := [name for name in names if name not in self.cluster.pacemaker.resources]:
+            kind = "tag" if tags[0] in self.cluster.pacemaker.tags else "template"
+            subject = f"{quoted(self.resources)} (through {kind} {quoted(tags)})"
+        roles = (location.role, *(member.role for member in location.members()))
         if any(map(is_promoted, (*roles, *(rule.get("role") for rule in location.rules)))):
-            whom = f"the promoted role of {whom}"
+            subject = f"the promoted role of {subject}"
         scores = _scores(location)
         score = min(scores) if _bans(location) else max(scores)
-        chosen = [
-            r for r, one in zip(location.rules, scores, strict=False) if (one < 0) == (score < 0)
+        relevant_rules = [
+            rule
+            for rule, points in zip(location.rules, scores, strict=False)
+            if (points < 0) == (score < 0)
         ]
-        nodes = location.node or rules_nodes(chosen)
-        if by := next(filter(None, (one.get("score-attribute") for one in chosen)), None):
-            text = f"scores {whom} by the attribute '{by}' on {nodes}"
+        nodes = location.node or rules_nodes(relevant_rules)
+        if attribute := next(
+            filter(None, (rule.get("score-attribute") for rule in relevant_rules)), None
+        ):
+            text = f"scores {subject} by the attribute '{attribute}' on {nodes}"
         elif score <= -INFINITY:
-            text = f"bans {whom} from {nodes}"
+            text = f"bans {subject} from {nodes}"
         elif score >= 0 and _exclusive(location):
-            text = f"limits {whom} to {nodes} (resource-discovery=exclusive)"
+            text = f"limits {subject} to {nodes} (resource-discovery=exclusive)"
         else:
-            text = f"gives {whom} the score {'INFINITY' if score >= INFINITY else score} on {nodes}"
+            text = (
+                f"gives {subject} the score {'INFINITY' if score >= INFINITY else score} on {nodes}"
+            )
         details = ["it is left over from a move or ban"] * (self.kind is Kind.LEFTOVER)
-        details += evidence(self.scene, chosen)
+        details += evidence(self.cluster, relevant_rules)
         return self._fact(f"location '{location.id}' {text}", location.span, location.id, details)
 
-    def ways(self) -> Iterator[Sequence[Way]]:
-        scene, location = self.scene, self.location
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
+        cluster, location = self.cluster, self.location
         if self.kind is Kind.PREFERENCE and self.goal.resource:
-            yield moving(scene, self.goal)
+            yield moving(cluster, self.goal)
         if self.kind is Kind.BAN:
             banning = [
-                r for r, one in zip(location.rules, _scores(location), strict=False) if one < 0
+                rule
+                for rule, score in zip(location.rules, _scores(location), strict=False)
+                if score < 0
             ]
-            yield [*escapes(scene, banning, self.goal.node)]
-        command = scene.shell.delete_constraint(location.id)
+            yield [*escapes(cluster, banning, self.goal.node)]
+        command = cluster.shell.delete_constraint(location.id)
         name = location.element.get("rsc") or ""
         usual = f"cli-prefer-{name}", f"cli-ban-{name}-on-{location.node}"
-        others = (one for one in scene.pacemaker.locations if one is not location)
+        others = (other for other in cluster.pacemaker.locations if other is not location)
         # The command clears all such constraints of the resource.
         if location.id in usual and not any(
-            one.id.startswith(LEFTOVERS) and one.element.get("rsc") == name for one in others
+            other.id.startswith(LEFTOVERS) and other.element.get("rsc") == name for other in others
         ):
-            command = scene.shell.clear(name)
+            command = cluster.shell.clear(name)
         yield self._lifting(f"remove location '{location.id}'", command)
 
 
 class OptIn(Obstacle):
+    """A resource in an opt-in cluster, which may only run where a location allows it."""
+
     kind = Kind.OPT_IN
 
-    def __init__(self, scene: Scene, resource: Resource, goal: Goal) -> None:
-        super().__init__(scene)
+    def __init__(self, cluster: Scene, resource: Resource, goal: Goal) -> None:
+        super().__init__(cluster)
         self.resource, self.goal = resource, goal
         self.resources = (resource.id,)
 
     def lift(self, draft: Draft) -> None:
-        self._allow([*self.scene.hosts], draft)
+        self._allow([*self.cluster.hosts], draft)
 
     def _allow(self, nodes: Sequence[str], draft: Draft) -> None:
         for node in nodes:
-            draft.locate(self.resource.id, node, "0")
+            draft.add_location(self.resource.id, node, "0")
 
     def fact(self) -> Fact:
-        scene, id_ = self.scene, self.resource.id
-        own = {one.id for one in self.resource.walk()}
+        cluster, id_ = self.cluster, self.resource.id
+        ids = {member.id for member in self.resource.walk()}
         allowing = [
             location
-            for location in scene.pacemaker.locations
-            if max(_scores(location)) >= 0 and not own.isdisjoint(_names(scene, location))
+            for location in cluster.pacemaker.locations
+            if max(_scores(location)) >= 0 and not ids.isdisjoint(_names(cluster, location))
         ]
         details = [
-            f"location '{one.id}' allows {one.node or rules_nodes(one.rules)}" for one in allowing
+            f"location '{location.id}' allows {location.node or rules_nodes(location.rules)}"
+            for location in allowing
         ]
-        details += evidence(scene, [rule for one in allowing for rule in one.rules])
-        nodes = list(dict.fromkeys(one.node or "" for one in allowing))
+        details += evidence(cluster, [rule for location in allowing for rule in location.rules])
+        nodes = list(dict.fromkeys(location.node or "" for location in allowing))
         text = f"'{id_}' may only run where a location allows it"
         if (
             nodes
             and all(nodes)
-            and not any(location.pattern for location in scene.pacemaker.locations)
+            and not any(location.pattern for location in cluster.pacemaker.locations)
         ):
             text = f"'{id_}' may only run on {listed(nodes)}"
-        setting = scene.pacemaker.property("symmetric-cluster")
+        setting = cluster.pacemaker.property("symmetric-cluster")
         text += " (opt-in cluster: symmetric-cluster=false)"
         return self._fact(text, setting.span if setting else None, "symmetric-cluster", details)
 
-    def ways(self) -> Iterator[Sequence[Way]]:
-        nodes = self.scene.candidates(self.goal.node)
-        yield [self._allowing(some) for some in (*([node] for node in nodes), [*self.scene.hosts])]
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
+        nodes = self.cluster.candidates(self.goal.node)
+        yield [
+            self._allow_option(allowed)
+            for allowed in (*([node] for node in nodes), [*self.cluster.hosts])
+        ]
 
-    def _allowing(self, nodes: Sequence[str]) -> Way:
+    def _allow_option(self, nodes: Sequence[str]) -> Way:
         id_ = self.resource.id
-        commands = tuple(self.scene.shell.locate(id_, node, "0") for node in nodes)
+        commands = tuple(self.cluster.shell.locate(id_, node, "0") for node in nodes)
         return Way(Step(f"allow '{id_}' on {listed(nodes)}", commands), partial(self._allow, nodes))
 
 
 class NoPreference(Obstacle):
-    """Among equal nodes, the scheduler takes the one with the least load."""
+    """The lack of a preference for the goal's node. Among equal nodes, the scheduler takes the one with the
+    least load."""
 
     kind = Kind.NO_PREFERENCE
 
-    def __init__(self, scene: Scene, goal: Goal) -> None:
-        super().__init__(scene)
+    def __init__(self, cluster: Scene, goal: Goal) -> None:
+        super().__init__(cluster)
         self.goal, self.resources, self.node = goal, (goal.resource,), goal.node
 
     def lift(self, draft: Draft) -> None:
-        top = self.scene.pacemaker.resources[self.goal.resource].top
-        draft.locate(top.id, self.node, "1", PROMOTED if self.goal.aim is Aim.PROMOTED else "")
+        top = self.cluster.pacemaker.resources[self.goal.resource].top
+        draft.add_location(
+            top.id, self.node, "1", PROMOTED if self.goal.aim is Aim.PROMOTED else ""
+        )
 
     def fact(self) -> Fact:
         return self._fact(
@@ -202,97 +224,110 @@ class NoPreference(Obstacle):
             details=["among equal nodes, the scheduler spreads the load"],
         )
 
-    def ways(self) -> Iterator[Sequence[Way]]:
-        yield moving(self.scene, self.goal)
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
+        yield moving(self.cluster, self.goal)
 
 
-# The rules of a location: their words, the values that they read, and how a node escapes them.
-# Only the scheduler evaluates them.
+# The rules of a location: their description, the attributes that they read, and the values with which they
+# no longer match a node. Only the scheduler evaluates the rules.
 
 _SIGNS = {"eq": "is", "ne": "is not", "lt": "<", "lte": "<=", "gt": ">", "gte": ">="}
 _DEPTH_MAX = 8
 
 
 def rules_nodes(rules: Sequence[Element]) -> str:
-    """`nodes where pingd <= 0`"""
-    parts = [one for rule in rules for one in rule.walk() if one.tag == "expression"]
-    whole = " or ".join(map(_words, rules))
-    if not parts:
-        return f"all nodes while {whole}"
-    if len(parts) == 1 and parts[0].get("attribute") == "#uname" and whole == _words(parts[0]):
-        name = parts[0].get("value") or ""
-        named = {"eq": name, "ne": f"all nodes except {name}", "defined": "all nodes"}
-        return named.get(parts[0].get("operation") or "", f"nodes where {whole}")
-    return f"nodes where {whole}"
+    """Describes the nodes that the rules match, such as `nodes where pingd <= 0`."""
+    expressions = [
+        element for rule in rules for element in rule.walk() if element.tag == "expression"
+    ]
+    condition = " or ".join(map(_words, rules))
+    if not expressions:
+        return f"all nodes while {condition}"
+    if (
+        len(expressions) == 1
+        and expressions[0].get("attribute") == "#uname"
+        and condition == _words(expressions[0])
+    ):
+        name = expressions[0].get("value") or ""
+        by_operation = {"eq": name, "ne": f"all nodes except {name}", "defined": "all nodes"}
+        return by_operation.get(expressions[0].get("operation") or "", f"nodes where {condition}")
+    return f"nodes where {condition}"
 
 
-def _words(one: Element, depth: int = 0) -> str:
-    name, operation = one.get("attribute") or "", one.get("operation") or ""
-    if one.tag == "rule" and depth < _DEPTH_MAX:
-        parts = [_words(child, depth + 1) for child in one.children]
+def _words(element: Element, depth: int = 0) -> str:
+    name, operation = element.get("attribute") or "", element.get("operation") or ""
+    if element.tag == "rule" and depth < _DEPTH_MAX:
+        parts = [_words(child, depth + 1) for child in element.children]
         text = (
-            f" {one.get('boolean-op') or 'and'} ".join(parts) or f"rule '{one.get('id-ref')}' holds"
+            f" {element.get('boolean-op') or 'and'} ".join(parts)
+            or f"rule '{element.get('id-ref')}' holds"
         )
         return f"({text})" if depth and parts[1:] else text
-    if one.tag == "date_expression":
-        return _date(one)
-    if one.tag != "expression":
-        return f"'{one.id}' holds"
+    if element.tag == "date_expression":
+        return _date(element)
+    if element.tag != "expression":
+        return f"'{element.id}' holds"
     if operation not in _SIGNS:
         return f"{name} is {'set' if operation == 'defined' else 'not set'}"
-    return f"{name} {_SIGNS[operation]} {hidden(name, one.get('value') or '')}"
+    return f"{name} {_SIGNS[operation]} {hidden(name, element.get('value') or '')}"
 
 
-def _date(one: Element) -> str:
+def _date(expression: Element) -> str:
     fields = " ".join(
         f"{name}={value.text}"
-        for child in one.children
+        for child in expression.children
         for name, value in child.attributes.items()
         if name != "id"
     )
-    if one.get("operation") == "date_spec":
+    if expression.get("operation") == "date_spec":
         return f"the date matches {fields}"
-    start, end = one.get("start"), one.get("end")
+    start, end = expression.get("start"), expression.get("end")
     limits = start and f"after {start}", f"before {end}" if end else fields and f"within {fields}"
     return f"the date is {' and '.join(filter(None, limits))}"
 
 
 def _read(rules: Sequence[Element]) -> dict[str, list[Element]]:
-    """The expressions by attribute, without those that Pacemaker sets itself."""
-    found: dict[str, list[Element]] = {}
-    for one in (one for rule in rules for one in rule.walk()):
-        name = one.get("attribute") or one.get("score-attribute") or "#"
+    """Returns the expressions by attribute, without the attributes that Pacemaker sets itself."""
+    by_attribute: dict[str, list[Element]] = {}
+    for element in (child for rule in rules for child in rule.walk()):
+        name = element.get("attribute") or element.get("score-attribute") or "#"
         if not name.startswith("#"):
-            found.setdefault(name, []).append(one)
-    return found
+            by_attribute.setdefault(name, []).append(element)
+    return by_attribute
 
 
-def evidence(scene: Scene, rules: Sequence[Element]) -> Iterator[str]:
+def evidence(cluster: Scene, rules: Sequence[Element]) -> Iterator[str]:
+    """Yields the current values of the attributes that the rules read, and the resources that set them."""
     for name in _read(rules):
         by_value: dict[str, list[str]] = {}
-        for node in scene.hosts.values():
+        for node in cluster.hosts.values():
             if node.online:
-                by_value.setdefault(scene.shown(node.name, name), []).append(node.name)
+                by_value.setdefault(cluster.format_attribute(node.name, name), []).append(node.name)
         if by_value:
-            found = (f"{value} on {listed(some)}" for value, some in by_value.items())
-            yield f"{name} is {'; '.join(found)}"
-        if writer := scene.pacemaker.once(writers).get(name):
-            yield f"{name} is set by {scene.which(writer.id)}"
+            groups = (f"{value} on {listed(nodes)}" for value, nodes in by_value.items())
+            yield f"{name} is {'; '.join(groups)}"
+        if writer := cluster.pacemaker.once(writers).get(name):
+            yield f"{name} is set by {cluster.describe_resource(writer.id)}"
 
 
-def escapes(scene: Scene, rules: Sequence[Element], wanted: str) -> Iterator[Way]:
-    """For each node: the attributes with which no expression of the rules is true."""
-    every = {name: _escape(some) for name, some in _read(rules).items()}
-    for node in scene.candidates(wanted):
-        has = scene.attributes[node]
-        changes = {name: value for name, value in every.items() if has.get(name) != value}
-        for some in (*([one] for one in changes.items() if len(changes) > 1), [*changes.items()]):
-            if some and all(hidden(name, value or "") == (value or "") for name, value in some):
-                yield Way(_step(scene, node, dict(some)), partial(_set, node, dict(some)))
+def escapes(cluster: Scene, rules: Sequence[Element], wanted: str) -> Iterator[Way]:
+    """Yields, for each node, the changes of attributes after which no expression of the rules is true."""
+    safe_values = {name: _escape(expressions) for name, expressions in _read(rules).items()}
+    for node in cluster.candidates(wanted):
+        attributes = cluster.attributes[node]
+        changes = {
+            name: value for name, value in safe_values.items() if attributes.get(name) != value
+        }
+        for subset in (
+            *([change] for change in changes.items() if len(changes) > 1),
+            [*changes.items()],
+        ):
+            if subset and all(hidden(name, value or "") == (value or "") for name, value in subset):
+                yield Way(_step(cluster, node, dict(subset)), partial(_set, node, dict(subset)))
 
 
 def _escape(expressions: Sequence[Element]) -> str | None:
-    """None if the attribute must not be set."""
+    """Returns a value for which the expressions are false, or None if the attribute must not be set."""
     for expression in expressions:
         operation, value = expression.get("operation"), expression.get("value") or ""
         if operation in ("ne", "lt", "gt"):
@@ -311,21 +346,27 @@ def _set(node: str, changes: dict[str, str | None], draft: Draft) -> None:
             draft.set_attribute(node, name, value)
 
 
-def _step(scene: Scene, node: str, changes: dict[str, str | None]) -> Step:
-    """An agent would overwrite what a command sets."""
-    wanted = listed(f"no {name}" if to is None else f"{name}={to}" for name, to in changes.items())
+def _step(cluster: Scene, node: str, changes: dict[str, str | None]) -> Step:
+    """Returns the step that gives a node these attributes.
+
+    It has no commands if an agent sets the attribute, as the agent would overwrite it."""
+    wanted = listed(
+        f"no {name}" if value is None else f"{name}={value}" for name, value in changes.items()
+    )
     for name in changes:
-        if writer := scene.pacemaker.once(writers).get(name):
-            if node not in nodes_of(writer, scene.outcome.now):
-                if node in nodes_of(writer, scene.outcome.after):
+        if writer := cluster.pacemaker.once(writers).get(name):
+            if node not in nodes_of(writer, cluster.outcome.now):
+                if node in nodes_of(writer, cluster.outcome.after):
                     return Step(f"wait until '{writer.id}' has started and has set {name}")
-                asked = sh("hadoctor why {} --not-on {}", writer.id, node)
-                return Step(f"get '{writer.id}' running on {node}, so that it sets {name}: {asked}")
+                command = sh("hadoctor why {} --not-on {}", writer.id, node)
+                return Step(
+                    f"get '{writer.id}' running on {node}, so that it sets {name}: {command}"
+                )
             hosts = writer.param("host_list")
             return Step(
                 f"restore the connection from {node} to {hosts.value if hosts else 'the hosts'}"
             )
-        if any(scene.transient(host, name) for host in scene.hosts):
+        if any(cluster.has_transient(host, name) for host in cluster.hosts):
             return Step(f"find out why the agent that sets {name} does not give {node} {wanted}")
-    commands = tuple(scene.shell.node_attribute(node, *one) for one in changes.items())
+    commands = tuple(cluster.shell.node_attribute(node, *change) for change in changes.items())
     return Step(f"if {node} really qualifies, let it have {wanted}", commands)

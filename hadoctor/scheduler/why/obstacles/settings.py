@@ -44,58 +44,74 @@ def _below(least: int) -> Restricts:
     return lambda value: (values.integer(value) or 0) < least
 
 
-def _restrictive(scene: Scene, resource: Resource, goal: Goal) -> dict[str, tuple[Restricts, str]]:
-    """By name: which values restrict, and the one that permits."""
-    found: dict[str, tuple[Restricts, str]] = {
+def _restrictive(
+    cluster: Scene, resource: Resource, goal: Goal
+) -> dict[str, tuple[Restricts, str]]:
+    """Maps each meta attribute to a test for its restrictive values, and to the value that lifts the
+    restriction."""
+    restrictions: dict[str, tuple[Restricts, str]] = {
         "target-role": (lambda value: value.lower() in ("stopped", *UNPROMOTED), "Started"),
         "is-managed": (_off, "true"),
         "maintenance": (_on, "false"),
         "multiple-active": (lambda value: value in ("block", "stop_only"), "stop_start"),
     }
     if resource.clone is resource:
-        copies = len(scene.hosts)
-        found["clone-max"] = _below(copies), str(copies)
-        for (
-            name
-        ) in "clone-node-max promoted-max promoted-node-max master-max master-node-max".split():
-            found[name] = _below(1), "1"
-        found["clone-min"] = lambda value: not _below(2)(value), "1"
-    return found
+        node_count = len(cluster.hosts)
+        restrictions["clone-max"] = _below(node_count), str(node_count)
+        limits = "clone-node-max promoted-max promoted-node-max master-max master-node-max"
+        for name in limits.split():
+            restrictions[name] = _below(1), "1"
+        restrictions["clone-min"] = lambda value: not _below(2)(value), "1"
+    return restrictions
 
 
-def settings(scene: Scene, goal: Goal) -> Iterator[Obstacle]:
-    pacemaker = scene.pacemaker
+def settings(cluster: Scene, goal: Goal) -> Iterator[Obstacle]:
+    pacemaker = cluster.pacemaker
     for resource in pacemaker.resources.values():
-        for name, (restricts, value) in _restrictive(scene, resource, goal).items():
+        for name, (restricts, value) in _restrictive(cluster, resource, goal).items():
             inherits = resource is resource.top and resource.own_meta.get(name) is None
             owners = resource.own_meta, *[pacemaker.rsc_defaults] * inherits
-            found = (_restricting(owner, name, restricts) for owner in owners)
-            if setting := next(filter(None, found), None):
-                yield Meta(scene, resource, setting, value)
-        nodes = nodes_of(resource, scene.outcome.now) if resource is resource.top else ()
+            candidates = (_restricting(owner, name, restricts) for owner in owners)
+            if setting := next(filter(None, candidates), None):
+                yield Meta(cluster, resource, setting, value)
+        nodes = nodes_of(resource, cluster.outcome.now) if resource is resource.top else ()
         if goal.node and nodes and (goal.node not in nodes or resource.clone):
-            yield Stickiness(scene, resource, goal)
+            yield Stickiness(cluster, resource, goal)
     for name, restricts, value in (
         ("maintenance-mode", _on, "false"),
         ("stop-all-resources", _on, "false"),
         ("is-managed-default", _off, "true"),
     ):
         if setting := _restricting(pacemaker.properties, name, restricts):
-            yield Property(scene, setting, value)
+            yield Property(cluster, setting, value)
     if pacemaker.fencing is not False and not pacemaker.fence_devices:
-        yield NoFenceDevice(scene)
+        yield NoFenceDevice(cluster)
 
 
 def _restricting(owner: Settings, name: str, restricts: Restricts) -> Setting | None:
-    """A setting with a rule may apply or not; the scheduler will tell."""
+    """Returns a setting with a restrictive value, if there is one.
+
+    This includes settings with a rule; the scheduler will tell whether they apply."""
     if name not in owner:
         return None
-    found = (owner.get(name), *(one for one in owner.all if one.name == name and one.conditional))
-    return next((one for one in found if one and one.value and restricts(one.value)), None)
+    candidates = (
+        owner.get(name),
+        *(setting for setting in owner.all if setting.name == name and setting.conditional),
+    )
+    return next(
+        (
+            setting
+            for setting in candidates
+            if setting and setting.value and restricts(setting.value)
+        ),
+        None,
+    )
 
 
 def _in_place(setting: Setting, value: str) -> Command:
-    """The shells cannot choose among several settings with the same name."""
+    """Returns the cibadmin command that changes this very `nvpair`.
+
+    The shells cannot choose among several settings with the same name."""
     pair = f'<nvpair id="{setting.pair.id.translate(VALUE_ESCAPES)}" value="{value}"/>'
     return sh("cibadmin --modify --xml-text {}", pair)
 
@@ -105,10 +121,12 @@ def _written(setting: Setting) -> str:
 
 
 class Meta(Obstacle):
+    """A meta attribute that restricts a resource."""
+
     kind = Kind.SETTING
 
-    def __init__(self, scene: Scene, resource: Resource, setting: Setting, value: str) -> None:
-        super().__init__(scene)
+    def __init__(self, cluster: Scene, resource: Resource, setting: Setting, value: str) -> None:
+        super().__init__(cluster)
         self.resource, self.setting, self.value = resource, setting, value
         self.resources = (resource.id,)
 
@@ -118,26 +136,28 @@ class Meta(Obstacle):
     def fact(self) -> Fact:
         resource, setting = self.resource, self.setting
         text = f"'{resource.id}' has {_written(setting)}"
-        if setting.set in self.scene.pacemaker.rsc_defaults.sets:
+        if setting.set in self.cluster.pacemaker.rsc_defaults.sets:
             text = f"'{resource.id}' inherits {_written(setting)} from rsc_defaults"
         elif resource.template and setting.set in resource.template.children:
             text += f" from template '{resource.template.id}'"
         return self._fact(text, setting.span, setting.name)
 
-    def ways(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
         resource, setting, value = self.resource, self.setting, self.value
         id_, name = resource.id, setting.name
         # pcs has other commands for fence devices, depending on its release.
-        shell = Shell.NONE if resource.is_fencing else self.scene.shell
-        own = setting.set in resource.element.children
-        alone = sum(one.name == name for one in resource.own_meta.all) == 1
+        shell = Shell.NONE if resource.is_fencing else self.cluster.shell
+        is_own = setting.set in resource.element.children
+        alone = sum(other.name == name for other in resource.own_meta.all) == 1
         # pcs only removes the setting, so that a default would apply.
-        usual = shell is Shell.CRM or (own and name not in self.scene.pacemaker.rsc_defaults)
-        if own and setting.pair.id and (setting.conditional or not alone):
+        has_shortcut = shell is Shell.CRM or (
+            is_own and name not in self.cluster.pacemaker.rsc_defaults
+        )
+        if is_own and setting.pair.id and (setting.conditional or not alone):
             command = _in_place(setting, value)
-        elif usual and name == "target-role":
+        elif has_shortcut and name == "target-role":
             command = shell.start(id_)
-        elif usual and name == "is-managed":
+        elif has_shortcut and name == "is-managed":
             command = shell.manage(id_)
         else:
             command = shell.set_meta(id_, name, value)
@@ -147,33 +167,35 @@ class Meta(Obstacle):
 class Stickiness(Obstacle):
     kind = Kind.STICKINESS
 
-    def __init__(self, scene: Scene, resource: Resource, goal: Goal) -> None:
-        super().__init__(scene)
+    def __init__(self, cluster: Scene, resource: Resource, goal: Goal) -> None:
+        super().__init__(cluster)
         self.resource, self.goal = resource, goal
         self.resources = (resource.id,)
 
     def lift(self, draft: Draft) -> None:
-        for one in self.resource.walk():
-            draft.set_meta(one.id, STICKINESS, "0")
+        for member in self.resource.walk():
+            draft.set_meta(member.id, STICKINESS, "0")
 
     def fact(self) -> Fact:
         resource = self.resource
-        setting = next(filter(None, (one.meta(STICKINESS) for one in resource.walk())), None)
-        nodes = nodes_of(resource, self.scene.outcome.now)
+        setting = next(filter(None, (member.meta(STICKINESS) for member in resource.walk())), None)
+        nodes = nodes_of(resource, self.cluster.outcome.now)
         text = f"'{resource.id}' stays {'where it runs' if nodes[1:] else f'on {nodes[0]}'}"
         if setting is None:
             return self._fact(f"{text} ({STICKINESS})", id_=STICKINESS)
         return self._fact(f"{text} ({_written(setting)})", setting.span, STICKINESS)
 
-    def ways(self) -> Iterator[Sequence[Way]]:
-        yield moving(self.scene, self.goal)
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
+        yield moving(self.cluster, self.goal)
 
 
 class Property(Obstacle):
+    """A cluster property that restricts all resources."""
+
     kind = Kind.PROPERTY
 
-    def __init__(self, scene: Scene, setting: Setting, value: str) -> None:
-        super().__init__(scene)
+    def __init__(self, cluster: Scene, setting: Setting, value: str) -> None:
+        super().__init__(cluster)
         self.setting, self.value = setting, value
 
     def lift(self, draft: Draft) -> None:
@@ -183,12 +205,16 @@ class Property(Obstacle):
         setting = self.setting
         return self._fact(f"the cluster has {_written(setting)}", setting.span, setting.name)
 
-    def ways(self) -> Iterator[Sequence[Way]]:
-        name, properties = self.setting.name, self.scene.pacemaker.properties
-        same = [one for one in properties.all if one.name == name]
-        commands = [self.scene.shell.set_property(name, self.value)]
-        if same[1:] or self.setting.set is not properties.sets[0] or self.setting.conditional:
-            commands = [_in_place(one, self.value) for one in same if one.value != self.value]
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
+        name, properties = self.setting.name, self.cluster.pacemaker.properties
+        same_name = [setting for setting in properties.all if setting.name == name]
+        commands = [self.cluster.shell.set_property(name, self.value)]
+        if same_name[1:] or self.setting.set is not properties.sets[0] or self.setting.conditional:
+            commands = [
+                _in_place(setting, self.value)
+                for setting in same_name
+                if setting.value != self.value
+            ]
         yield self._lifting(f"set {name}={self.value} for the whole cluster", *commands)
 
 
@@ -200,13 +226,13 @@ class NoFenceDevice(Obstacle):
         draft.add(draft.section("configuration/resources"), "primitive", device)
 
     def fact(self) -> Fact:
-        switch = self.scene.pacemaker.fencing_switch
+        switch = self.cluster.pacemaker.fencing_switch
         how = f"{switch.name}={switch.value}" if switch else "stonith-enabled is true by default"
         text = f"fencing is enabled ({how}), but there is no fence device"
         return self._fact(text, switch.span if switch else None)
 
-    def ways(self) -> Iterator[Sequence[Way]]:
-        example = self.scene.shell.new_fence_device(next(iter(self.scene.hosts), "NODE"))
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
+        example = self.cluster.shell.new_fence_device(next(iter(self.cluster.hosts), "NODE"))
         yield self._lifting(f"add a fence device for each node{f': {example}' if example else ''}")
 
 
@@ -217,21 +243,21 @@ _DOES = {"start": "starts", "stop": "stops", "promote": "is promoted", "demote":
 _AFTER = {"stop": "the stop of ", "promote": "the promotion of ", "demote": "the demotion of "}
 
 
-def dependencies(scene: Scene) -> Iterator[Obstacle]:
-    for constraint in scene.pacemaker.constraints:
+def dependencies(cluster: Scene) -> Iterator[Obstacle]:
+    for constraint in cluster.pacemaker.constraints:
         if not isinstance(constraint, Location):
-            yield Dependency(scene, constraint)
-    for name in dict.fromkeys(ticket.ticket for ticket in scene.pacemaker.tickets):
-        state = _state(scene.cib, name)
-        granted, standby = (values.boolean(state.get(one, "")) for one in ("granted", "standby"))
+            yield Dependency(cluster, constraint)
+    for name in dict.fromkeys(ticket.ticket for ticket in cluster.pacemaker.tickets):
+        state = _state(cluster.cib, name)
+        granted, standby = (values.boolean(state.get(key, "")) for key in ("granted", "standby"))
         if standby or not granted:
-            yield Withheld(scene, name, granted=bool(granted), standby=bool(standby))
+            yield Withheld(cluster, name, granted=bool(granted), standby=bool(standby))
 
 
 def _state(draft: Draft, ticket: str) -> Element:
     tickets = draft.section("status/tickets")
-    found = next((one for one in tickets if one.get("id") == ticket), None)
-    return SubElement(tickets, "ticket_state", id=ticket) if found is None else found
+    state = next((child for child in tickets if child.get("id") == ticket), None)
+    return SubElement(tickets, "ticket_state", id=ticket) if state is None else state
 
 
 def _role(member: Member) -> str:
@@ -240,55 +266,62 @@ def _role(member: Member) -> str:
 
 
 class Dependency(Obstacle):
-    def __init__(self, scene: Scene, constraint: Constraint) -> None:
-        super().__init__(scene)
+    """An order, colocation or ticket constraint."""
+
+    def __init__(self, cluster: Scene, constraint: Constraint) -> None:
+        super().__init__(cluster)
         self.constraint, self.kind = constraint, _KINDS[type(constraint)]
-        named = (scene.pacemaker.named(member.name) for member in constraint.members())
-        self.resources = tuple(dict.fromkeys(one.id for some in named for one in some))
+        named = (cluster.pacemaker.named(member.name) for member in constraint.members())
+        self.resources = tuple(
+            dict.fromkeys(resource.id for resources in named for resource in resources)
+        )
         self.noun = constraint.kind.removeprefix("rsc_").replace("ticket", "ticket constraint")
 
     def lift(self, draft: Draft) -> None:
         draft.remove_constraint(self.constraint.id)
 
     def fact(self) -> Fact:
-        one = self.constraint
-        name = f"{self.noun} '{one.id}'"
-        if self.kind is Kind.COLOCATION and abs(one.score or 0) < INFINITY:
-            name += f" (score {one.score or 0})"
-        if attribute := one.element.get("node-attribute"):
+        constraint = self.constraint
+        name = f"{self.noun} '{constraint.id}'"
+        if self.kind is Kind.COLOCATION and abs(constraint.score or 0) < INFINITY:
+            name += f" (score {constraint.score or 0})"
+        if attribute := constraint.element.get("node-attribute"):
             name += f" (by the node attribute '{attribute}')"
-        return self._fact(f"{name}: {self._clause()}", one.span, one.id)
+        return self._fact(f"{name}: {self._clause()}", constraint.span, constraint.id)
 
     def _clause(self) -> str:
-        one, which = self.constraint, self.scene.which
-        names = quoted([member.name for member in one.members()], 6)
-        if isinstance(one, Ticket):
-            return f"ticket '{one.ticket}' is required for {names}"
-        if isinstance(one, Order):
-            if not (one.first and one.then):
+        constraint, describe = self.constraint, self.cluster.describe_resource
+        names = quoted([member.name for member in constraint.members()], 6)
+        if isinstance(constraint, Ticket):
+            return f"ticket '{constraint.ticket}' is required for {names}"
+        if isinstance(constraint, Order):
+            if not (constraint.first and constraint.then):
                 return f"{names} depend on each other in this sequence"
-            first = one.first.role or "start"
-            does = _DOES.get(one.then.role or first, "acts")
-            return f"'{one.then.name}' {does} after {_AFTER.get(first, '')}{which(one.first.name)}"
-        score = one.score or 0
+            first_action = constraint.first.role or "start"
+            predicate = _DOES.get(constraint.then.role or first_action, "acts")
+            awaited = f"{_AFTER.get(first_action, '')}{describe(constraint.first.name)}"
+            return f"'{constraint.then.name}' {predicate} after {awaited}"
+        score = constraint.score or 0
         verb = "must" if abs(score) >= INFINITY else "should"
         verb += " not run" if score < 0 else " run"
-        if not (isinstance(one, Colocation) and one.dependent and one.primary):
+        if not (isinstance(constraint, Colocation) and constraint.dependent and constraint.primary):
             return f"{names} {verb} together"
-        dependent = f"{_role(one.dependent)}'{one.dependent.name}'"
-        return f"{dependent} {verb} with {_role(one.primary)}{which(one.primary.name)}"
+        dependent = f"{_role(constraint.dependent)}'{constraint.dependent.name}'"
+        return f"{dependent} {verb} with {_role(constraint.primary)}{describe(constraint.primary.name)}"
 
-    def ways(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
         id_ = self.constraint.id
         text = f"if it is not needed, remove {self.noun} '{id_}'"
-        yield self._lifting(text, self.scene.shell.delete_constraint(id_))
+        yield self._lifting(text, self.cluster.shell.delete_constraint(id_))
 
 
 class Withheld(Obstacle):
+    """A ticket that is not granted, or is in standby."""
+
     kind = Kind.TICKET
 
-    def __init__(self, scene: Scene, ticket: str, *, granted: bool, standby: bool) -> None:
-        super().__init__(scene)
+    def __init__(self, cluster: Scene, ticket: str, *, granted: bool, standby: bool) -> None:
+        super().__init__(cluster)
         self.ticket, self.granted, self.standby = ticket, granted, standby
 
     def lift(self, draft: Draft) -> None:
@@ -298,7 +331,7 @@ class Withheld(Obstacle):
         state = "is in standby" if self.granted else "is not granted to this site"
         return self._fact(f"ticket '{self.ticket}' {state}", id_=self.ticket)
 
-    def ways(self) -> Iterator[Sequence[Way]]:
+    def remedy_options(self) -> Iterator[Sequence[Way]]:
         commands = [sh("crm_ticket --ticket {} --activate", self.ticket)] * self.standby
         text = "activate the ticket"
         if not self.granted:
