@@ -1,12 +1,18 @@
 """Typed views of configurations, as the daemons read them.
 
-Modules for corosync.conf are directly in this package:
+For corosync.conf:
 
-* `cmap` is the map that the daemon stores, `corosync` the effective configuration, with `nodes`, `links`,
-  `timers`, `crypto`, `votes`, `device`, `logging` and `address`.
-* `options` has all options as data; `schema` has those of one release.
-* `clusters` compares the files of several clusters.
+* `cmap` is the map of keys that corosync stores; `cmap_edits` changes a file by those keys.
+* `corosync` is the effective configuration, with its `links` and `votes`.
+* `address` parses one address; `addresses` computes networks and lists the addresses of a file.
+* `options` has all options as data, each an `option`; `schema` has the options of one release.
+* `outline` walks the syntax tree; `invalid_text` finds names and values that corosync cannot use.
+* `clusters` groups and compares several files; `reload` says what a change needs to take effect.
 
-`cib`, `crm`, `pacemaker` and `versions` are about Pacemaker, `firewall` about packet filters. The other
-modules help rules.
-"""
+For Pacemaker:
+
+* `cib`, `crm` and `pcs` read the three notations, and report errors as a `refusal`.
+* `pacemaker` is the effective configuration; `versions` compares two versions of it.
+
+For the host, there are `distributions`, `firewall` and `host_files`. `redaction` hides secrets in
+findings."""

@@ -1,8 +1,6 @@
-"""Addresses as the daemon reads them: getaddrinfo(3), restricted to the family that ip_version
-selects.
+"""Parses addresses as corosync does: with getaddrinfo(3), restricted to the family that ip_version selects.
 
-netaddr is only imported for texts that are not plain IPv4 addresses.
-"""
+netaddr is only imported for IPv6 addresses."""
 
 from __future__ import annotations
 
@@ -46,31 +44,33 @@ class Name(NamedTuple):
     text: str
 
 
-# Compiled on demand: most files contain only plain addresses.
+# These patterns are compiled on demand: most files contain only plain addresses.
 _LABELS = r"[A-Za-z0-9_][A-Za-z0-9_-]*(\.[A-Za-z0-9_][A-Za-z0-9_-]*)*\.?"
 _NUMBER = r"0[xX][0-9A-Fa-f]*|[0-9]+"
 
 
 @lru_cache(maxsize=4096)
 def parse(text: str) -> Literal | Name | None:
-    """None for a text that is neither an address nor a name that could ever resolve."""
-    plain = _plain_ipv4(text)
-    if plain is not None:
-        return Literal(4, plain)
+    """Returns the address or host name in `text`, or None if it is neither an address nor a name that could
+    ever resolve."""
+    value = _plain_ipv4(text)
+    if value is not None:
+        return Literal(4, value)
     if ":" in text:
         return _ipv6(text)
-    old = _inet_aton(text)
-    if old is not None:
-        return Literal(4, old)
+    legacy_value = _inet_aton(text)
+    if legacy_value is not None:
+        return Literal(4, legacy_value)
     # A numeric last label is not a top-level domain, so such a text can only be an invalid address.
-    last = text.rstrip(".").rpartition(".")[2]
-    if not re.fullmatch(_LABELS, text) or re.fullmatch(_NUMBER, last):
+    last_label = text.rstrip(".").rpartition(".")[2]
+    if not re.fullmatch(_LABELS, text) or re.fullmatch(_NUMBER, last_label):
         return None
     return Name(text)
 
 
 def _plain_ipv4(text: str) -> int | None:
-    """Dotted decimal notation, as in nearly every file."""
+    """Returns the number for an address in dotted decimal notation, as in nearly every file; otherwise
+    None."""
     parts = text.split(".")
     if len(parts) != 4:
         return None
@@ -88,20 +88,20 @@ def _plain_ipv4(text: str) -> int | None:
 def _ipv6(text: str) -> Literal | Name | None:
     from netaddr import AddrFormatError, IPAddress
 
-    address, mark, scope = text.partition("%")
+    address, percent, scope = text.partition("%")
     try:
-        found = IPAddress(address, 6)
+        ip = IPAddress(address, 6)
     except (AddrFormatError, ValueError):
         return None
-    if mark:
+    if percent:
         # The scope is the name of an interface; only the node knows whether it exists.
         return Name(text) if scope else None
-    return Literal(6, int(found))
+    return Literal(6, int(ip))
 
 
 def _inet_aton(text: str) -> int | None:
-    """The old notations that the C library accepts: `10.20.2` is 10.20.0.2, octal and hexadecimal
-    parts."""
+    """Returns the number for an address in one of the old notations that the C library accepts: fewer parts
+    (`10.20.2` is 10.20.0.2), or octal and hexadecimal parts."""
     if not re.fullmatch(r"[0-9][0-9A-Fa-fxX.]*", text):
         return None
     import socket

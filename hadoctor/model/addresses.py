@@ -1,4 +1,4 @@
-"""The networks of a corosync.conf, and the addresses in it that corosync resolves."""
+"""IP networks, and the addresses in a corosync.conf that corosync resolves."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from hadoctor.model.cmap import Entry
 from hadoctor.model.corosync import Corosync
 from hadoctor.model.links import LINKS_MAX, Link, Node
 
-# Networks: an address with its prefix length, and what can be derived from them.
-#
-# netaddr does the arithmetic. It is imported on first use, because the import takes a tenth of a
+# netaddr does the network arithmetic. It is imported on first use, because the import takes a tenth of a
 # check's time.
 
 BITS = {4: 32, 6: 128}
+"""The length of an address in bits, by family."""
 
 
 class Network(NamedTuple):
-    """`value` is the first address as a number: any address in the network after applying the mask."""
+    """An IP network. `family` is 4 or 6, `value` the first address as a number, and `length` the prefix
+    length."""
 
     family: int
     value: int
@@ -30,6 +30,7 @@ class Network(NamedTuple):
         return f"{self.first}/{self.length}"
 
     def holds(self, literal: object) -> bool:
+        """Returns whether `literal` is an address in this network."""
         return (
             isinstance(literal, Literal)
             and literal.family == self.family
@@ -38,12 +39,12 @@ class Network(NamedTuple):
 
     @property
     def first(self) -> Literal:
-        """The address of the network itself."""
+        """Returns the address of the network itself."""
         return Literal(self.family, self.value)
 
     @property
     def broadcast(self) -> Literal | None:
-        """The broadcast address. IPv6 networks and those with one or two addresses have none."""
+        """Returns the broadcast address. IPv6 networks and networks with one or two addresses have none."""
         if self.family == 6:
             return None
         from netaddr import IPNetwork
@@ -53,7 +54,7 @@ class Network(NamedTuple):
 
 
 def network(literal: Literal, length: int) -> Network:
-    """The network of an address with that prefix length."""
+    """Returns the network with this prefix length that contains the address."""
     from netaddr import AddrFormatError, IPNetwork
 
     try:
@@ -64,8 +65,8 @@ def network(literal: Literal, length: int) -> Network:
 
 
 def common(literals: Sequence[Literal]) -> Network | None:
-    """The smallest network that contains all of these; None without addresses, or with two
-    families."""
+    """Returns the smallest network that contains all the addresses; None if there are none, or if their
+    families differ."""
     if len({literal.family for literal in literals}) != 1:
         return None
     from netaddr import IPAddress, spanning_cidr
@@ -77,17 +78,18 @@ def common(literals: Sequence[Literal]) -> Network | None:
 
 
 def overridden(corosync: Corosync, number: int) -> bool:
-    """Returns whether the nodelist has the address of a link, so that its bindnetaddr has no effect."""
-    ours = corosync.candidates if corosync.nodelist_read else ()
-    return bool(ours) and all(number in node.addresses for node in ours)
+    """Returns whether the nodelist has the local address of link `number`, so that the link's bindnetaddr
+    has no effect."""
+    candidates = corosync.candidates if corosync.nodelist_read else ()
+    return bool(candidates) and all(number in node.addresses for node in candidates)
 
 
 # All addresses in a file that corosync resolves, and the effect if it cannot.
 
 
 class Use(NamedTuple):
-    """An address. `blocks` is the effect if corosync cannot use it; None if it silently ignores the
-    address."""
+    """An address in the file. `blocks` is the effect if corosync cannot use the address; None if corosync
+    then silently ignores it."""
 
     key: str
     entry: Entry
@@ -96,20 +98,23 @@ class Use(NamedTuple):
 
 
 def uses(corosync: Corosync) -> Iterator[Use]:
-    old = corosync.target.before("3.0")
+    """Yields the node, bind and multicast addresses that corosync resolves."""
+    is_v2 = corosync.target.before("3.0")
     for node in corosync.nodes:
         for number, entry in node.addresses.items():
-            if number < (2 if old else LINKS_MAX):  # higher ones are TOT012's
+            if number < (2 if is_v2 else LINKS_MAX):  # rule TOT012 reports higher numbers
                 yield Use(f"ring{number}_addr", entry, node, _of_node(corosync, node, number))
-    by_nodes = set.intersection(*(set(n.addresses) for n in corosync.candidates or _NONE))
+    nodelist_links = set.intersection(
+        *(set(node.addresses) for node in corosync.candidates or _NONE)
+    )
     broadcast = any(link.broadcast for link in corosync.links)
     # 2.x reads the multicast address only with udp.
-    multicast = corosync.transport == "udp" and not broadcast if old else True
-    for link in corosync.links if old or corosync.candidates else ():
+    reads_mcastaddr = corosync.transport == "udp" and not broadcast if is_v2 else True
+    for link in corosync.links if is_v2 or corosync.candidates else ():
         bind = link.keys.get("bindnetaddr")
-        if bind and link.number not in by_nodes:
+        if bind and link.number not in nodelist_links:
             yield Use("bindnetaddr", bind, None, _bind(corosync, link, broadcast))
-        if link.mcastaddr and multicast:
+        if link.mcastaddr and reads_mcastaddr:
             yield Use("mcastaddr", link.mcastaddr, None, Blocks.LOAD)
 
 
@@ -117,10 +122,11 @@ _NONE = (Node(0, {}),)
 
 
 def _of_node(corosync: Corosync, node: Node, number: int) -> Blocks | None:
-    local = node is corosync.local
+    """Returns the effect if corosync cannot use the address of `node` on link `number`."""
+    is_local = node is corosync.local
     if corosync.target.since("3.0"):
-        return Blocks.LOAD if corosync.nodelist_read or local else None
-    if local:
+        return Blocks.LOAD if corosync.nodelist_read or is_local else None
+    if is_local:
         # The first ring is usable, otherwise this would not be the local node; all rings must have
         # the same family.
         return Blocks.LOAD if number else None
@@ -131,6 +137,7 @@ def _of_node(corosync: Corosync, node: Node, number: int) -> Blocks | None:
 
 
 def _bind(corosync: Corosync, link: Link, broadcast: bool) -> Blocks | None:
+    """Returns the effect if corosync cannot use the bindnetaddr of `link`."""
     if corosync.target.since("3.0") or link.number > 0:
         return Blocks.LOAD
     if corosync.transport != "udp":

@@ -1,8 +1,7 @@
-"""Several corosync.conf files together: which ones belong to the same cluster, and which clusters
-conflict.
+"""Groups corosync.conf files by cluster, and finds conflicts between clusters and differences within a
+cluster.
 
-Files are never compared in pairs: values that must be equal are the keys of a dictionary.
-"""
+Files are never compared in pairs: values that must be equal are the keys of a dictionary."""
 
 from __future__ import annotations
 
@@ -31,7 +30,7 @@ _COMMON_NODE = r"(?i)(?:ha-?)?(?:node|n|host|server|vm|pcmk|pve)[-_]?(?:\d+|[a-c
 
 
 class Cluster:
-    """The files that belong to one cluster, in the order of the run."""
+    """The files that belong to one cluster, in the order of the input."""
 
     def __init__(self, files: Iterable[Corosync]) -> None:
         self.files = tuple(files)
@@ -51,7 +50,7 @@ class Cluster:
 
     @cached_property
     def hosts(self) -> frozenset[tuple[str, str]]:
-        """All pairs of a node name and one of its addresses."""
+        """Returns all pairs of a node name and one of its addresses."""
         return frozenset(
             (node.label, entry.text)
             for file in self.files
@@ -61,57 +60,64 @@ class Cluster:
 
 
 def clusters(files: Iterable[Corosync], hosts: Sequence[str] = ()) -> tuple[Cluster, ...]:
-    """Groups files by cluster: the same cluster_name, and a common address or the same nodes.
+    """Returns the clusters of these files. Files of one cluster have the same cluster_name, and a common
+    address or the same nodes.
 
-    Many clusters keep the names of an example, so such names are not enough if the IP addresses
-    differ. `hosts`: the host name for each file, if they come from hosts that are examined
-    together, so that one of them is more likely out of date.
-    """
+    Many clusters keep the names from an example, so such names are not enough if the IP addresses differ.
+    `hosts` has the host name for each file if the hosts are examined together. In that case the names are
+    enough, because a different address more likely means an outdated file."""
     all_files = tuple(files)
-    head = list(range(len(all_files)))
-    # A file that has fewer keys joins one that has more: by its name if it has no nodelist, and by
-    # its nodes if it has no IP addresses.
-    seen: dict[Hashable, int] = {
+    parents = list(range(len(all_files)))
+    # A file without a nodelist joins another file by its cluster name, and a file without IP addresses by
+    # its nodes. So the files with a nodelist are registered under both keys in advance.
+    file_by_key: dict[Hashable, int] = {
         key: number
         for number, file in enumerate(all_files)
         if file.nodes
         for key in (file.text("totem.cluster_name"), _members(file))
     }
-    lists = _shared_nodelists(all_files, hosts)
+    nodelist_keys = _shared_nodelists(all_files, hosts)
     for number, file in enumerate(all_files):
-        for key in (*_identity(file, bool(hosts)), *lists.get(number, ())):
-            one, two = _top(head, seen.setdefault(key, number)), _top(head, number)
-            head[max(one, two)] = min(one, two)
-    groups: dict[int, list[Corosync]] = {}
+        for key in (*_identity(file, bool(hosts)), *nodelist_keys.get(number, ())):
+            other_root, root = (
+                _top(parents, file_by_key.setdefault(key, number)),
+                _top(parents, number),
+            )
+            parents[max(other_root, root)] = min(other_root, root)
+    files_by_root: dict[int, list[Corosync]] = {}
     for number, file in enumerate(all_files):
-        groups.setdefault(_top(head, number), []).append(file)
-    return tuple(Cluster(group) for group in groups.values())
+        files_by_root.setdefault(_top(parents, number), []).append(file)
+    return tuple(Cluster(group) for group in files_by_root.values())
 
 
 def _shared_nodelists(files: Sequence[Corosync], hosts: Sequence[str]) -> dict[int, list[Hashable]]:
-    """Different hosts of one nodelist are one cluster, whatever their files call it. A host that
-    comes twice shows two clusters in separate networks, such as a copy for tests."""
-    alike: dict[Hashable, list[int]] = {}
+    """Returns an extra grouping key, by file index, for the files of different hosts with the same
+    nodelist.
+
+    Such hosts are one cluster, whatever their files call it. But a host name that occurs twice indicates
+    two clusters in separate networks, such as a copy for tests."""
+    files_by_nodelist: dict[Hashable, list[int]] = {}
     for number, file in enumerate(files if hosts else ()):
         if len(file.nodes) > 1:
-            alike.setdefault(frozenset(map(_whole, file.nodes)), []).append(number)
+            files_by_nodelist.setdefault(frozenset(map(_whole, file.nodes)), []).append(number)
     return {
         number: [nodes]
-        for nodes, numbers in alike.items()
+        for nodes, numbers in files_by_nodelist.items()
         if len({hosts[number] for number in numbers if hosts[number]}) == len(numbers)
         for number in numbers
     }
 
 
-def _top(head: list[int], number: int) -> int:
-    while head[number] != number:
-        head[number] = head[head[number]]
-        number = head[number]
+def _top(parents: list[int], number: int) -> int:
+    """Returns the root of an element in a union-find forest, and shortens the path to it."""
+    while parents[number] != number:
+        parents[number] = parents[parents[number]]
+        number = parents[number]
     return number
 
 
-def _identity(file: Corosync, from_nodes: bool) -> Iterator[Hashable]:
-    """Files with a common key belong to one cluster."""
+def _identity(file: Corosync, examined_together: bool) -> Iterator[Hashable]:
+    """Yields the grouping keys of a file. Files with a common key belong to one cluster."""
     name = file.text("totem.cluster_name") or ""
     if not file.nodes:
         if name:
@@ -119,10 +125,10 @@ def _identity(file: Corosync, from_nodes: bool) -> Iterator[Hashable]:
         for group in groups(file) if not name else ():
             yield name, group.what, group.ports
         return
-    common = name in COMMON_NAMES or all(
+    has_example_names = name in COMMON_NAMES or all(
         re.fullmatch(_COMMON_NODE, _node(node)) for node in file.nodes
     )
-    if from_nodes or not common or not any(node_addresses(file)):
+    if examined_together or not has_example_names or not any(node_addresses(file)):
         yield _members(file)
     for node in file.nodes:
         for entry in node.addresses.values():
@@ -135,12 +141,14 @@ def _identity(file: Corosync, from_nodes: bool) -> Iterator[Hashable]:
 
 
 def _members(file: Corosync) -> Hashable:
+    """Returns a grouping key from the cluster name and the nodes."""
     name = file.text("totem.cluster_name") or ""
     # Without a cluster name, node names are not enough: many clusters have a node1.
     return name, frozenset(map(_node if name else _whole, file.nodes))
 
 
 def _node(node: Node) -> str:
+    """Returns the name of a node, or else its first address, or else the value of its first key."""
     return (node.name or node.addresses.get(0) or next(iter(node.keys.values()))).text
 
 
@@ -149,7 +157,7 @@ def _whole(node: Node) -> tuple[str, tuple[str, ...]]:
 
 
 class Claim(NamedTuple):
-    """An address and ports that only one cluster of a network can use."""
+    """An address (`what`) and ports that only one cluster in a network can use."""
 
     what: address.Literal
     ports: tuple[int, ...]
@@ -163,7 +171,8 @@ class Claim(NamedTuple):
 
 
 class Clash(NamedTuple):
-    """A claim that an earlier cluster, the `owner`, has made as `other`."""
+    """Two clusters that claim the same address: `cluster` with the claim `mine`, and the earlier cluster
+    `owner` with the claim `other`."""
 
     mine: Claim
     cluster: Cluster
@@ -172,52 +181,55 @@ class Clash(NamedTuple):
 
 
 def groups(file: Corosync) -> Iterator[Claim]:
-    """The multicast addresses that udp sends to. A ring uses its port and the one below."""
+    """Yields the multicast addresses that the udp transport sends to. A ring uses its port and the port
+    below."""
     if file.transport != "udp" or file.target.since("3.1.11"):
         return
-    shared = next((link.broadcast for link in file.links if link.broadcast), None)
+    broadcast = next((link.broadcast for link in file.links if link.broadcast), None)
     name = file.entry("totem.cluster_name")
     for link in file.links[:LINKS_MAX]:
         ports = (link.port, link.port - 1)
         if link.port <= 0:
             continue
-        if shared:
-            yield Claim(BROADCAST, ports, shared.span)
+        if broadcast:
+            yield Claim(BROADCAST, ports, broadcast.span)
         elif link.mcastaddr:
             parsed = address.parse(link.mcastaddr.text)
             if isinstance(parsed, address.Literal) and parsed.multicast:
                 yield Claim(parsed, ports, link.mcastaddr.span)
         elif name and "mcastaddr" not in link.keys:
-            found = derived(name.text, link.number, _family(file))
-            if found:
-                yield Claim(found, ports, name.span, derived=True)
+            group = derived(name.text, link.number, _family(file))
+            if group:
+                yield Claim(group, ports, name.span, derived=True)
 
 
 def derived(name: str, link: int, family: int) -> address.Literal | None:
-    """The multicast address that the daemon derives from cluster_name. None for a name that is not ASCII: the
-    result depends on the processor, which can have signed or unsigned characters."""
+    """Returns the multicast address that corosync derives from cluster_name.
+
+    Returns None for a name that is not ASCII, because the result then depends on whether `char` is signed
+    on the processor."""
     if not name.isascii():
         return None
-    number = 0
+    cluster_id = 0
     for character in name:
-        number = (number << 1) + ord(character) & 0xFFFF
-    number = number + link & 0xFFFF
+        cluster_id = (cluster_id << 1) + ord(character) & 0xFFFF
+    cluster_id = cluster_id + link & 0xFFFF
     if family == 6:
-        return address.Literal(6, 0xFF15 << 112 | number)
+        return address.Literal(6, 0xFF15 << 112 | cluster_id)
     # % 255, not & 255: the daemon does the same.
-    return address.Literal(4, 239 << 24 | 192 << 16 | number >> 8 << 8 | number % 255)
+    return address.Literal(4, 239 << 24 | 192 << 16 | cluster_id >> 8 << 8 | cluster_id % 255)
 
 
 def _family(file: Corosync) -> int:
-    """The family of the local address; if that is unknown, the one that ip_version prefers."""
-    first = next((link for link in file.links if link.number == 0), None)
-    bound = first and (first.local or first.keys.get("bindnetaddr"))
-    parsed = address.parse(bound.text) if bound and file.target.since("3.0") else None
+    """Returns the family of the local address; if that is unknown, the family that ip_version prefers."""
+    link0 = next((link for link in file.links if link.number == 0), None)
+    local_entry = link0 and (link0.local or link0.keys.get("bindnetaddr"))
+    parsed = address.parse(local_entry.text) if local_entry and file.target.since("3.0") else None
     return parsed.family if isinstance(parsed, address.Literal) else file.families[0]
 
 
 def node_addresses(file: Corosync) -> Iterator[Claim]:
-    """The addresses of the nodes, with the ports that the daemon uses there."""
+    """Yields the addresses of the nodes, with the ports that corosync uses on them."""
     ports = {link.number: _ports(link, file) for link in file.links}
     for node in file.nodes:
         for number, entry in node.addresses.items():
@@ -232,14 +244,15 @@ def _ports(link: Link, file: Corosync) -> tuple[int, ...]:
 
 
 def clashes(claims: Iterable[tuple[Cluster, Claim]], *, by_port: bool) -> Iterator[Clash]:
-    """Claims that an earlier cluster has already made. `by_port`: only if a port is the same, too."""
-    first: dict[Hashable, tuple[Cluster, Claim]] = {}
+    """Yields the claims that an earlier cluster has already made. With `by_port`, a port must be the same
+    too."""
+    first_claims: dict[Hashable, tuple[Cluster, Claim]] = {}
     for cluster, claim in claims:
         keys = [(claim.what, port) for port in claim.ports] if by_port else [claim.what]
-        owners = [first.setdefault(key, (cluster, claim)) for key in keys]
-        found = next(((c, other) for c, other in owners if c is not cluster), None)
-        if found:
-            yield Clash(claim, cluster, found[1], found[0])
+        owners = [first_claims.setdefault(key, (cluster, claim)) for key in keys]
+        conflict = next(((owner, other) for owner, other in owners if owner is not cluster), None)
+        if conflict:
+            yield Clash(claim, cluster, conflict[1], conflict[0])
 
 
 _NOT_UNIQUE = (
@@ -287,21 +300,23 @@ SHARED = ("totem", "nodelist", "quorum")
 """Sections that must be equal on all nodes; logging, system, uidgid and resources may differ."""
 _OWN = frozenset(
     (
-        "totem.config_version",  # CLU003
+        "totem.config_version",  # rule CLU003 compares it
         "totem.interface.bindnetaddr",
         "totem.interface.member.memberaddr",
         "totem.nodeid",
         "totem.keyfile",
     )
 )
+"""The keys in those sections that are not compared."""
 _CRYPTO = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
 
 Key = tuple[str, str]
-"""The option, and the node that it belongs to, if any."""
+"""The path of an option, and the label of the node that it belongs to, if any. With an empty path, the key
+refers to the presence of the node."""
 
 
 class Answer(NamedTuple):
-    """The value of a key in one file. Without an entry it is the default."""
+    """The value of a key in one file. If `entry` is None, the value is the default."""
 
     file: Corosync
     value: object
@@ -311,63 +326,70 @@ class Answer(NamedTuple):
 
 
 class Difference(NamedTuple):
+    """A key whose value in one file (`mine`) differs from the most frequent value in the cluster
+    (`other`)."""
+
     option: str
-    """Its path in the map; empty where the node itself is missing on one side."""
+    """The path of the option in the map; empty if the node itself is missing in one of the files."""
     node: str
     mine: Answer
     other: Answer
-    """The most frequent value; of equally frequent ones the first."""
+    """The most frequent value; the first one if several are equally frequent."""
     at: Span
     other_at: Span
 
 
 def differences(cluster: Cluster) -> Iterator[Difference]:
-    """In the order of keys, and for each key in the order of files."""
+    """Yields the differences between the files of a cluster, ordered by key and then by file."""
     if len(cluster.files) < 2:
         return
     labels, places = _Labels(cluster), _Places()
-    answers_by_file = [_answers(file, labels) for file in cluster.files]
-    nodes = [{key[1] for key in one if key[1]} for one in answers_by_file]
-    for key in dict.fromkeys(key for one in answers_by_file for key in one):
-        answers = []
-        sample = next(one[key] for one in answers_by_file if key in one)
-        for file, one, there in zip(cluster.files, answers_by_file, nodes, strict=True):
-            if key[1] and key[0] and key[1] not in there:
+    values_by_file = [_answers(file, labels) for file in cluster.files]
+    nodes_by_file = [{key[1] for key in values if key[1]} for values in values_by_file]
+    for key in dict.fromkeys(key for values in values_by_file for key in values):
+        settings = []
+        sample = next(values[key] for values in values_by_file if key in values)
+        for file, file_values, file_nodes in zip(
+            cluster.files, values_by_file, nodes_by_file, strict=True
+        ):
+            if key[1] and key[0] and key[1] not in file_nodes:
                 continue  # the missing node is a difference of its own
-            answer = one.get(key) or _default_answer(file, key, sample)
-            if answer:
-                here = one.get(("", key[1]))
-                answers.append(answer._replace(section=here and here.section))
-        counts = Counter(answer.value for answer in answers)
+            setting = file_values.get(key) or _default_answer(file, key, sample)
+            if setting:
+                presence = file_values.get(("", key[1]))
+                settings.append(setting._replace(section=presence and presence.section))
+        counts = Counter(setting.value for setting in settings)
         if len(counts) > 1:
-            most = counts.most_common(1)[0][0]
-            other = next(answer for answer in answers if answer.value == most)
-            for mine in answers:
-                if mine.value != most and not _maybe_equal(mine, other):
-                    yield Difference(*key, mine, other, places(key, mine), places(key, other))
+            majority = counts.most_common(1)[0][0]
+            reference = next(setting for setting in settings if setting.value == majority)
+            for outlier in settings:
+                if outlier.value != majority and not _maybe_equal(outlier, reference):
+                    yield Difference(
+                        *key, outlier, reference, places(key, outlier), places(key, reference)
+                    )
 
 
 class _Places:
-    """The place of an answer in its file, or where it would be set. Finding a section needs a walk
-    through the file, so the result is kept."""
+    """Finds the place of a value in its file, or where it would be set. Finding a section needs a walk
+    through the file, so the result is cached."""
 
     def __init__(self) -> None:
         self.known: dict[tuple[Corosync, str], Span] = {}
 
-    def __call__(self, key: Key, answer: Answer) -> Span:
-        if answer.entry and key[0]:
-            return answer.entry.span
-        if answer.section:
-            return answer.section.head_span
-        top = key[0].partition(".")[0] or "nodelist"
-        if (answer.file, top) not in self.known:
-            self.known[answer.file, top] = answer.file.place(top)
-        return self.known[answer.file, top]
+    def __call__(self, key: Key, setting: Answer) -> Span:
+        if setting.entry and key[0]:
+            return setting.entry.span
+        if setting.section:
+            return setting.section.head_span
+        section = key[0].partition(".")[0] or "nodelist"
+        if (setting.file, section) not in self.known:
+            self.known[setting.file, section] = setting.file.place(section)
+        return self.known[setting.file, section]
 
 
 class _Labels:
-    """The labels of nodes: their names. A node without a name, or with a name that no other file has, gets
-    the name of the node with the same address in the first file."""
+    """Gives each node a label that is the same in all files of a cluster, usually its name. A node without
+    a name, or with a name that no other file has, gets the name of the first node with the same address."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.names: dict[Corosync, set[str]] = {}
@@ -378,17 +400,21 @@ class _Labels:
                 if node.name and 0 in node.addresses:
                     self.of_address.setdefault(node.addresses[0].text, node.name.text)
         self.files = Counter(name for names in self.names.values() for name in names)
+        """The number of files that have each node name."""
 
     def label(self, file: Corosync, node: Node) -> str:
         ring = node.addresses.get(0)
-        known = self.of_address.get(ring.text) if ring else None
-        if known is None or known in self.names[file]:
+        name_by_address = self.of_address.get(ring.text) if ring else None
+        if name_by_address is None or name_by_address in self.names[file]:
             return node.label
-        return known if node.name is None or self.files[node.name.text] == 1 else node.label
+        return (
+            name_by_address if node.name is None or self.files[node.name.text] == 1 else node.label
+        )
 
 
 def _answers(file: Corosync, labels: _Labels) -> dict[Key, Answer]:
-    found: dict[Key, Answer] = {}
+    """Returns the values of a file that must be equal on all nodes."""
+    values: dict[Key, Answer] = {}
     for path, entry in file.cmap.entries.items():
         option = entry.option
         if option is None or option.dead or path.startswith("nodelist."):
@@ -400,18 +426,19 @@ def _answers(file: Corosync, labels: _Labels) -> dict[Key, Answer]:
         value = _value(entry)
         if path in _CRYPTO:
             value = getattr(file.crypto, "hash" if path == _CRYPTO[2] else "cipher")
-        found[path, ""] = Answer(file, value, entry)
+        values[path, ""] = Answer(file, value, entry)
     for node in file.nodes:
         label = labels.label(file, node)
-        first = next(iter(node.keys.values()))
-        found["", label] = Answer(file, True, first, node.section)
+        first_entry = next(iter(node.keys.values()))
+        values["", label] = Answer(file, True, first_entry, node.section)
         for key, entry in node.keys.items():
             if entry.option is not None:
-                found[f"nodelist.node.{key}", label] = Answer(file, _value(entry), entry)
-    return found
+                values[f"nodelist.node.{key}", label] = Answer(file, _value(entry), entry)
+    return values
 
 
 def _value(entry: Entry) -> object:
+    """Returns the value of an entry in a form that is equal if corosync treats it as equal."""
     option = entry.option
     if option and option.kind is Kind.ADDRESS:
         parsed = address.parse(entry.text)
@@ -424,8 +451,8 @@ def _value(entry: Entry) -> object:
 
 
 def _default_answer(file: Corosync, key: Key, sample: Answer) -> Answer | None:
-    """The effective value where the file does not have the key; None where the file has it with an
-    unreadable value, which is another finding."""
+    """Returns the effective value of a key that the file does not have. Returns None if the file has the
+    key with an unreadable value, which is another finding."""
     path, _ = key
     if not path:
         return Answer(file, False, None)
@@ -442,29 +469,34 @@ def _default_answer(file: Corosync, key: Key, sample: Answer) -> Answer | None:
 
 
 def default_of(file: Corosync, path: str, entry: Entry) -> str:
-    """The value of a key that `file` does not have. `entry` is that key in another file."""
+    """Returns the default value of a key that `file` does not have. `entry` is that key in another file."""
     if path == "quorum.expected_votes":
         return str(file.votes.node_votes)
     if path == "quorum.wait_for_all":
         return str(int(file.votes.two_node))
     if entry.option and entry.option.path == "totem.interface.mcastport":
         number = path.split(".")[2]
-        old = file.target.before("3.0") or not number.isdigit()
-        return str(DEFAULT_PORT + (0 if old else int(number[:4])))
+        no_offset = file.target.before("3.0") or not number.isdigit()
+        return str(DEFAULT_PORT + (0 if no_offset else int(number[:4])))
     return entry.option.default if entry.option else ""
 
 
 def _missing(file: Corosync, entry: Entry) -> bool:
+    """Returns False if `file` seems to have the key of `entry`, but with an unreadable value."""
     path = f"{entry.schema_path.rpartition('.')[0]}.{entry.pair.key}"
     return path in file.cmap.entries or file.absent(path)
 
 
-def _maybe_equal(mine: Answer, other: Answer) -> bool:
-    """Two host names may resolve to the same address: only the node can tell. The same word that two
-    releases read differently is not a difference of the files."""
-    if mine.entry is None or other.entry is None or not mine.entry.option:
+def _maybe_equal(outlier: Answer, reference: Answer) -> bool:
+    """Returns whether two different values may mean the same.
+
+    Only the node can tell which address a host name resolves to. And if two releases read the same word
+    differently, the files do not differ."""
+    if outlier.entry is None or reference.entry is None or not outlier.entry.option:
         return False
-    if mine.file.target != other.file.target and mine.entry.text == other.entry.text:
+    if outlier.file.target != reference.file.target and outlier.entry.text == reference.entry.text:
         return True
-    both = (mine.value, other.value)
-    return mine.entry.option.kind is Kind.ADDRESS and any(isinstance(v, str) for v in both)
+    values = (outlier.value, reference.value)
+    return outlier.entry.option.kind is Kind.ADDRESS and any(
+        isinstance(value, str) for value in values
+    )

@@ -1,11 +1,10 @@
-"""The flat, typed map in which corosync stores a file, built like corosync's own parser does.
+"""The flat, typed map (cmap) in which corosync stores a file, built in the same way as by corosync's
+parser.
 
-Sections are only prefixes of paths, with a few exceptions: `interface` is collected and stored
-under its link number when it closes, `node` under its position, and `logger_subsys` under its
-subsystem. Everything else goes directly into the map, and the last of equal keys applies. What
-corosync cannot store becomes a fault. Source: corosync, each release tested; see
-`corosync-cmapctl`.
-"""
+Sections are only prefixes of paths, with a few exceptions: `interface` is collected and stored under its
+link number when it closes, `node` under its position, and `logger_subsys` under its subsystem. Everything
+else goes directly into the map, and if a key is repeated, its last value applies. Anything that corosync
+cannot store becomes a fault. Source: corosync, each release tested; see `corosync-cmapctl`."""
 
 from __future__ import annotations
 
@@ -56,7 +55,8 @@ class FaultKind(Enum):
 
 
 class CmapFault(NamedTuple):
-    """A part of the file that corosync cannot store. `refused`: it rejects the whole file because of it."""
+    """A part of the file that corosync cannot store. `refused` is True if corosync rejects the whole file
+    because of it."""
 
     kind: FaultKind
     at: Span
@@ -68,7 +68,8 @@ class CmapFault(NamedTuple):
 
 
 class Entry(NamedTuple):
-    """A key of the map, its value, and the place of both. `schema_path` names the option."""
+    """A key of the map, with its value and the line that sets it. `schema_path` is the path without link
+    numbers, node positions and subsystem names."""
 
     path: str
     value: int | str
@@ -91,6 +92,8 @@ class Entry(NamedTuple):
 
 
 class Cmap(NamedTuple):
+    """The map that results from a file, and the parts of the file that could not be stored."""
+
     entries: dict[str, Entry]
     """The final map: each path with its last value."""
     stored: tuple[Entry, ...]
@@ -100,7 +103,7 @@ class Cmap(NamedTuple):
     """Schema paths of keys that are in the file but could not be stored."""
 
     def text(self, path: str) -> str | None:
-        """A text value; None if the key is missing or was stored as a number."""
+        """Returns the text value of a key; None if the key is missing or was stored as a number."""
         entry = self.entries.get(path)
         return entry.value if entry is not None and isinstance(entry.value, str) else None
 
@@ -113,7 +116,7 @@ def load(document: Document, target: Target) -> Cmap:
     loader = _Loader(schema(target))
     loader.section(document.root)
     return Cmap(
-        {e.path: e for e in loader.stored},
+        {entry.path: entry for entry in loader.stored},
         tuple(loader.stored),
         tuple(loader.faults),
         frozenset(loader.spoiled),
@@ -121,7 +124,8 @@ def load(document: Document, target: Target) -> Cmap:
 
 
 class _Frame:
-    """An open section during the walk."""
+    """An open section during the walk. `state` is the innermost section that changes how keys are read, and
+    `todo` yields the children that are not read yet."""
 
     def __init__(self, node: Section, path: str, state: str) -> None:
         self.node = node
@@ -131,24 +135,33 @@ class _Frame:
 
 
 class _Loader:
-    def __init__(self, options: Schema) -> None:
-        self.schema = options
-        target = options.target
+    """Walks the syntax tree and stores its keys, like the callback of corosync's parser."""
+
+    def __init__(self, release_schema: Schema) -> None:
+        self.schema = release_schema
+        target = release_schema.target
         self.lenient = target.before("3.0")
-        self.nested = target.since("3.1.10")  # sub-sections of special sections are plain paths
+        """Whether this is corosync 2, which skips a key with an invalid name instead of failing."""
+        self.nested = target.since("3.1.10")
+        """Whether a section inside a state section only extends the path of its keys."""
         self.collects = _COLLECTED_2 if self.lenient else _COLLECTED_3
         self.stored: list[Entry] = []
         self.faults: list[CmapFault] = []
         self.spoiled: set[str] = set()
+        """The schema paths of the keys that could not be stored."""
         self.node_number = 0
         self.ring0 = False
         self.link = 0
+        """The link number of the open interface section."""
         self.interface: dict[str, Entry] = {}
         self.members: list[Entry] = []
         self.items: list[Entry] = []
+        """The keys of the open logger_subsys or logging_daemon section."""
         self.names: dict[str, str] = {}
+        """The values of that section's `subsys` and `name` keys."""
 
     def section(self, root: Section) -> None:
+        """Reads a section and everything inside it."""
         stack = [_Frame(root, "", "")]
         while stack:
             frame = stack[-1]
@@ -165,14 +178,15 @@ class _Loader:
                 if stack:
                     self.end(frame)
 
-    def begin(self, node: Section, around: _Frame) -> _Frame | None:
-        path = f"{around.path}.{node.name}" if around.path else node.name
-        if len(around.path) + len(node.name) + 1 >= PATH_MAX:
+    def begin(self, node: Section, parent: _Frame) -> _Frame | None:
+        """Opens a section and returns its frame; None if its path is too long."""
+        path = f"{parent.path}.{node.name}" if parent.path else node.name
+        if len(parent.path) + len(node.name) + 1 >= PATH_MAX:
             self.faults.append(
                 CmapFault(FaultKind.PATH_TOO_LONG, node.name_span, path, section=node)
             )
             return None
-        state = path if path in _STATES else around.state
+        state = path if path in _STATES else parent.state
         if path == "totem.interface":
             self.link, self.interface, self.members = 0, {}, []
         elif path in ("logging.logger_subsys", "logging.logging_daemon"):
@@ -189,24 +203,25 @@ class _Loader:
         return _Frame(node, path, state)
 
     def pair(self, pair: Pair, frame: _Frame) -> None:
+        """Stores a key, or collects it until its section ends."""
         key, path, state = pair.key, frame.path, frame.state
-        whole = f"{path}.{key}" if path else key
+        full_path = f"{path}.{key}" if path else key
         if len(path) + len(key) + 1 >= PATH_MAX:
             self.faults.append(
                 CmapFault(
-                    FaultKind.PATH_TOO_LONG, pair.key_span, whole, pair=pair, section=frame.node
+                    FaultKind.PATH_TOO_LONG, pair.key_span, full_path, pair=pair, section=frame.node
                 )
             )
             return
-        # Up to 3.1.9 the special sections recognise their keys by name alone, at any depth.
+        # Up to 3.1.9 the state sections recognise their keys by name alone, at any depth.
         section = path if self.nested or state not in ("nodelist.node", "uidgid") else state
         kind = self.schema.kind_of(section, key, state)
         option = self.schema.option(section, key)
-        value = self.value(kind, pair, whole, option, frame)
+        value = self.value(kind, pair, full_path, option, frame)
         if value is None:
             return
-        rest = path[len(state) + 1 :] + "." if self.nested and path != state else ""
-        entry = Entry(whole, value, pair, frame.node, f"{section}.{key}".lstrip("."), option)
+        subpath = path[len(state) + 1 :] + "." if self.nested and path != state else ""
+        entry = Entry(full_path, value, pair, frame.node, f"{section}.{key}".lstrip("."), option)
         match state:
             case "totem.interface" if path == state and key in self.collects:
                 if key in ("linknumber", "ringnumber"):
@@ -215,27 +230,29 @@ class _Loader:
                     self.interface[key] = entry
             case "totem.interface.member":
                 if key != "memberaddr":
-                    self.fault(FaultKind.FOREIGN_IN_MEMBER, pair, whole, frame)
+                    self.fault(FaultKind.FOREIGN_IN_MEMBER, pair, full_path, frame)
                 self.members.append(entry)
             case "logging.logger_subsys" | "logging.logging_daemon":
-                name = rest + key
+                name = subpath + key
                 if name == "subsys" or (name == "name" and state.endswith("daemon")):
                     self.names[name] = str(value)
                 self.items.append(entry._replace(path=name))
             case "uidgid":
-                if rest or key not in ("uid", "gid"):
-                    self.fault(FaultKind.FOREIGN_IN_UIDGID, pair, whole, frame)
+                if subpath or key not in ("uid", "gid"):
+                    self.fault(FaultKind.FOREIGN_IN_UIDGID, pair, full_path, frame)
                 else:
                     self.account(entry, key)
             case "nodelist.node":
                 self.ring0 = self.ring0 or key == "ring0_addr"
-                self.store(entry, f"nodelist.node.{self.node_number}.{rest}{key}")
+                self.store(entry, f"nodelist.node.{self.node_number}.{subpath}{key}")
             case _:
-                self.store(entry, whole)
+                self.store(entry, full_path)
 
     def value(
         self, kind: Kind, pair: Pair, path: str, option: Option | None, frame: _Frame
     ) -> int | str | None:
+        """Returns the value converted to the type `kind`; records a fault and returns None if it is
+        invalid."""
         text = pair.value
         if kind is Kind.DSCP:
             number = dscp(text)
@@ -264,6 +281,7 @@ class _Loader:
         frame: _Frame,
         option: Option | None = None,
     ) -> None:
+        """Records that a pair cannot be stored."""
         at = pair.key_span if kind in _KEY_FAULTS else pair.value_span
         self.faults.append(CmapFault(kind, at, path, True, option, pair, frame.node))
         self.spoiled.add(f"{frame.path}.{pair.key}")
@@ -287,7 +305,7 @@ class _Loader:
         self.stored.append(entry._replace(path=path))
 
     def account(self, entry: Entry, key: str) -> None:
-        """Stores uid and gid as a flag under the number of the account. Only the node can look up names,
+        """Stores a uid or gid as a flag under the number of the account. Only the node can look up names,
         except root, which is always 0."""
         number = strtol(entry.text)
         name = "0" if entry.text == "root" else str(number) if number is not None else entry.text
@@ -295,53 +313,62 @@ class _Loader:
             self.store(entry._replace(value=1), f"uidgid.config.{key}.{name}")
 
     def end(self, frame: _Frame) -> None:
-        whole = frame.path == frame.state
+        """Closes a section and stores the keys that were collected in it."""
+        is_state_section = frame.path == frame.state
         match frame.state:
-            case "totem.interface" if whole or not self.nested:
+            case "totem.interface" if is_state_section or not self.nested:
                 for key, entry in self.interface.items():
                     self.store(entry, f"totem.interface.{self.link}.{key}")
                 for number, entry in enumerate(reversed(self.members)):
                     self.store(entry, f"totem.interface.{self.link}.member.{number}")
-                if not whole:  # texts are discarded, numbers are kept until the section ends
+                if (
+                    not is_state_section
+                ):  # texts are discarded, numbers are kept until the section ends
                     self.interface = {
-                        k: e for k, e in self.interface.items() if isinstance(e.value, int)
+                        key: entry
+                        for key, entry in self.interface.items()
+                        if isinstance(entry.value, int)
                     }
-            case "logging.logger_subsys" if whole:
+            case "logging.logger_subsys" if is_state_section:
                 if "subsys" not in self.names:
                     self.missing(FaultKind.NO_SUBSYS, frame)
                 else:
                     self.named(f"logging.logger_subsys.{self.names['subsys']}", ("subsys",))
-            case "logging.logging_daemon" if whole:
+            case "logging.logging_daemon" if is_state_section:
                 self.daemon(frame)
-            case "nodelist.node" if whole or not self.nested:
+            case "nodelist.node" if is_state_section or not self.nested:
                 if self.lenient and not self.ring0:
                     self.missing(FaultKind.NO_RING0, frame)
                 self.node_number += 1
 
     def missing(self, kind: FaultKind, frame: _Frame) -> None:
+        """Records that a section lacks a required key."""
         self.faults.append(CmapFault(kind, frame.node.head_span, frame.path, section=frame.node))
 
     def daemon(self, frame: _Frame) -> None:
-        """Handles logging_daemon: `name: corosync` means logging itself; corosync only stores other names."""
+        """Stores a logging_daemon section. `name: corosync` means the logging section itself; corosync
+        stores other names but does not use them."""
         name, subsys = self.names.get("name"), self.names.get("subsys")
         if name is None:
             self.missing(FaultKind.NO_NAME, frame)
         elif name != "corosync":
-            below = f".{subsys}" if subsys is not None else ""
-            self.named(f"logging.logging_daemon.{name}{below}", ("name", "subsys"))
+            suffix = f".{subsys}" if subsys is not None else ""
+            self.named(f"logging.logging_daemon.{name}{suffix}", ("name", "subsys"))
         elif subsys is not None:
             self.named(f"logging.logger_subsys.{subsys}", ("subsys",), drop=("name",))
         else:
             self.named("logging", (), drop=("name",))
 
-    def named(self, prefix: str, last: tuple[str, ...], drop: tuple[str, ...] = ()) -> None:
-        """Stores the collected keys. They are in reverse order, so the first of equal keys stays; only the
-        name itself comes from the last."""
-        naming = {e.path: e for e in self.items if e.path in last}
+    def named(self, prefix: str, name_keys: tuple[str, ...], drop: tuple[str, ...] = ()) -> None:
+        """Stores the collected keys of a logging section below `prefix`, except the keys in `drop`.
+
+        Corosync stores them in reverse order, so the first value of a repeated key applies. Only the
+        `name_keys` get their last value."""
+        name_entries = {entry.path: entry for entry in self.items if entry.path in name_keys}
         for entry in reversed(self.items):
-            if entry.path not in last and entry.path not in drop:
+            if entry.path not in name_keys and entry.path not in drop:
                 self.store(entry, f"{prefix}.{entry.path}")
-        for entry in naming.values():
+        for entry in name_entries.values():
             self.store(entry, f"{prefix}.{entry.path}")
 
 

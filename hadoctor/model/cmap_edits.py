@@ -1,4 +1,4 @@
-"""Edits a corosync.conf by the keys of its map, and writes one from such keys."""
+"""Edits a corosync.conf by its cmap keys, and writes a corosync.conf from such keys."""
 
 from __future__ import annotations
 
@@ -11,28 +11,26 @@ from hadoctor.finding import Edit
 from hadoctor.model.corosync import CorosyncFile
 from hadoctor.target import Target
 
-# Edits that need the whole map: the last of equal keys applies, so removing a key means removing
-# all its lines.
-
 
 def without(corosync: CorosyncFile, *paths: str) -> tuple[Edit, ...]:
-    """Removes these keys from the file."""
-    pairs = {e.pair.start: e.pair for e in corosync.cmap.stored if e.path in paths}
+    """Returns the edits that remove these keys from the file. If a key is repeated, all its lines are
+    removed, because an earlier line would apply otherwise."""
+    pairs = {entry.pair.start: entry.pair for entry in corosync.cmap.stored if entry.path in paths}
     return tuple(delete(pairs[start]) for start in sorted(pairs))
 
 
 def with_value(corosync: CorosyncFile, path: str, value: str) -> tuple[Edit, ...]:
-    """Sets the value of a key: in its line, or in a new last line of its section. No edit if the section
-    does not exist."""
+    """Returns the edits that set the value of a key: in its line, or in a new last line of its section.
+    There are none if the section does not exist."""
     entry = corosync.entry(path)
     if entry is not None:
         return (set_value(entry.pair, value),)
     section, _, key = path.rpartition(".")
-    found = corosync.sections(section)
-    return (append(found[0], f"{key}: {value}"),) if found and found[0].closed else ()
+    sections = corosync.sections(section)
+    return (append(sections[0], f"{key}: {value}"),) if sections and sections[0].closed else ()
 
 
-# A corosync.conf from the keys of a map: the reverse of `cmap.load`.
+# Writing a corosync.conf from the keys of a map: the reverse of `cmap.load`.
 
 _REPEATED = ("node", "interface", "logger_subsys", "logging_daemon")
 """In the map, a number or a name follows these sections."""
@@ -41,27 +39,31 @@ Row = tuple[list[str], str]
 
 
 def as_text(keys: Mapping[str, str], target: Target) -> bytes:
-    """Leaves out what a file cannot hold, and the members of an interface."""
+    """Returns a corosync.conf with these keys. It leaves out the members of an interface, and keys and
+    values that a file cannot express."""
     rows = sorted(
         (key.split("."), value)
         for key, value in keys.items()
         if _KEY.fullmatch(key) and ".member." not in key and not re.search(r"[{}\n]", value)
     )
-    number = "linknumber" if target.since("3.0") else "ringnumber"
-    return "\n".join((*_lines(rows, number), "")).encode(errors="replace")
+    link_key = "linknumber" if target.since("3.0") else "ringnumber"
+    return "\n".join((*_lines(rows, link_key), "")).encode(errors="replace")
 
 
-def _lines(rows: list[Row], number: str) -> Iterator[str]:
+def _lines(rows: list[Row], link_key: str) -> Iterator[str]:
     yield from (f"{path[0]}: {value}" for path, value in rows if len(path) == 1)
-    for name, inside in _sections(rows):
-        for label, own in _sections(inside) if name in _REPEATED else [("", inside)]:
+    for name, section_rows in _sections(rows):
+        for label, instance_rows in (
+            _sections(section_rows) if name in _REPEATED else [("", section_rows)]
+        ):
             yield f"{name} {{"
             if name == "interface":
-                yield f"{number}: {label}"
-            yield from _lines(own, number)
+                yield f"{link_key}: {label}"
+            yield from _lines(instance_rows, link_key)
             yield "}"
 
 
 def _sections(rows: list[Row]) -> Iterator[tuple[str, list[Row]]]:
+    """Yields the first component of the paths, each with its rows without that component."""
     for name, group in groupby((row for row in rows if len(row[0]) > 1), lambda row: row[0][0]):
         yield name, [(path[1:], value) for path, value in group]

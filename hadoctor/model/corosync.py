@@ -21,11 +21,10 @@ from hadoctor.target import Target
 
 
 class CorosyncFile:
-    """A corosync.conf line by line: the tree, and what corosync stores from each line.
+    """A corosync.conf line by line: the syntax tree, and the keys that corosync stores from each line.
 
-    It exists for every text, even if the nesting of sections is uncertain. It is immutable; results are
-    calculated once, when a rule first asks for them.
-    """
+    This view exists for every text, even if the nesting of sections is uncertain. It is immutable; results
+    are calculated once, when a rule first asks for them."""
 
     def __init__(self, document: Document, target: Target) -> None:
         self.document = document
@@ -61,40 +60,42 @@ class CorosyncFile:
 
     @cached_property
     def _junk_words(self) -> frozenset[str]:
-        """The first words of lines that are not valid pairs: `version = 2` probably means version."""
+        """Returns the first words of the lines that are not valid pairs: `version = 2` probably means the
+        key `version`."""
         words = set()
-        todo: list[Section] = [self.document.root]
-        while todo:
-            for child in todo.pop().children:
+        pending: list[Section] = [self.document.root]
+        while pending:
+            for child in pending.pop().children:
                 if isinstance(child, Junk):
                     words.add(child.text.replace("=", " ").partition(" ")[0])
                 elif isinstance(child, Section):
                     # `ring0_addr: {{ ip }}` opens a section of that name.
                     words.add(child.name.partition(":")[0].strip())
-                    todo.append(child)
+                    pending.append(child)
         return frozenset(words)
 
     @cached_property
     def _sections(self) -> dict[str, list[Section]]:
-        found: dict[str, list[Section]] = {}
+        by_path: dict[str, list[Section]] = {}
         for place in outline(self.document):
             if isinstance(place.node, Section):
-                found.setdefault(place.own_path, []).append(place.node)
-        return found
+                by_path.setdefault(place.own_path, []).append(place.node)
+        return by_path
 
     def sections(self, path: str) -> Sequence[Section]:
-        """The sections with this path, in the order of the file."""
+        """Returns the sections with this path, in the order of the file."""
         return self._sections.get(path, ())
 
     def place(self, path: str) -> Span:
-        """The place for something that is missing: the head of its section, or the beginning of the file."""
-        found = self.sections(path)
-        return found[0].head_span if found else Span(self.source, 0, 0)
+        """Returns the place at which to report a missing key: the head of its section, or the beginning of
+        the file."""
+        sections = self.sections(path)
+        return sections[0].head_span if sections else Span(self.source, 0, 0)
 
 
 class Corosync(CorosyncFile):
-    """The whole configuration as one release of corosync reads it. It exists only if the braces match;
-    otherwise it is uncertain what a section contains."""
+    """The whole configuration as one release of corosync reads it. This view exists only if the braces
+    match; otherwise the content of the sections is uncertain."""
 
     ABSENT = (
         "the braces do not match (COR001, COR013): it is uncertain which section a line belongs to"
@@ -102,7 +103,8 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def transport(self) -> str:
-        """`knet`, `udpu` or `udp`; for an unknown word, the transport that corosync uses instead."""
+        """Returns `knet`, `udpu`, `udp` or (2.x) `iba`. For an unknown word, returns the transport that
+        corosync uses instead."""
         word = self.text("totem.transport")
         if self.target.before("3.0"):
             return word if word in ("udpu", "iba") else "udp"
@@ -118,11 +120,11 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def local(self) -> Node | None:
-        """The node that the file is checked for: the first one that an address can identify.
+        """Returns the node that the file is checked for: the first node that an address can identify.
 
-        None if only the host can tell (host names), or without a nodelist.
-        """
-        for node in sorted(self.nodes, key=lambda n: n.position):
+        Returns None without a nodelist, or if the nodes have host names, which only the host can
+        resolve."""
+        for node in sorted(self.nodes, key=lambda node: node.position):
             if self.target.before("3.0"):
                 entry = node.addresses.get(0)
                 if entry and self.usable(entry.text) is True:
@@ -133,7 +135,7 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def candidates(self) -> tuple[Node, ...]:
-        """The nodes that can be the local one: only `local`, if there is one."""
+        """Returns the nodes that can be the local node; only `local`, if that is known."""
         if self.local:
             return (self.local,)
         if self.target.since("3.0"):
@@ -148,20 +150,20 @@ class Corosync(CorosyncFile):
     def nodelist_read(self) -> bool:
         """Returns whether corosync reads the nodes at all. That requires a name or a ring0_addr in the
         first node (2.x: a ring0_addr)."""
-        first = next((node for node in self.nodes if node.position == 0), None)
-        if first is None:
+        first_node = next((node for node in self.nodes if node.position == 0), None)
+        if first_node is None:
             return False
-        return "ring0_addr" in first.keys or (self.target.since("3.0") and first.nameable)
+        return "ring0_addr" in first_node.keys or (self.target.since("3.0") and first_node.nameable)
 
     @property
     def families(self) -> tuple[int, ...]:
-        """The address families that ip_version allows, the preferred one first."""
+        """Returns the address families that ip_version allows, the preferred family first."""
         word = self.text("totem.ip_version")
         if self.target.before("3.0"):
             return (6,) if word == "ipv6" else (4,)
         default = "ipv4" if self.transport == "udp" else "ipv6-4"
-        known = {"ipv4": (4,), "ipv6": (6,), "ipv4-6": (4, 6), "ipv6-4": (6, 4)}
-        return known.get(word or default, known[default])
+        by_word = {"ipv4": (4,), "ipv6": (6,), "ipv4-6": (4, 6), "ipv6-4": (6, 4)}
+        return by_word.get(word or default, by_word[default])
 
     def usable(self, text: str) -> bool | None:
         """Returns whether corosync can use an address. False if it is invalid or of a family that
@@ -173,17 +175,17 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def links(self) -> tuple[Link, ...]:
-        read = self.nodes if self.nodelist_read else ()
-        return links(self.cmap, read, self.candidates, self.transport, self.target)
+        read_nodes = self.nodes if self.nodelist_read else ()
+        return links(self.cmap, read_nodes, self.candidates, self.transport, self.target)
 
     @cached_property
     def members(self) -> tuple[Member, ...]:
-        """Every address of every node, by link."""
+        """Returns every address of every node, ordered by link."""
         return tuple(member for link in self.links for member in link.members)
 
     @cached_property
     def interfaces(self) -> dict[int, dict[str, Entry]]:
-        """The keys of all interface sections by link number, even those without effect."""
+        """Returns the keys of all interface sections by link number, even of sections without effect."""
         return interface_keys(self.cmap)
 
     @cached_property
@@ -192,7 +194,8 @@ class Corosync(CorosyncFile):
 
     @cached_property
     def counted_members(self) -> int:
-        """The number of members of link 0, which extends the token timeout."""
+        """Returns the number of members that corosync counts on link 0. This number extends the token
+        timeout."""
         link = next((link for link in self.links if link.number == 0), None)
         if link is None:
             return 0
@@ -214,6 +217,8 @@ class Corosync(CorosyncFile):
 
 
 class Crypto(NamedTuple):
+    """The effective cipher and hash."""
+
     cipher: str
     hash: str
     known: bool
@@ -233,6 +238,7 @@ _HASHES = ("none", "md5", "sha1", "sha256", "sha384", "sha512")
 
 
 def crypto(cmap: Cmap, target: Target) -> Crypto:
+    """Returns the effective cipher and hash of a file."""
     return effective(
         cmap.text("totem.secauth"),
         cmap.text("totem.crypto_cipher"),
@@ -244,20 +250,21 @@ def crypto(cmap: Cmap, target: Target) -> Crypto:
 def effective(
     secauth: str | None, chosen_cipher: str | None, chosen_hash: str | None, target: Target
 ) -> Crypto:
-    """Applies secauth first, then crypto_cipher and crypto_hash, each with its default. Unknown
-    words have no effect.
+    """Returns the cipher and hash for these settings. secauth is applied first, then crypto_cipher and
+    crypto_hash. Unknown words have no effect.
 
-    2.x encrypts unless secauth is exactly `off`. 3.0 to 3.1.10 encrypt only if it is exactly `on`.
-    Newer releases encrypt unless secauth is set to anything but exactly `on`.
-    """
+    2.x encrypts unless secauth is exactly `off`. 3.0 to 3.1.10 encrypt only if it is exactly `on`. Newer
+    releases encrypt if it is exactly `on` or not set."""
     if target.before("3.0"):
         cipher, hash_ = ("none", "none") if secauth == "off" else ("aes256", "sha1")
     elif target.before("3.1.11"):
         cipher, hash_ = ("aes256", "sha256") if secauth == "on" else ("none", "none")
     else:
         cipher, hash_ = ("aes256", "sha256") if secauth in (None, "on") else ("none", "none")
-    more = ("3des",) if target.before("3.0") else KNET_CIPHERS if target.since("3.1.11") else ()
-    ciphers = (None, "none", *CIPHERS, *more)
+    extra_ciphers = (
+        ("3des",) if target.before("3.0") else KNET_CIPHERS if target.since("3.1.11") else ()
+    )
+    ciphers = (None, "none", *CIPHERS, *extra_ciphers)
     known = chosen_cipher in ciphers and chosen_hash in (None, *_HASHES)
     if chosen_cipher is not None and chosen_cipher in ciphers:
         cipher = chosen_cipher
@@ -288,7 +295,8 @@ class Timers(NamedTuple):
 
 
 def timers(cmap: Cmap, target: Target, members: int) -> Timers:
-    """`members`: the number of addresses on link 0. More than two extend the token timeout."""
+    """Returns the effective timers. `members` is the number of addresses on link 0; more than two extend
+    the token timeout."""
 
     def value(key: str, default: int) -> int:
         return cmap.number(f"totem.{key}") or default
@@ -296,8 +304,8 @@ def timers(cmap: Cmap, target: Target, members: int) -> Timers:
     token = value("token", 3000 if target.since("3.1") else 1000)
     if members > 2:
         coefficient = cmap.number("totem.token_coefficient")
-        extra = TOKEN_COEFFICIENT if coefficient is None else coefficient
-        token = (token + (members - 2) * extra) & _32_BITS
+        per_member = TOKEN_COEFFICIENT if coefficient is None else coefficient
+        token = (token + (members - 2) * per_member) & _32_BITS
     retransmits = value("token_retransmits_before_loss_const", 4)
     retransmit = value("token_retransmit", _int(token / (retransmits + 0.2)))
     warning = cmap.number("totem.token_warning")
@@ -316,7 +324,7 @@ def timers(cmap: Cmap, target: Target, members: int) -> Timers:
 
 
 class Pings(NamedTuple):
-    """The times with which knet monitors a link, in milliseconds."""
+    """The ping interval and timeout with which knet monitors a link, in milliseconds."""
 
     interval: int
     timeout: int
@@ -326,8 +334,8 @@ PONG_COUNT = 2
 
 
 def pings(keys: Mapping[str, Entry], token: int) -> Pings:
-    """The effective times of a link, from its interface section. What is 0 or not set is derived from the
-    token timeout."""
+    """Returns the effective ping timers of a link, from the keys of its interface section. A timer that is
+    0 or not set is derived from the token timeout."""
 
     def value(key: str) -> int:
         entry = keys.get(key)
@@ -346,11 +354,12 @@ def _float(number: float) -> float:
 
 
 def _int(number: float) -> int:
-    """A float cast to int and stored as unsigned. If it is out of range, the processor returns 0x80000000."""
-    whole = int(number)
-    if not -(2**31) <= whole < 2**31:
+    """Returns a float cast to int and stored as unsigned, as in C. If it is out of range, the processor
+    returns 0x80000000."""
+    truncated = int(number)
+    if not -(2**31) <= truncated < 2**31:
         return 0x80000000
-    return whole & _32_BITS
+    return truncated & _32_BITS
 
 
 # The effective settings of the logging section.
@@ -362,15 +371,19 @@ DEFAULTS = {"to_stderr": "yes", "to_syslog": "yes", "to_logfile": "no"}
 
 
 def subsystems(corosync: CorosyncFile) -> Iterator[Entry]:
-    """The `subsys` keys that corosync reads. It ignores names with a dot."""
+    """Yields the `subsys` keys that corosync reads. It ignores names with a dot."""
     for path, entry in corosync.cmap.entries.items():
         if path.startswith("logging.logger_subsys.") and _SUBSYS.fullmatch(path):
             yield entry
 
 
 def logfiles(corosync: CorosyncFile) -> Iterator[Entry]:
-    """The log files that corosync opens when it starts: the common one, then those of subsystems."""
-    sections = ["logging", *(e.path.removesuffix(".subsys") for e in subsystems(corosync))]
+    """Yields the log files that corosync opens when it starts: the main one, then those of the
+    subsystems."""
+    sections = [
+        "logging",
+        *(subsys.path.removesuffix(".subsys") for subsys in subsystems(corosync)),
+    ]
     for section in sections:
         entry = corosync.entry(f"{section}.logfile")
         if entry is not None:
@@ -378,11 +391,11 @@ def logfiles(corosync: CorosyncFile) -> Iterator[Entry]:
 
 
 def on(corosync: CorosyncFile, key: str) -> bool:
-    """Whether a destination is on: stderr, syslog or the log file. An unknown word does not mean off:
-    corosync rejects it.
+    """Returns whether a log destination is on: stderr, syslog or the log file. An unknown word does not
+    mean off, because corosync rejects it.
 
-    `to_file` does not count: corosync reads `to_logfile` after it, and uses its default if it is not set.
-    """
+    `to_file` does not count: corosync reads `to_logfile` after it, and uses the default if that is not
+    set."""
     text = corosync.text(f"logging.{key}")
     return (DEFAULTS[key] if text is None else text) not in ("no", "off")
 

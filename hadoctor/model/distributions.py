@@ -1,4 +1,4 @@
-"""What differs between Linux distributions and between cloud platforms."""
+"""The differences between Linux distributions, and between cloud platforms."""
 
 from __future__ import annotations
 
@@ -32,10 +32,12 @@ class BootFile(NamedTuple):
 
 
 class Chrony(NamedTuple):
+    """The systemd unit and the configuration files of chrony."""
+
     unit: str
     conf: str
     folders: tuple[str, ...] = ()
-    """The packaged configuration includes their files."""
+    """The folders whose files the packaged configuration includes."""
 
 
 class Updater(NamedTuple):
@@ -48,6 +50,8 @@ class Updater(NamedTuple):
 
 
 class Distribution(NamedTuple):
+    """The paths, units, packages and tools of a Linux distribution."""
+
     name: str
     ids: tuple[str, ...]
     """Values of ID or ID_LIKE in os-release(5)."""
@@ -64,7 +68,8 @@ class Distribution(NamedTuple):
     boot_files: tuple[BootFile, ...]
     updaters: tuple[Updater, ...]
     maintains: tuple[tuple[str, str], ...] = ()
-    """Major releases, each with a program that the vendor still fixes there after upstream's end."""
+    """Pairs of a major release and a program that the vendor still fixes in it after upstream support has
+    ended."""
 
 
 # apt: apt.systemd.daily
@@ -170,34 +175,35 @@ SUSE = Distribution(
     maintains=(("15", "corosync"),),
 )
 DISTRIBUTIONS = (DEBIAN, UBUNTU, RHEL, SUSE)
-"""Proxmox VE is Debian in all of this; `facts/node/files.py` has what sets it apart."""
+"""The known distributions. Proxmox VE counts as Debian; `facts/node/files.py` handles its differences."""
 
 
 def distribution(*ids: str) -> Distribution | None:
-    """The row for the first known ID: give ID, then the words of ID_LIKE."""
-    return next((row for name in ids for row in DISTRIBUTIONS if name in row.ids), None)
+    """Returns the distribution for the first known ID. Pass ID from os-release(5), then the words of
+    ID_LIKE."""
+    return next((distro for name in ids for distro in DISTRIBUTIONS if name in distro.ids), None)
 
 
-def anywhere(entries: Callable[[Distribution], Iterable[T]]) -> tuple[T, ...]:
-    """The entries of all distributions, each once."""
-    return tuple(dict.fromkeys(entry for row in DISTRIBUTIONS for entry in entries(row)))
+def anywhere(select: Callable[[Distribution], Iterable[T]]) -> tuple[T, ...]:
+    """Returns the entries that `select` gives for all distributions, without duplicates."""
+    return tuple(dict.fromkeys(entry for distro in DISTRIBUTIONS for entry in select(distro)))
 
 
 def settings_files(*services: str) -> tuple[str, ...]:
-    """Where the environment files of these services can be."""
-    return anywhere(lambda row: (f"{row.settings}/{service}" for service in services))
+    """Returns the possible paths of the environment files of these services."""
+    return anywhere(lambda distro: (f"{distro.settings}/{service}" for service in services))
 
 
-BOOT_FILES = anywhere(lambda row: row.boot_files)
+BOOT_FILES = anywhere(lambda distro: distro.boot_files)
 FIREWALL_UNITS = ("ufw", "firewalld", *dict.fromkeys(boot_file.unit for boot_file in BOOT_FILES))
 """The services that set firewall rules at boot."""
-CHRONY_UNITS = anywhere(lambda row: [row.chrony.unit])
-CHRONY_FILES = anywhere(lambda row: [row.chrony.conf])
-LOG_FOLDERS = anywhere(lambda row: [row.logs])
+CHRONY_UNITS = anywhere(lambda distro: [distro.chrony.unit])
+CHRONY_FILES = anywhere(lambda distro: [distro.chrony.conf])
+LOG_FOLDERS = anywhere(lambda distro: [distro.logs])
 GUEST_AGENT_FILE = "/etc/default/instance_configs.cfg"
 """The settings of Google's guest agent, which are in this folder on all distributions."""
 EDITOR = sh("${EDITOR:-vi}")
-"""Works everywhere; the command `editor` is Debian's."""
+"""An editor command that works on all distributions; only Debian has `editor`."""
 
 
 # Cloud platforms, and the values in their guides. The pages in `rules/cloud` name the sources.
@@ -205,31 +211,33 @@ EDITOR = sh("${EDITOR:-vi}")
 GUEST_AGENT_SETTINGS = (
     "ip_forwarding = false in [NetworkInterfaces] and target_instance_ips = false in [IpForwarding]"
 )
-"""What Google's guides set for its guest agent behind a load balancer."""
+"""The settings that Google's guides prescribe for its guest agent behind a load balancer."""
 
 
 class Platform(NamedTuple):
+    """A cloud platform, with the values that its guides prescribe."""
+
     name: str
     title: str
     fence_agents: tuple[str, ...]
     token: int
-    """In milliseconds."""
+    """The token timeout in milliseconds."""
     fence_timeouts: tuple[int, ...]
-    """The seconds allowed for a reboot; several if guides differ."""
+    """The fencing timeout for a reboot in seconds; several values if the guides differ."""
     fence_delay: int = 0
-    """The shortest delay for two nodes in any guide, in seconds."""
+    """The shortest fencing delay for two nodes in any guide, in seconds."""
     host_netmask: bool = False
     """Whether floating addresses need the prefix length 32."""
 
     @property
     def fence_timeout(self) -> int:
-        """The value that satisfies all guides."""
+        """Returns the fencing timeout that satisfies all guides."""
         return max(self.fence_timeouts)
 
 
 PLATFORMS = {
-    one.name: one
-    for one in (
+    platform.name: platform
+    for platform in (
         Platform("azure", "Azure", ("fence_azure_arm",), 30_000, (900,), 15),
         Platform(
             "aws", "AWS", ("fence_aws", "fence_aws_vpc_net", "external/ec2"), 30_000, (300, 600), 15
@@ -249,10 +257,10 @@ PLATFORMS = {
 
 
 def detect(fence_agents: Collection[str]) -> Platform | None:
-    """The platform of these agents, if there is exactly one."""
-    found = [
-        one
-        for one in PLATFORMS.values()
-        if any(fence_agent in fence_agents for fence_agent in one.fence_agents)
+    """Returns the platform that these fence agents belong to, if there is exactly one."""
+    matches = [
+        platform
+        for platform in PLATFORMS.values()
+        if any(fence_agent in fence_agents for fence_agent in platform.fence_agents)
     ]
-    return found[0] if len(found) == 1 else None
+    return matches[0] if len(matches) == 1 else None

@@ -1,5 +1,5 @@
-"""Files of the host that matter to a cluster: fstab, the hosts file, and the addresses in a service's
-configuration."""
+"""Reads and edits files of the host that matter to a cluster: fstab, the hosts file, and the listen
+addresses in the configuration of a service."""
 
 from __future__ import annotations
 
@@ -26,15 +26,15 @@ class BootMount(NamedTuple):
 
     directory: str
     device: str = ""
-    """As in the file; empty for a unit, of which only the name is known."""
+    """The device as written in fstab; empty for a unit, because only its name is known."""
     kind: str = ""
     """The type of the file system."""
     options: tuple[str, ...] = ()
-    """Only options without a value, as a value may be a password."""
+    """The mount options without a value. The others are left out, as a value may be a password."""
     line: int = 0
     """The line in fstab; 0 for a unit."""
     unit: str = ""
-    """For example srv-data.mount."""
+    """The name of the mount unit, such as srv-data.mount; empty for a line of fstab."""
 
     @property
     def text(self) -> str:
@@ -44,56 +44,59 @@ class BootMount(NamedTuple):
 
 
 def read(text: str) -> Iterator[BootMount]:
-    """The lines that are mounted at boot. systemd uses the last one of `auto` and `noauto`."""
+    """Yields the lines of an fstab that are mounted at boot. If a line has both `auto` and `noauto`,
+    systemd uses the last."""
     for number, line in enumerate(text.split("\n"), 1):
         words = line.split()
         if len(words) < 3 or words[0].startswith("#") or words[2] == "swap":
             continue
         options = words[3].split(",") if len(words) > 3 else ["defaults"]
-        starts = [word for word in options if word in ("auto", "noauto")]
-        if starts[-1:] != ["noauto"]:
-            plain = tuple(word for word in options if "=" not in word)
-            yield BootMount(_unquoted(words[1]), _unquoted(words[0]), words[2], plain, number)
+        auto_options = [word for word in options if word in ("auto", "noauto")]
+        if auto_options[-1:] != ["noauto"]:
+            flags = tuple(word for word in options if "=" not in word)
+            yield BootMount(_unquoted(words[1]), _unquoted(words[0]), words[2], flags, number)
 
 
 def of_unit(unit: str) -> BootMount:
-    """The directory of a unit, from its name: systemd.mount(5), systemd-escape(1)."""
+    """Returns the mount of a unit. The directory follows from its name: see systemd.mount(5) and
+    systemd-escape(1)."""
     path = unit.rpartition(".")[0].replace("-", "/")
-    return BootMount("/" + _HEX.sub(lambda m: chr(int(m[1], 16)), path), unit=unit)
+    return BootMount("/" + _HEX.sub(lambda match: chr(int(match[1], 16)), path), unit=unit)
 
 
 def fstab_without(text: str, line: int) -> str:
-    """The text with `noauto` added to a line. After all other options, it applies for mount(8) and
-    systemd."""
+    """Returns the fstab with `noauto` added to a line. It comes after all other options, so that it applies
+    for both mount(8) and systemd."""
     lines = text.split("\n")
     fields = re.match(r"(\s*\S+\s+\S+\s+\S+)((\s+)(\S+))?", lines[line - 1])
     if fields is None:
         return text
-    rest = lines[line - 1][fields.end() :]
+    line_end = lines[line - 1][fields.end() :]
     options = f"{fields[2] or ' defaults'},noauto"
-    lines[line - 1] = f"{fields[1]}{options}{rest}"
+    lines[line - 1] = f"{fields[1]}{options}{line_end}"
     return "\n".join(lines)
 
 
-def same_directory(one: str, other: str) -> bool:
-    return bool(one) and (one.rstrip("/") or "/") == (other.rstrip("/") or "/")
+def same_directory(path: str, other: str) -> bool:
+    return bool(path) and (path.rstrip("/") or "/") == (other.rstrip("/") or "/")
 
 
-def same_device(one: str, other: str) -> bool:
+def same_device(device: str, other: str) -> bool:
     """Returns whether two names refer to the same device. False if only the host can tell."""
-    return bool(one) and _device(one) == _device(other)
+    return bool(device) and _device(device) == _device(other)
 
 
 def _device(text: str) -> tuple[str, str]:
-    """The kind of a device name, and the name."""
+    """Returns a device name in normal form: its kind (uuid, label, partuuid, partlabel or path), and the
+    name."""
     tag = _TAG.fullmatch(text)
     if tag:
         kind = {"u": "uuid", "l": "label"}.get(tag[1].lower(), tag[1].lower())
         return kind, tag[2].lower() if "uuid" in kind else tag[2]
-    by = _BY.fullmatch(text)
-    if by:
-        name = _HEX.sub(lambda m: chr(int(m[1], 16)), by[2])
-        return by[1], name.lower() if "uuid" in by[1] else name
+    symlink = _BY.fullmatch(text)
+    if symlink:
+        name = _HEX.sub(lambda match: chr(int(match[1], 16)), symlink[2])
+        return symlink[1], name.lower() if "uuid" in symlink[1] else name
     mapped = _MAPPED.fullmatch(text)
     if mapped:
         group, volume = (part.replace("--", "-") for part in mapped.groups())
@@ -102,66 +105,69 @@ def _device(text: str) -> tuple[str, str]:
 
 
 def _unquoted(word: str) -> str:
-    return _OCTAL.sub(lambda m: chr(int(m[1], 8)), word)
+    return _OCTAL.sub(lambda match: chr(int(match[1], 8)), word)
 
 
 # Edits of a hosts file that change only one name.
 
 _WORDS = re.compile(r"[^ \t\v\f\r]+")
 Entry = tuple[str, str]
-"""An address as in the file, and a name."""
+"""An address as written in a hosts file, and a name."""
 
 
 def same(text: str, entry: Entry) -> tuple[str, ...]:
-    """All forms of a name on the lines of an address: the name itself, with a domain, and without its own
-    domain."""
-    found: dict[str, None] = {}
+    """Returns all forms of a name on the hosts lines of its address: the name itself, with a domain, and
+    without its domain."""
+    forms: dict[str, None] = {}
     for line in text.split("\n"):
         words = [word[0] for word in _words(line)]
         if words and words[0] == entry[0] and entry[1].lower() in map(str.lower, words[1:]):
-            found |= {word: None for word in words[1:] if _form(word.lower(), entry[1].lower())}
-    return tuple(found)
+            forms |= {word: None for word in words[1:] if _form(word.lower(), entry[1].lower())}
+    return tuple(forms)
 
 
 def _form(word: str, name: str) -> bool:
+    """Returns whether two host names are equal, except that one may have a domain appended."""
     return word == name or word.startswith(f"{name}.") or name.startswith(f"{word}.")
 
 
-def hosts_edit_without(text: str, gone: Iterable[Entry], tag: str) -> str:
-    """Removes these names from the lines of their addresses. A line without any name left becomes a
-    comment with the tag."""
-    wanted = {(address, name.lower()) for address, name in gone}
-    return "\n".join(_line(line, wanted, tag) for line in text.split("\n"))
+def hosts_edit_without(text: str, entries: Iterable[Entry], tag: str) -> str:
+    """Returns the hosts file without these names on the lines of their addresses. A line that loses all its
+    names becomes a comment with the tag."""
+    unwanted = {(address, name.lower()) for address, name in entries}
+    return "\n".join(_line(line, unwanted, tag) for line in text.split("\n"))
 
 
 def _words(line: str) -> list[re.Match[str]]:
+    """Returns the words of a hosts line, up to a comment or a NUL byte."""
     return list(_WORDS.finditer(re.split(r"[#\0]", line, maxsplit=1)[0]))
 
 
-def _line(line: str, gone: set[Entry], tag: str) -> str:
+def _line(line: str, unwanted: set[Entry], tag: str) -> str:
     words = _words(line)
     if len(words) < 2:
         return line
     address, names = words[0][0], words[1:]
-    out = [name for name in names if (address, name[0].lower()) in gone]
-    if not out:
+    removed = [name for name in names if (address, name[0].lower()) in unwanted]
+    if not removed:
         return line
-    if len(out) == len(names):
+    if len(removed) == len(names):
         return f"# {tag} {line}"
-    for word in reversed(out):
+    for word in reversed(removed):
         before = line[: word.start()].rstrip(" \t\v\f")
         line = before + line[word.end() :]
     return line
 
 
 def with_lines(text: str, lines: Iterable[Entry], tag: str) -> str:
-    """Adds lines at the end, each with the tag, and with the line ends of the file."""
-    end = "\r\n" if "\r\n" in text else "\n"
-    added = "".join(f"{address}\t{name}\t# {tag}{end}" for address, name in lines)
+    """Returns the hosts file with lines added at the end. Each has the tag, and the same line end as the
+    rest of the file."""
+    newline = "\r\n" if "\r\n" in text else "\n"
+    added = "".join(f"{address}\t{name}\t# {tag}{newline}" for address, name in lines)
     if not added:
         return text
-    joint = "" if not text or text.endswith("\n") else end
-    return f"{text}{joint}{added}"
+    separator = "" if not text or text.endswith("\n") else newline
+    return f"{text}{separator}{added}"
 
 
 # The addresses that a service binds, from its configuration.
@@ -180,14 +186,15 @@ FILES = {
         "/etc/httpd/conf.d/*.conf",
     ),
 }
-"""The files of the distributions. Names with a star are read if the first file, listed above them,
-includes them."""
+"""The configuration files of each program on the distributions. A pattern with a star is read only if the
+main file before it in the list includes it."""
 NEEDED = {
     "haproxy": rb"^[ \t]*bind\b.*",
     "nginx": rb"^[^#\n]*\b(?:listen\b[^;{}]*|include\b).*",
     "apache": rb"^[ \t]*(?:listen|include).*",
 }
-"""The lines that `binds` needs, and those that include files. The others may have passwords."""
+"""Patterns for the lines that bind an address or include files. The other lines are not needed, and may
+have passwords."""
 UNITS = {"haproxy": "haproxy", "nginx": "nginx", "apache2": "apache", "httpd": "apache"}
 """The programs by the name of their unit."""
 
@@ -201,6 +208,8 @@ _OWN = re.compile(
 
 
 class Bind(NamedTuple):
+    """An address and port that a service listens on, and the file and line that set them."""
+
     path: str
     line: str
     """The line of the configuration, without options."""
@@ -212,14 +221,16 @@ class Bind(NamedTuple):
 
 
 def binds(program: str, files: Iterable[tuple[str, str]]) -> tuple[Bind, ...]:
-    """The addresses that a program binds. `files`: all files of its configuration, with their text."""
-    read = _READERS[program]
-    found = [bind for path, text in files for bind in read(path, text)]
-    every = {(b.literal.family, b.port) for b in found if b.literal.unspecified}
+    """Returns the specific addresses that a program binds. `files` has the path and text of all its
+    configuration files."""
+    reader = _READERS[program]
+    all_binds = [bind for path, text in files for bind in reader(path, text)]
+    wildcards = {(bind.literal.family, bind.port) for bind in all_binds if bind.literal.unspecified}
     return tuple(
-        b
-        for b in found
-        if not b.literal.unspecified and (b.single or (b.literal.family, b.port) not in every)
+        bind
+        for bind in all_binds
+        if not bind.literal.unspecified
+        and (bind.single or (bind.literal.family, bind.port) not in wildcards)
     )
 
 
@@ -228,22 +239,22 @@ def _haproxy(path: str, text: str) -> Iterator[Bind]:
         words = line.partition("#")[0].split()
         if len(words) < 2 or words[0] != "bind" or "transparent" in words[2:]:
             continue
-        for one in words[1].strip("\"'").split(","):
-            family, at, address = one.rpartition("@")
-            if not at or family in ("ipv4", "ipv6"):
-                yield from _bind(path, f"bind {one}", address, "")
+        for target in words[1].strip("\"'").split(","):
+            family, at_sign, address = target.rpartition("@")
+            if not at_sign or family in ("ipv4", "ipv6"):
+                yield from _bind(path, f"bind {target}", address, "")
 
 
 def _nginx(path: str, text: str) -> Iterator[Bind]:
-    plain = "\n".join(line.partition("#")[0] for line in text.splitlines())
-    for match in _LISTEN.finditer(plain):
+    code = "\n".join(line.partition("#")[0] for line in text.splitlines())
+    for match in _LISTEN.finditer(code):
         words = match[1].split()
-        single = any(_OWN.match(word) for word in words[1:])
+        is_separate = any(_OWN.match(word) for word in words[1:])
         address = words[0] if words else ""
         if address.isdecimal():
             address = f"*:{address}"
-        for found in _bind(path, f"listen {words[0]};" if words else "", address, "80"):
-            yield found._replace(single=single)
+        for bind in _bind(path, f"listen {words[0]};" if words else "", address, "80"):
+            yield bind._replace(single=is_separate)
 
 
 def _apache(path: str, text: str) -> Iterator[Bind]:
@@ -253,17 +264,18 @@ def _apache(path: str, text: str) -> Iterator[Bind]:
             yield from _bind(path, f"Listen {match[1]}", match[1].strip("\"'"), "")
 
 
-def _bind(path: str, line: str, text: str, port: str) -> Iterator[Bind]:
-    """Reads `10.0.0.9:80`, `[fd00::9]:80` and `*:80`. Without a port, only if there is a default port."""
-    host, colon, tail = text.rpartition(":")
-    if not colon or (text.startswith("[") and tail.endswith("]")):
-        host, tail = text, port
-    if not tail or not tail.partition("-")[0].isdecimal():
+def _bind(path: str, line: str, text: str, default_port: str) -> Iterator[Bind]:
+    """Yields the bind for a text such as `10.0.0.9:80`, `[fd00::9]:80` or `*:80`. A text without a port
+    needs a default port."""
+    host, colon, port_text = text.rpartition(":")
+    if not colon or (text.startswith("[") and port_text.endswith("]")):
+        host, port_text = text, default_port
+    if not port_text or not port_text.partition("-")[0].isdecimal():
         return
     host = host.removeprefix("[").removesuffix("]")
-    found = Literal(4, 0) if host in ("", "*") else parse(host)
-    if isinstance(found, Literal):
-        yield Bind(path, line[:200], found, tail)
+    literal = Literal(4, 0) if host in ("", "*") else parse(host)
+    if isinstance(literal, Literal):
+        yield Bind(path, line[:200], literal, port_text)
 
 
 _READERS: dict[str, Callable[[str, str], Iterator[Bind]]] = {

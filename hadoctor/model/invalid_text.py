@@ -1,5 +1,5 @@
-"""The names and values in a corosync.conf that corosync cannot use, and the stray text that causes
-them."""
+"""Finds the names and values in a corosync.conf that corosync cannot use, and the stray text that makes
+them invalid."""
 
 from __future__ import annotations
 
@@ -29,18 +29,19 @@ _ODD = re.compile(r"[^\t\n\r -~]|\r(?!\n)")
 
 
 def comment(value: str) -> int | None:
-    """The position in a value where a comment begins, including the blanks before it."""
-    found = _COMMENT.search(value)
-    if found is None:
+    """Returns the position in a value where a comment begins, including the blanks before it; None without
+    a comment."""
+    match = _COMMENT.search(value)
+    if match is None:
         return None
-    before = value[: found.start()]
+    before = value[: match.start()]
     if before.count('"') % 2 or before.count("'") % 2:
         return None  # inside of quotes, as in a command
-    return found.start()
+    return match.start()
 
 
 def quoted(value: str) -> str | None:
-    """The text inside a pair of quotes around the whole value."""
+    """Returns the text inside a pair of quotes around the whole value; None if it is not quoted."""
     if len(value) >= 2 and value[0] == value[-1] and value[0] in "\"'":
         return value[1:-1]
     return None
@@ -52,14 +53,16 @@ def swallowed_brace(value: str) -> bool:
 
 
 def template(text: str) -> str | None:
-    """A variable or tag of a template that was not filled in."""
-    found = _TEMPLATE.search(text)
-    return found[0] if found else None
+    """Returns the first template variable or tag that was not filled in, or None."""
+    match = _TEMPLATE.search(text)
+    return match[0] if match else None
 
 
 def illegal(name: str) -> str:
-    """The characters of a name that corosync does not allow, each once."""
-    return "".join(dict.fromkeys(c for c in name if c not in NAME_CHARACTERS))
+    """Returns the characters of a name that corosync does not allow, without duplicates."""
+    return "".join(
+        dict.fromkeys(character for character in name if character not in NAME_CHARACTERS)
+    )
 
 
 def odd(text: str) -> bool:
@@ -69,8 +72,9 @@ def odd(text: str) -> bool:
 
 @cache
 def look_alikes() -> dict[str, tuple[str, str]]:
-    """Look-alikes of ASCII characters: the intended character and a description."""
-    found = {
+    """Returns the characters that are invisible or look like ASCII, each with the intended text and a
+    description."""
+    table = {
         "\ufeff": ("", "a byte order mark"),
         "\u200b": ("", "a zero-width space"),
         "\u200c": ("", "a zero-width non-joiner"),
@@ -82,7 +86,7 @@ def look_alikes() -> dict[str, tuple[str, str]]:
         "\u3000": (" ", "an ideographic space"),
         "\r": ("", "a carriage return inside the line"),
     }
-    for plain, name, odd in (
+    for intended, description, variants in (
         (" ", "a typographic space", map(chr, range(0x2000, 0x200B))),
         ("'", "a typographic quote", "\u2018\u2019\u201a\u2032"),
         ('"', "a typographic quote", "\u201c\u201d\u201e\u2033\u00ab\u00bb"),
@@ -94,57 +98,66 @@ def look_alikes() -> dict[str, tuple[str, str]]:
         ("-", "a typographic dash (Windows)", "\udc96\udc97"),
         ("", "a control character", map(chr, (*range(9), 11, 12, *range(14, 32), 127))),
     ):
-        found.update(dict.fromkeys(odd, (plain, name)))
+        table.update(dict.fromkeys(variants, (intended, description)))
     for code, letters in enumerate(("ff", "fi", "fl", "ffi", "ffl", "st", "st"), 0xFB00):
-        found[chr(code)] = (letters, "a ligature")
+        table[chr(code)] = (letters, "a ligature")
     for code in range(0xFF01, 0xFF5F):
-        found[chr(code)] = (chr(code - 0xFEE0), "a full-width character")
-    return found
+        table[chr(code)] = (chr(code - 0xFEE0), "a full-width character")
+    return table
 
 
 def characters(text: str) -> str:
-    """The text as UTF-8, with invalid bytes as lone surrogates."""
+    """Returns the text decoded as UTF-8, with invalid bytes as lone surrogates."""
     return text.encode("latin-1").decode("utf-8", "surrogateescape")
 
 
 def plain(text: str) -> str:
-    """The text with ASCII characters instead of their look-alikes."""
+    """Returns the text with ASCII characters instead of their look-alikes."""
     if not odd(text):
         return text
-    known = look_alikes()
-    return "".join(known[c][0] if c in known else c for c in characters(text))
+    table = look_alikes()
+    return "".join(
+        table[character][0] if character in table else character for character in characters(text)
+    )
 
 
 def only_odd(name: str) -> bool:
-    """Returns whether only look-alikes make a name invalid, or hide a comment."""
-    meant = plain(name).strip()
-    return odd(name) and (meant.startswith("#") or not illegal(meant))
+    """Returns whether a name has unusual characters, and would be valid or a comment with ASCII instead of
+    the look-alikes."""
+    intended = plain(name).strip()
+    return odd(name) and (intended.startswith("#") or not illegal(intended))
 
 
 def is_junk(text: str) -> bool:
     """Returns whether the line would be invalid even with ASCII characters instead of look-alikes."""
-    bare = plain(text).strip()
-    return bool(bare) and not bare.startswith("#") and not any(sign in bare for sign in "{:}")
+    stripped = plain(text).strip()
+    return (
+        bool(stripped)
+        and not stripped.startswith("#")
+        and not any(sign in stripped for sign in "{:}")
+    )
 
 
 def secret(key: str) -> bool:
-    """Returns whether the value of a key is secret: that of totem.key."""
+    """Returns whether the value of a key is secret, as that of totem.key is."""
     return key.rpartition(".")[2].lower() == "key"
 
 
 def bare(value: str) -> str:
-    """The value without a comment, quotes and look-alikes."""
+    """Returns the value without a comment, quotes and look-alikes."""
     start = comment(value)
     text = plain(value if start is None else value[:start]).strip()
     inner = quoted(text)
     return text if inner is None else inner.strip()
 
 
-# Names of keys and sections that corosync cannot store, and the part that is invalid.
+# Names of keys and sections that corosync cannot store.
 
 
 class BadName(NamedTuple):
-    """`part` is the invalid part of the path: `key`, `section`, `value` (of subsys or name, which become a
+    """A path that corosync cannot store.
+
+    `part` is the invalid part of the path: `key`, `section`, `value` (of subsys or name, which become a
     part of the path), or `short` if the whole path has fewer than three characters."""
 
     fault: CmapFault
@@ -156,20 +169,21 @@ class BadName(NamedTuple):
 
 
 def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
-    """One result for each invalid key, and one for each section whose name makes all its keys invalid."""
+    """Yields a result for each invalid key, and one for each section whose name makes all its keys
+    invalid."""
     faults = [fault for fault in corosync.cmap.faults if fault.kind is FaultKind.BAD_NAME]
     if not faults:
         return
-    around: dict[int, tuple[Section, str]] = {}
+    parents: dict[int, tuple[Section, str]] = {}
     for place in outline(corosync.document):
         if isinstance(place.node, Section):
-            around[id(place.node)] = (place.around, place.own_path)
+            parents[id(place.node)] = (place.around, place.own_path)
     seen: set[int] = set()
     for fault in faults:
         if fault.pair is None or fault.section is None:
             continue
-        path = around[id(fault.section)][1] if id(fault.section) in around else ""
-        part, at = _spoiler(fault.pair, fault.section, around)
+        path = parents[id(fault.section)][1] if id(fault.section) in parents else ""
+        part, at = _spoiler(fault.pair, fault.section, parents)
         if part in ("key", "short") or at.start not in seen:
             seen.add(at.start)
             text = at.source.text[at.start : at.end]
@@ -177,8 +191,9 @@ def bad_names(corosync: CorosyncFile) -> Iterator[BadName]:
 
 
 def dotted(schema: Schema, path: str) -> Option | None:
-    """The option of a whole path that was written as a key. It works if corosync expects a text there, but
-    not for numbers, as it is stored as text."""
+    """Returns the option that is meant by a whole path written as a key.
+
+    Such a key is stored as text. So it works if corosync expects a text, but not if it expects a number."""
     section, _, key = re.sub(r"\.\d+(?=\.)", "", path).rpartition(".")
     if section.startswith("logging.logger_subsys."):
         section = "logging.logger_subsys"
@@ -186,16 +201,18 @@ def dotted(schema: Schema, path: str) -> Option | None:
 
 
 def _spoiler(
-    pair: Pair, inside: Section, around: dict[int, tuple[Section, str]]
+    pair: Pair, parent: Section, parents: dict[int, tuple[Section, str]]
 ) -> tuple[str, Span]:
+    """Returns the invalid part of a key's path, as in `BadName.part`, and its place. `parents` has the
+    parent and the path of each section, by its `id()`."""
     if illegal(pair.key) or not pair.key.strip(":"):
         return "key", pair.key_span if pair.key else pair.span
-    section = inside
-    while id(section) in around:
+    section = parent
+    while id(section) in parents:
         if illegal(section.name):
             return "section", section.name_span
-        section = around[id(section)][0]
-    for child in inside.children if id(inside) in around else ():
+        section = parents[id(section)][0]
+    for child in parent.children if id(parent) in parents else ():
         if isinstance(child, Pair) and child.key in ("subsys", "name") and illegal(child.value):
             return "value", child.value_span
     return "short", pair.key_span
@@ -220,13 +237,15 @@ PARSED = (
 )
 ANY_CASE = ("logfile_priority", "syslog_priority", "syslog_level")
 LINK_MODE_MAX = 63
+"""The maximum length of totem.link_mode."""
 _SWITCHES = frozenset(("yes", "no", "on", "off", "trace", "hires"))
 _INTERFACE = re.compile(r"totem\.interface\.\d+\.(?=[^.]+$)")
 _SUBSYSTEM = re.compile(r"(logging\.logger_subsys\.)([^.]+)\.(?=[^.]+$)")
 
 
 class Word(NamedTuple):
-    """An invalid word. `blocks` is None if corosync uses another word instead."""
+    """A word that its option does not allow. `blocks` is its effect; None if corosync uses another word
+    instead."""
 
     entry: Entry
     option: Option
@@ -235,19 +254,20 @@ class Word(NamedTuple):
     @property
     def blemished(self) -> bool:
         """Returns whether the word is valid without its comment, quotes or unusual characters."""
-        meant = bare(self.entry.text)
-        return meant != self.entry.text and takes(self.option, meant)
+        intended = bare(self.entry.text)
+        return intended != self.entry.text and takes(self.option, intended)
 
     @property
     def switch(self) -> bool:
-        """Returns whether the option is a switch."""
+        """Returns whether the option takes words such as yes, no, on and off."""
         return _SWITCHES.issuperset(self.option.words) and not self.option.path.startswith(
             "system."
         )
 
 
 def wrong_words(corosync: Corosync) -> Iterator[Word]:
-    """The invalid words in totem, logging, system and qb. Other programs read the quorum section too."""
+    """Yields the invalid words in the sections totem, logging, system and qb. The quorum section is left
+    out, because other programs read it too."""
     for entry in corosync.cmap.stored:
         option = entry.option
         if option is not None and _parsed(option) and entry.value not in option.words:
@@ -256,31 +276,35 @@ def wrong_words(corosync: Corosync) -> Iterator[Word]:
         if path.startswith(("totem.", "logging.", "system.")):
             option = corosync.schema.options.get(_option_path(corosync, path))
             if option is not None and _wrong(option, entry, corosync):
-                refused = {"load": Blocks.LOAD, "start": Blocks.START}
-                yield Word(entry, option, refused.get(option.refused_at))
+                effects = {"load": Blocks.LOAD, "start": Blocks.START}
+                yield Word(entry, option, effects.get(option.refused_at))
 
 
 def _parsed(option: Option) -> bool:
     # This includes the compression model since the release that rejects unknown ones.
+    """Returns whether corosync's parser checks the word of this option."""
     return option.path in PARSED or (
         option.path == "totem.knet_compression_model" and option.refused_at == "load"
     )
 
 
 def _option_path(corosync: Corosync, path: str) -> str:
+    """Returns the schema path for a path of the map; empty for a logging subsystem that corosync does not
+    check."""
     if path.startswith("totem.interface."):
         return _INTERFACE.sub("totem.interface.", path)
-    found = _SUBSYSTEM.match(path)
-    if found is None:
+    match = _SUBSYSTEM.match(path)
+    if match is None:
         return path
     # Only subsystems with a section of their own are checked.
-    known = f"{found[0]}subsys" in corosync.cmap.entries
-    return found[1] + path[found.end() :] if known else ""
+    has_section = f"{match[0]}subsys" in corosync.cmap.entries
+    return match[1] + path[match.end() :] if has_section else ""
 
 
 def _wrong(option: Option, entry: Entry, corosync: Corosync) -> bool:
-    known = option.kind is Kind.WORD or option.path == "system.priority"
-    if not known or _parsed(option) or not isinstance(entry.value, str):
+    """Returns whether an entry has an invalid word that corosync notices after parsing."""
+    takes_words = option.kind is Kind.WORD or option.path == "system.priority"
+    if not takes_words or _parsed(option) or not isinstance(entry.value, str):
         return False
     if takes(option, entry.text):
         return False
@@ -295,39 +319,42 @@ def _no_priority(text: str) -> bool:
 
 
 def read_knet_transport(corosync: Corosync, entry: Entry) -> bool:
+    """Returns whether `entry` is the knet_transport of a link that corosync creates."""
     return any(link.keys.get("knet_transport") == entry for link in corosync.links)
 
 
 def refusals(corosync: Corosync) -> dict[int, Blocks]:
-    """The values that corosync rejects, by the offset of their line: invalid numbers and words, node
-    addresses that nothing can resolve, and unusable log files."""
-    found: dict[int, Blocks] = {}
+    """Returns the effect of each value that corosync rejects, by the offset of its line. These are invalid
+    numbers and words, node addresses that cannot resolve, and unusable log files."""
+    effects: dict[int, Blocks] = {}
     for word in wrong_words(corosync):
         if word.blocks:
-            found.setdefault(word.entry.pair.start, word.blocks)
+            effects.setdefault(word.entry.pair.start, word.blocks)
     kinds = (FaultKind.NOT_A_NUMBER, FaultKind.OUT_OF_RANGE, FaultKind.BAD_DSCP)
     for fault in corosync.cmap.faults:
         if fault.pair is not None and fault.kind in kinds:
-            found[fault.pair.start] = Blocks.LOAD
-    first = corosync.entry("nodelist.node.0.name") or corosync.entry("nodelist.node.0.ring0_addr")
-    # Without one of these in the first node, the daemon skips the addresses of all nodes.
-    if first and corosync.target.since("3.0"):
+            effects[fault.pair.start] = Blocks.LOAD
+    first_node_key = corosync.entry("nodelist.node.0.name") or corosync.entry(
+        "nodelist.node.0.ring0_addr"
+    )
+    # If the first node has neither key, corosync skips the addresses of all nodes.
+    if first_node_key and corosync.target.since("3.0"):
         for member in corosync.members:
             if member.address is None:
-                found[member.entry.pair.start] = Blocks.LOAD
+                effects[member.entry.pair.start] = Blocks.LOAD
     for entry in logfiles(corosync):
         # A quote or an unusual character before the slash: no system has such a directory.
         if not entry.text.startswith("/") and bare(entry.text).startswith("/"):
-            found[entry.pair.start] = Blocks.LOAD
+            effects[entry.pair.start] = Blocks.LOAD
     provider = corosync.entry("quorum.provider")
     if provider and provider.option and provider.text not in provider.option.words:
-        found.setdefault(provider.pair.start, Blocks.START)
-    return found
+        effects.setdefault(provider.pair.start, Blocks.START)
+    return effects
 
 
 def takes(option: Option, text: str) -> bool:
-    """Returns whether the option accepts the text as a word or number; any text if it has no
-    restriction."""
+    """Returns whether the option accepts the text. An option that takes neither words nor numbers accepts
+    any text."""
     if option.path == "system.priority":
         return not _no_priority(text)
     if option.kind is Kind.WORD:

@@ -22,7 +22,7 @@ LINKS_MAX = 8
 
 
 class Node:
-    """A node section. For corosync it exists as soon as one of its keys is stored."""
+    """A node section of the nodelist. For corosync it exists as soon as one of its keys is stored."""
 
     def __init__(self, position: int, keys: Mapping[str, Entry]) -> None:
         self.position = position
@@ -60,18 +60,18 @@ class Node:
 
     @cached_property
     def addresses(self) -> dict[int, Entry]:
-        """The addresses by link number, in the order in which corosync reads them."""
-        found = {}
+        """Returns the addresses by link number, in the order in which corosync reads them."""
+        by_link = {}
         for key in sorted(self.keys):
             ring = _RING.fullmatch(key)
             if ring and isinstance(self.keys[key].value, str):
                 number = int(ring[1][:12])
-                found[number if number >= 0 else LINKS_MAX + 1] = self.keys[key]
-        return found
+                by_link[number if number >= 0 else LINKS_MAX + 1] = self.keys[key]
+        return by_link
 
     @property
     def label(self) -> str:
-        """The name of the node for messages."""
+        """Returns the name of the node for messages."""
         for key in ("name", "ring0_addr", "nodeid"):
             if key in self.keys:
                 return self.keys[key].text if key != "nodeid" else f"node {self.keys[key].text}"
@@ -79,7 +79,7 @@ class Node:
 
     @property
     def candidate(self) -> bool:
-        """Returns whether a host can recognize itself in this node by one of its addresses."""
+        """Returns whether a host can recognize itself as this node by a literal IP address."""
         for key in ("name", "ring0_addr"):
             entry = self.keys.get(key)
             if entry and isinstance(address.parse(entry.text), address.Literal):
@@ -88,19 +88,20 @@ class Node:
 
     @property
     def nameable(self) -> bool:
-        """Returns whether a host can recognize itself in this node at all, even by its host name."""
+        """Returns whether a host can recognize itself as this node at all, by an address or by its host
+        name."""
         return "name" in self.keys or "ring0_addr" in self.keys
 
 
 def nodes(cmap: Cmap) -> tuple[Node, ...]:
-    """The nodes in the order of corosync's map, which is the order of text: 0, 1, 10, 11, 2."""
+    """Returns the nodes in the order of corosync's map, which sorts them as text: 0, 1, 10, 11, 2."""
     keys: dict[int, dict[str, Entry]] = {}
     for path, entry in cmap.entries.items():
         if path.startswith("nodelist.node."):
             match = _NODES_PATH.fullmatch(path)
             if match:
                 keys.setdefault(int(match[1][:10]), {})[match[2]] = entry
-    return tuple(Node(n, keys[n]) for n in sorted(keys, key=str))
+    return tuple(Node(position, keys[position]) for position in sorted(keys, key=str))
 
 
 # The links (2.x: rings) that corosync creates from interface sections and the nodelist.
@@ -127,6 +128,8 @@ class Member(NamedTuple):
 
 
 class Link(NamedTuple):
+    """A link (2.x: ring) with its effective settings."""
+
     number: int
     keys: dict[str, Entry]
     """The keys of the link's interface section; empty without one."""
@@ -149,21 +152,22 @@ class Link(NamedTuple):
 
     @property
     def broadcast(self) -> Entry | None:
-        """The broadcast key if it is effective: only exactly `yes` counts."""
+        """Returns the broadcast key if it is effective: only exactly `yes` counts."""
         entry = self.keys.get("broadcast")
         return entry if entry and entry.value == "yes" else None
 
 
 def interface_keys(cmap: Cmap) -> dict[int, dict[str, Entry]]:
-    """The keys of interface sections by link number. A text that is not a number means link 0."""
-    found: dict[int, dict[str, Entry]] = {}
+    """Returns the keys of the interface sections by link number. A text that is not a number means link
+    0."""
+    by_link: dict[int, dict[str, Entry]] = {}
     for path, entry in cmap.entries.items():
         if path.startswith("totem.interface."):
             match = _LINKS_PATH.fullmatch(path)
             if match:
                 digits = _ATOI.match(match[1])
-                found.setdefault(int(digits[0][:12]) if digits else 0, {})[match[2]] = entry
-    return found
+                by_link.setdefault(int(digits[0][:12]) if digits else 0, {})[match[2]] = entry
+    return by_link
 
 
 def links(
@@ -173,55 +177,54 @@ def links(
     transport: str,
     target: Target,
 ) -> tuple[Link, ...]:
-    """All configured links by number, including those with an invalid number.
+    """Returns all configured links ordered by number, including links with an invalid number.
 
-    `nodes` are those that corosync reads, `candidates` those that may be the local one.
-    """
+    `nodes` are the nodes that corosync reads, and `candidates` the nodes that may be the local one."""
     sections = interface_keys(cmap)
-    old = target.before("3.0")
-    own = dict(candidates[0].addresses) if len(candidates) == 1 else {}
-    common = (
+    is_v2 = target.before("3.0")
+    local_addresses = dict(candidates[0].addresses) if len(candidates) == 1 else {}
+    local_links = (
         set.intersection(*(set(candidate.addresses) for candidate in candidates))
         if candidates
         else set()
     )
-    bound = set(common)
-    if old or transport == "udp":
+    bound_links = set(local_links)
+    if is_v2 or transport == "udp":
         # Only links with a bindnetaddr count: given in the file, or taken from the local node.
-        bound |= {n for n, keys in sections.items() if "bindnetaddr" in keys}
-        sections = {n: keys for n, keys in sections.items() if n in bound}
-    numbers = set(sections) | bound
+        bound_links |= {number for number, keys in sections.items() if "bindnetaddr" in keys}
+        sections = {number: keys for number, keys in sections.items() if number in bound_links}
+    numbers = set(sections) | bound_links
     members: dict[int, list[Member]] = {}
-    if not old:
+    if not is_v2:
         for node in nodes:
             for number, entry in node.addresses.items():
-                # 3.0 writes what is too high for it somewhere else.
-                if number < LINKS_MAX or number in bound or target.since("3.1"):
+                # 3.0 does not store an address whose link number is too high under that link.
+                if number < LINKS_MAX or number in bound_links or target.since("3.1"):
                     members.setdefault(number, []).append(Member(node, entry))
         numbers |= set(members)
     elif candidates:
         for node in nodes:
             for number, entry in node.addresses.items():
-                if number in bound:
+                if number in bound_links:
                     members.setdefault(number, []).append(Member(node, entry))
-    result = []
+    configured = []
     broadcast = False
     for number in sorted(numbers):
         keys = sections.get(number, {})
-        value = keys.get("broadcast")
-        broadcast = broadcast or (value is not None and value.value == "yes")
-        result.append(
+        broadcast_entry = keys.get("broadcast")
+        broadcast = broadcast or (broadcast_entry is not None and broadcast_entry.value == "yes")
+        configured.append(
             Link(
                 number,
                 keys,
                 tuple(members.get(number, ())),
-                own.get(number),
-                _port(number, keys, number in common, bool(keys), broadcast, target),
+                local_addresses.get(number),
+                _port(number, keys, number in local_links, bool(keys), broadcast, target),
                 _number(keys, "ttl", 1),
-                _priority(keys, number in common, target),
+                _priority(keys, number in local_links, target),
             )
         )
-    return tuple(result)
+    return tuple(configured)
 
 
 def _number(keys: dict[str, Entry], key: str, default: int) -> int:
@@ -238,8 +241,10 @@ def _port(
     broadcast: bool,
     target: Target,
 ) -> int:
-    old = target.before("3.0")
-    if old:
+    """Returns the effective UDP port of a link; 0 if there is none. `broadcast` says whether this or a
+    lower link uses broadcast."""
+    is_v2 = target.before("3.0")
+    if is_v2:
         return _number(keys, "mcastport", DEFAULT_PORT + (2 * number if broadcast else 0))
     default = DEFAULT_PORT + number * (2 if broadcast and (has_section or has_local) else 1)
     if not has_section and not has_local:
@@ -251,5 +256,6 @@ def _port(
 
 
 def _priority(keys: dict[str, Entry], has_local: bool, target: Target) -> int:
+    """Returns the effective knet_link_priority of a link."""
     number = _number(keys, "knet_link_priority", 1)
     return 1 if number == 0 and has_local and target.since("3.1") else number

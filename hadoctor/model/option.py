@@ -1,5 +1,7 @@
-"""An option of corosync.conf: path, type, range, default, versions. `options/` has the table of all
-options, which the loader, the suggestions, the rules and `hadoctor explain` use."""
+"""Describes an option of corosync.conf, and parses numbers as corosync does.
+
+`options/` has the table of all options, which the loader, the suggestions, the rules and `hadoctor explain`
+use."""
 
 from __future__ import annotations
 
@@ -10,7 +12,7 @@ from hadoctor.target import Target
 
 
 class Kind(Enum):
-    """How the daemon stores the value. Integer types are read with strtoll, base 10."""
+    """The type with which corosync stores a value. Integer types are read with strtoll, base 10."""
 
     U8 = "u8"
     U16 = "u16"
@@ -25,7 +27,7 @@ class Kind(Enum):
 
     @property
     def bounds(self) -> tuple[int, int] | None:
-        """The lowest and highest number of the type; None if it is not a number."""
+        """Returns the lowest and highest number of the type; None if it is not a number."""
         return _BOUNDS.get(self)
 
 
@@ -52,20 +54,21 @@ class Option(NamedTuple):
     default: str = ""
     """The default as a person would write it; empty if there is none."""
     words: tuple[str, ...] = ()
-    """The valid words of a WORD."""
+    """The valid words, if the kind is WORD."""
     refused_at: str = ""
-    """When a word that is not in `words` is rejected: `load`, `start`, or never (the default is
-    used)."""
+    """When corosync rejects a word that is not in `words`: `load` or `start`. Empty if it uses the default
+    instead."""
     low: int | None = None
     high: int | None = None
-    """The range that the daemon accepts, if it is narrower than that of the type."""
+    """`low` and `high` are the range that corosync accepts, if it is narrower than the range of the
+    type."""
     unit: str = ""
     since: str = ""
     until: str = ""
     transports: str = ""
     """The transports for which the option has an effect, separated by blanks; empty for all."""
     reloadable: bool = False
-    """`corosync-cfgtool -R` applies a change."""
+    """Whether `corosync-cfgtool -R` applies a change."""
     dead: str = ""
     """Why the daemon accepts the option but ignores it; empty if it has an effect."""
     source: str = ""
@@ -93,38 +96,50 @@ class Option(NamedTuple):
 
 
 def strtol(text: str) -> int | None:
-    """The whole text as strtoll(3) reads it in base 10: leading blanks, a sign, digits. None if it is not
-    a number, or too long for any type."""
-    digits = text.lstrip(" \t\n\v\f\r")
-    body = digits[1:] if digits[:1] in ("+", "-") else digits
+    """Returns the whole text as strtoll(3) reads it in base 10: leading blanks, a sign, digits. Returns
+    None if it is not a number. Digits beyond the 40th are dropped, as such a number is too large for any
+    type."""
+    stripped = text.lstrip(" \t\n\v\f\r")
+    body = stripped[1:] if stripped[:1] in ("+", "-") else stripped
     if not body or not body.isascii() or not body.isdigit():
         return None
     if len(body) > 40:
         body = body.lstrip("0")[:40] or "0"
-    return -int(body) if digits[0] == "-" else int(body)
+    return -int(body) if stripped[0] == "-" else int(body)
 
 
 DSCP_NAMES = {
     "ef": 46,
     **{f"cs{n}": n * 8 for n in range(8)},
-    **{f"af{c}{p}": c * 8 + p * 2 for c in range(1, 5) for p in range(1, 4)},
+    **{
+        f"af{af_class}{precedence}": af_class * 8 + precedence * 2
+        for af_class in range(1, 5)
+        for precedence in range(1, 4)
+    },
 }
 
 
 def dscp(text: str) -> int | None:
-    """The value of ip_dscp: a symbolic name or a number from 0 to 63 in C notation; an empty text is 0."""
+    """Returns the value of ip_dscp for a symbolic name or a number from 0 to 63 in C notation; otherwise
+    None. An empty text is 0."""
     if text in DSCP_NAMES:
         return DSCP_NAMES[text]
-    digits = text.lstrip(" \t\n\v\f\r")
-    sign, body = (digits[0], digits[1:]) if digits[:1] in ("+", "-") else ("", digits)
-    if not digits:
+    stripped = text.lstrip(" \t\n\v\f\r")
+    sign, body = (stripped[0], stripped[1:]) if stripped[:1] in ("+", "-") else ("", stripped)
+    if not stripped:
         return 0 if not text else None
-    low = body.lower()
-    base = 16 if low.startswith("0x") and len(low) > 2 else 8 if low.startswith("0") else 10
+    lowered = body.lower()
+    base = (
+        16
+        if lowered.startswith("0x") and len(lowered) > 2
+        else 8
+        if lowered.startswith("0")
+        else 10
+    )
     try:
         number = int(body[2:] if base == 16 else body, base)
     except ValueError:
         return None
     number = -number if sign == "-" else number
-    clean = "_" not in body and not body[:1].isspace() and body == body.strip()
-    return number if clean and 0 <= number <= 63 else None
+    is_c_syntax = "_" not in body and not body[:1].isspace() and body == body.strip()
+    return number if is_c_syntax and 0 <= number <= 63 else None

@@ -1,4 +1,4 @@
-"""All nodes of the tree in the order of the file, each with the path of its section."""
+"""Walks the syntax tree of a corosync.conf, and merges the same fault on several lines into one finding."""
 
 from __future__ import annotations
 
@@ -13,11 +13,12 @@ from hadoctor.syntax.tree import Document, Junk, Kind, Node, Pair, Section
 from hadoctor.thing import Thing
 
 RESOURCE = "resources.process."
-"""In this section every name is the name of a process."""
+"""The prefix of the sections that are named after a process, so that any name is valid."""
 
 
 class Place(NamedTuple):
-    """A node, the path of its section (empty at the top level), and its position in it."""
+    """A node of the syntax tree. `around` is the section that contains it, `path` the path of that section
+    (empty at the top level), and `place` the index of the node in it."""
 
     node: Node
     path: str
@@ -26,36 +27,39 @@ class Place(NamedTuple):
 
     @property
     def own_path(self) -> str:
-        """The path of the node itself, if it is a section."""
+        """Returns the path of the node itself, if it is a section."""
         name = self.node.name if isinstance(self.node, Section) else ""
         return f"{self.path}.{name}" if self.path else name
 
     @property
     def after(self) -> Node | None:
-        inside = self.around.children
-        return inside[self.place + 1] if self.place + 1 < len(inside) else None
+        """Returns the next node in the same section, if any."""
+        siblings = self.around.children
+        return siblings[self.place + 1] if self.place + 1 < len(siblings) else None
 
 
 def outline(document: Document) -> Iterator[Place]:
+    """Returns all nodes of the tree in the order of the file, each with its position."""
     return iter(_kept(document.root))
 
 
 @lru_cache(maxsize=1)
 def _kept(root: Section) -> tuple[Place, ...]:
-    """A dozen rules go through the same file, one after the other."""
+    """Returns the result of walking the tree. It is cached, because a dozen rules walk the same file one
+    after the other."""
     return tuple(_places(root))
 
 
 def _places(root: Section) -> Iterator[Place]:
     stack = [("", root, 0)]
     while stack:
-        path, around, index = stack.pop()
-        if index == len(around.children):
+        path, parent, index = stack.pop()
+        if index == len(parent.children):
             continue
-        stack.append((path, around, index + 1))
-        place = Place(around.children[index], path, around, index)
+        stack.append((path, parent, index + 1))
+        place = Place(parent.children[index], path, parent, index)
         yield place
-        # No key inside fits such a long path; the parser stops there, too.
+        # No key fits below such a long path; corosync's parser stops there, too.
         if isinstance(place.node, Section) and len(path) < 255:
             stack.append((place.own_path, place.node, 0))
 
@@ -78,8 +82,8 @@ def is_section(schema: Schema, path: str) -> bool:
 
 
 def broken_heads(document: Document) -> frozenset[int]:
-    """The lines that only look like the head of a section: with text after the brace, or without a name
-    before it."""
+    """Returns the numbers of the lines that only look like the head of a section: they have text after the
+    brace, or no name before it."""
     kinds = (Kind.TEXT_AFTER_OPEN, Kind.NO_SECTION_NAME)
     return frozenset(problem.at.line for problem in document.problems if problem.kind in kinds)
 
@@ -88,20 +92,18 @@ NOTES_MAX = 8
 
 
 def also(spans: Sequence[Span], text: str) -> tuple[Note, ...]:
-    """Notes for the further places of a repeated defect. The finding has the first one."""
-    rest = len(spans) - 1 - NOTES_MAX
+    """Returns notes for the further places of a repeated fault. The first span is left out, as it is the
+    place of the finding."""
+    omitted = len(spans) - 1 - NOTES_MAX
     notes = [Note(span, text) for span in spans[1 : NOTES_MAX + 1]]
-    if rest > 0:
-        notes[-1] = Note(notes[-1].at, f"{text}, and {rest} more")
+    if omitted > 0:
+        notes[-1] = Note(notes[-1].at, f"{text}, and {omitted} more")
     return tuple(notes)
 
 
-# Merges the same fault on many lines into one finding, with a note for each further line.
-
-
 class LineFault(NamedTuple):
-    """A fault of one line. `edit` fixes it; `title` describes the edit. Faults of the same `kind` make one
-    finding, with the message of the first one."""
+    """A fault on one line. `edit` fixes it, and `title` describes the edit. Faults of the same `kind`
+    become one finding, with the message of the first fault."""
 
     kind: str
     message: str
@@ -122,25 +124,30 @@ class LineFault(NamedTuple):
 
 
 def findings(faults: Iterable[LineFault]) -> Iterator[Finding]:
-    kinds: dict[str, list[LineFault]] = {}
+    """Yields one finding for each kind of fault, with a note for each further line."""
+    by_kind: dict[str, list[LineFault]] = {}
     for fault in faults:
-        kinds.setdefault(fault.kind, []).append(fault)
-    for same in kinds.values():
-        first = same[0]
-        edits = tuple(edit for fault in same for edit in fault.edits)
-        title = next((c.title for c in same if c.edits), "")
-        unsafe = [
-            c.applicability for c in same if c.edits and c.applicability is not first.applicability
+        by_kind.setdefault(fault.kind, []).append(fault)
+    for group in by_kind.values():
+        first = group[0]
+        edits = tuple(edit for fault in group for edit in fault.edits)
+        title = next((fault.title for fault in group if fault.edits), "")
+        other_applicabilities = [
+            fault.applicability
+            for fault in group
+            if fault.edits and fault.applicability is not first.applicability
         ]
         yield Finding(
             first.message,
             at=first.at,
-            notes=also([c.at for c in same], "here too"),
+            notes=also([fault.at for fault in group], "here too"),
             why=first.why,
-            blocks=next((c.blocks for c in same if c.blocks), None),
+            blocks=next((fault.blocks for fault in group if fault.blocks), None),
             severity=first.severity,
             about=first.about,
-            fix=Fix(title, edits, Applicability.UNSAFE if unsafe else first.applicability)
+            fix=Fix(
+                title, edits, Applicability.UNSAFE if other_applicabilities else first.applicability
+            )
             if edits
             else None,
         )

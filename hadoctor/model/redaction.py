@@ -1,8 +1,7 @@
-"""Keeps secrets out of what is said about a text: messages, titles of fixes, and new lines.
+"""Keeps secrets out of messages, the titles of fixes, and the lines that fixes write.
 
-Rules quote what they find, and cannot know that a stray word is the second half of a password. So a
-word is hidden afterwards if the text has it only within secrets.
-"""
+Rules quote the text that they find, and cannot know that a stray word is the second half of a password. So
+a word is hidden afterwards if it occurs in the source only within secrets."""
 
 from __future__ import annotations
 
@@ -14,20 +13,20 @@ from hadoctor.source import Span, shown
 from hadoctor.util.secrets import secrets
 
 NEAR = 1000
-"""A finding may quote the text this far from its places."""
+"""How far from its places a finding may quote the text, in bytes."""
 
 
 def discreet(finding: Finding) -> Finding:
-    """The finding with stars instead of the secrets that it quotes."""
-    near = Nearby((finding.at, *(note.at for note in finding.notes)))
-    if not near.secrets:
+    """Returns the finding with stars instead of the secrets that it quotes."""
+    redactor = Nearby((finding.at, *(note.at for note in finding.notes)))
+    if not redactor.secrets:
         return finding
     fix = finding.fix
     return finding._replace(
-        message=near.sentence(finding.message),
-        why=near.sentence(finding.why),
-        notes=tuple(note._replace(text=near.sentence(note.text)) for note in finding.notes),
-        fix=fix and fix._replace(title=near.sentence(fix.title)),
+        message=redactor.sentence(finding.message),
+        why=redactor.sentence(finding.why),
+        notes=tuple(note._replace(text=redactor.sentence(note.text)) for note in finding.notes),
+        fix=fix and fix._replace(title=redactor.sentence(fix.title)),
     )
 
 
@@ -37,7 +36,7 @@ def reveals(fix: Fix) -> bool:
     for edit in fix.edits:
         text = shown(edit.text.encode("latin-1"))
         at = edit.span
-        # A restored text may have secrets that could not be read before.
+        # A fix that replaces the whole text may contain secrets that were not recognizable before.
         if at == at.source.whole and secrets(text.encode()):
             return True
         if Nearby((at,)).copied(text) != text:
@@ -46,44 +45,49 @@ def reveals(fix: Fix) -> bool:
 
 
 class Nearby:
-    """The secrets around some places, and the text there that anybody may see."""
+    """Hides the secrets near some places, unless the same word also occurs there outside a secret."""
 
     def __init__(self, places: Iterable[Span]) -> None:
         hidden, public = [], []
         for source, start, end in places:
             start, end = max(0, start - NEAR), end + NEAR
-            if found := source.secrets_within(start, end):
-                hidden += [source.data[first:last] for first, last in found]
+            if ranges := source.secrets_within(start, end):
+                hidden += [source.data[first:last] for first, last in ranges]
                 public.append(source.masked(start, end))
         self.secrets = shown(b"\n".join(dict.fromkeys(hidden))).lower()
         self._parts = set(re.findall(r"\w+", self.secrets))
         self._public = set(re.findall(r"\w+", shown(b"\n".join(public)).lower()))
 
     def sentence(self, text: str) -> str:
-        """Outside quotes, plain words and numbers are our own: stars would give a password away
-        that happens to be one of them."""
+        """Returns a message with stars instead of the secrets in it.
+
+        Lower-case words and numbers outside quotes are hadoctor's own wording, and stay. Stars there would
+        reveal a password that happens to be such a word."""
         if not self.secrets:
             return text
-        first, last = text.find("'"), text.rfind("'")
+        first_quote, last_quote = text.find("'"), text.rfind("'")
 
-        def word(found: re.Match[str]) -> str:
-            own = not first < found.start() < last and re.fullmatch(r"[a-z]+|\d+", found[0])
-            return found[0] if own else self._word(found)
+        def word(match: re.Match[str]) -> str:
+            is_wording = not first_quote < match.start() < last_quote and re.fullmatch(
+                r"[a-z]+|\d+", match[0]
+            )
+            return match[0] if is_wording else self._word(match)
 
         return re.sub(r"\w+", word, text)
 
     def copied(self, text: str) -> str:
-        """A text that was put together from pieces of the source."""
+        """Returns a text that was copied from the source, with stars instead of the secrets in it."""
         return re.sub(r"\w+", self._word, text) if self.secrets else text
 
-    def _word(self, found: re.Match[str]) -> str:
-        word = found[0].lower()
+    def _word(self, match: re.Match[str]) -> str:
+        """Returns stars if the matched word is part of a secret; otherwise the word."""
+        word = match[0].lower()
         if word in self._public:
-            return found[0]
-        # A rule may have shortened the secret, or it is glued to its name.
-        hidden = (
+            return match[0]
+        # A rule may have shortened the secret, or the secret may follow its name without a separator.
+        is_secret = (
             word in self._parts
             or (len(word) > 3 and word in self.secrets)
             or any(word[at:] in self._parts for at in range(1, min(40, len(word) - 4)))
         )
-        return "*" * len(word) if hidden else found[0]
+        return "*" * len(word) if is_secret else match[0]

@@ -1,4 +1,4 @@
-"""Errors in crm text, and in the configuration that crm text or an XML file results in."""
+"""Errors in crm text, and in the configuration that results from crm text or an XML file."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from hadoctor.phrase import did_you_mean
 from hadoctor.source import Span
 
 MOST_REFUSALS = 10_000
-"""Nobody reads more, and each takes time and memory."""
+"""The maximum number of errors to collect. Nobody reads more, and each takes time and memory."""
 
 
 class Stage(Enum):
-    """The step at which the shell rejects the text."""
+    """The step at which the crm shell rejects the text."""
 
     SYNTAX = "syntax"
     """The parser rejects a statement, or the XML is invalid; nothing is stored."""
@@ -25,7 +25,7 @@ class Stage(Enum):
     CRASH = "crash"
     """The shell crashes."""
     LOSS = "loss"
-    """The shell stores the rest without this part: nothing is rejected."""
+    """The shell silently drops this part and stores the rest."""
 
 
 class Topic(Enum):
@@ -57,7 +57,7 @@ _USUAL = {
 
 
 class Refusal(NamedTuple):
-    """One error. `message` is in lower case."""
+    """An error in a Pacemaker configuration. `message` is in lower case."""
 
     stage: Stage
     message: str
@@ -68,30 +68,30 @@ class Refusal(NamedTuple):
     about: Topic | None = None
     """The topic, if it is not the usual one of the stage."""
     near: str = ""
-    """The known word that an unknown one resembles."""
+    """The known word that the unknown word resembles, if any."""
     missing: bool = False
-    """Whether the only fault is that the text does not define the name at this place."""
+    """Whether the only fault is that the text does not define the name that `at` points to."""
     dated: bool = False
-    """Whether Pacemaker 1 accepted it."""
+    """Whether Pacemaker 1 accepted this configuration."""
 
     @property
     def text(self) -> str:
-        """The message with what is valid instead."""
+        """Returns the message, followed by a suggestion or the valid form."""
         expected = f"; expected {self.expected}" if self.expected else ""
         return f"{self.message}{did_you_mean(self.near) or expected}"
 
     @property
     def elsewhere(self) -> bool:
-        """Returns whether the missing name may well exist in a cluster. Names such as vip1 and vip2, or
-        fs_a and fs_b, are siblings rather than misspellings."""
+        """Returns whether the missing name may be defined in the cluster, rather than misspelt. Names such
+        as vip1 and vip2, or fs_a and fs_b, are siblings rather than misspellings."""
         if not self.missing or not self.near:
             return self.missing
-        one, other = (name.lower().replace("_", "-") for name in (self.at.text, self.near))
-        if one != other and one.translate(_NO_DIGITS) == other.translate(_NO_DIGITS):
+        written, known = (name.lower().replace("_", "-") for name in (self.at.text, self.near))
+        if written != known and written.translate(_NO_DIGITS) == known.translate(_NO_DIGITS):
             return True
-        short, long = sorted((one, other), key=len)
-        slipped = any(long[:n] + long[n + 1 :] == short for n in range(len(long)))
-        return not slipped and sorted(one) != sorted(other)
+        short, long = sorted((written, known), key=len)
+        one_letter_apart = any(long[:n] + long[n + 1 :] == short for n in range(len(long)))
+        return not one_letter_apart and sorted(written) != sorted(known)
 
     @property
     def refused(self) -> bool:

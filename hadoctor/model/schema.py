@@ -1,4 +1,4 @@
-"""The options that a release knows, by section and key."""
+"""The options of corosync.conf that a release knows, and suggestions for unknown keys and sections."""
 
 from __future__ import annotations
 
@@ -31,12 +31,12 @@ class Schema:
                 self.sections.add(section)
 
     def option(self, section: str, key: str) -> Option | None:
-        """The option `key` of a section. None means that corosync stores the key and ignores it."""
+        """Returns the option `key` of a section. None means that corosync stores the key but ignores it."""
         if "." in key:
             return None  # a dotted key gets the right path, but no type and no effect
-        found = self.options.get(f"{section}.{key}" if section else key)
-        if found is not None:
-            return found
+        option = self.options.get(f"{section}.{key}" if section else key)
+        if option is not None:
+            return option
         if section == "nodelist.node" and re.fullmatch(RING_ADDRESS, key):
             return self.options.get("nodelist.node.ringX_addr")
         if section == "quorum.device.heuristics" and key.startswith("exec_"):
@@ -46,16 +46,16 @@ class Schema:
         return None
 
     def keys(self, section: str) -> Sequence[str]:
-        """The names of the options of a section."""
+        """Returns the names of the options of a section."""
         return self._keys.get(section, ())
 
     def elsewhere(self, key: str) -> Sequence[str]:
-        """The sections that have an option of this name."""
+        """Returns the sections that have an option of this name."""
         return self._elsewhere.get(key, ())
 
     def kind_of(self, section: str, key: str, state: str) -> Kind:
-        """The type with which corosync stores the key. Usually it depends on the whole path; in
-        `resources` only on the key."""
+        """Returns the type with which corosync stores the key. Usually it depends on the whole path, but in
+        `resources` only on the key. `state` is the innermost section that changes how keys are read."""
         if state == "resources" and key == "watchdog_timeout":
             return Kind.U32
         if key == "poll_period" and state in self._polled:
@@ -65,6 +65,7 @@ class Schema:
 
     @property
     def _polled(self) -> tuple[str, ...]:
+        """Returns the sections in which poll_period is a number."""
         memory = ("resources.system.memory_used", "resources.process.memory_used")
         if self.target.before("3.0"):
             return memory
@@ -81,18 +82,20 @@ def schema(target: Target) -> Schema:
 
 @cache
 def _by_path() -> dict[str, list[Option]]:
-    """Each option under its own path and those of its sections."""
-    found: dict[str, list[Option]] = {}
+    """Returns the options by path. Each is listed under its own path and under the paths of its
+    sections."""
+    index: dict[str, list[Option]] = {}
     for option in OPTIONS:
         path = option.path
         while path:
-            found.setdefault(path, []).append(option)
+            index.setdefault(path, []).append(option)
             path = path.rpartition(".")[0]
-    return found
+    return index
 
 
 def elsewhen(path: str, target: Target) -> str:
-    """The releases that support this option or section, like `requires corosync 3.1 or later`; or empty."""
+    """Returns which other releases support this option or section, such as `requires corosync 3.1 or
+    later`; empty if none does."""
     rows = _by_path().get(path, [])
     later = [row.since for row in rows if row.since and target.before(row.since)]
     if later:
@@ -110,7 +113,7 @@ def elsewhen(path: str, target: Target) -> str:
 
 
 def near_key(schema: Schema, section: str, key: str) -> str | None:
-    """The key of the section that `key` is probably meant to be."""
+    """Returns the key of the section that `key` is probably meant to be."""
     known: list[str] = []
     for name in schema.keys(section):
         if name == "ringX_addr":
@@ -121,9 +124,9 @@ def near_key(schema: Schema, section: str, key: str) -> str | None:
 
 
 def near_section(schema: Schema, path: str) -> str | None:
-    """The section that the last part of the path is probably meant to be."""
-    around, _, name = path.rpartition(".")
-    prefix = f"{around}." if around else ""
+    """Returns the section that the last part of the path is probably meant to be."""
+    parent, _, name = path.rpartition(".")
+    prefix = f"{parent}." if parent else ""
     known = [
         section.removeprefix(prefix)
         for section in schema.sections

@@ -1,7 +1,6 @@
 """Compares two versions of a Pacemaker configuration.
 
-`edits` splits the difference between their `objects`, and `wording` names each edit.
-"""
+The difference between their objects is split into edits, which can be described and applied one by one."""
 
 from __future__ import annotations
 
@@ -27,41 +26,45 @@ SETTINGS = ("crm_config", "rsc_defaults", "op_defaults")
 _WHOLE = (*SETTINGS, "fencing-topology")
 _NAMING = ("rsc", "with-rsc", "first", "then", "template")
 HEAD, MEMBERS, OPERATIONS = "head", "members", "operations"
+"""Parts of an object. The head is its attributes, and the children that belong to no other part."""
 
 
 class Key(NamedTuple):
+    """Identifies an object of the configuration by its section and its name."""
+
     section: str
     name: str = ""
-    """Empty for a section that is one object."""
+    """The id or node name; empty for a section that counts as one object."""
 
 
 class Part(NamedTuple):
-    """A part of an object; without a tag, the whole object."""
+    """A part of an object. Without a tag, it is the whole object."""
 
     key: Key
     tag: str = ""
-    """HEAD, MEMBERS, OPERATIONS or one of SETS."""
+    """HEAD, MEMBERS, OPERATIONS, or the tag of a set of name-value pairs."""
     name: str = ""
-    """The name of a pair; empty for all sets with that tag."""
+    """The name of an nvpair; empty for all sets with that tag."""
 
 
 Objects = Mapping[Key, Element]
 
 
 def objects(configuration: Element) -> dict[Key, Element]:
-    found = {Key(tag): Element(tag, configuration.source, 0, 0) for tag in SETTINGS}
+    """Returns the objects of a configuration by key, including the resources inside groups and clones."""
+    by_key = {Key(tag): Element(tag, configuration.source, 0, 0) for tag in SETTINGS}
     for section in configuration.children:
         if section.tag in _WHOLE:
-            found[Key(section.tag)] = section
+            by_key[Key(section.tag)] = section
         elif section.tag == "resources":
-            inside = (one for one in section.walk() if one.tag in RESOURCES)
-            found |= {Key("resources", one.id): one for one in inside}
+            resources = (element for element in section.walk() if element.tag in RESOURCES)
+            by_key |= {Key("resources", resource.id): resource for resource in resources}
         else:
-            found |= {
+            by_key |= {
                 Key(section.tag, child.get("uname") or child.id): child
                 for child in section.children
             }
-    return found
+    return by_key
 
 
 def members(element: Element) -> list[str]:
@@ -69,50 +72,60 @@ def members(element: Element) -> list[str]:
 
 
 def named(element: Element) -> set[str]:
-    """The resources that a constraint, a tag or a primitive refers to."""
-    listed = (one.id for one in element.walk() if one.tag in ("resource_ref", "obj_ref"))
-    return {*listed, *filter(None, map(element.get, _NAMING))}
+    """Returns the ids of the resources that a constraint, a tag or a primitive refers to."""
+    referenced = (child.id for child in element.walk() if child.tag in ("resource_ref", "obj_ref"))
+    return {*referenced, *filter(None, map(element.get, _NAMING))}
 
 
 def content(element: Element) -> Hashable:
-    """Without generated ids."""
-    return tuple((one.tag, _attributes(one), len(one.children)) for one in element.walk())
+    """Returns a value for comparing elements, which leaves out generated ids."""
+    return tuple((node.tag, _attributes(node), len(node.children)) for node in element.walk())
 
 
 def _attributes(element: Element) -> frozenset[tuple[str, str]]:
-    every = ((name, value.text) for name, value in element.attributes.items())
-    return frozenset(one for one in every if one[0] != "id" or element.tag in REFERENCES)
+    """Returns the attributes of an element. The id is left out, unless it refers to another object."""
+    attributes = ((name, value.text) for name, value in element.attributes.items())
+    return frozenset(
+        attribute for attribute in attributes if attribute[0] != "id" or element.tag in REFERENCES
+    )
 
 
 def _tag_of(child: Element) -> str:
+    """Returns the `Part.tag` of the part that a child element belongs to."""
     if child.tag in RESOURCES:
         return MEMBERS
     return child.tag if child.tag in SETS or child.tag == OPERATIONS else HEAD
 
 
 def children(element: Element, tag: str) -> list[Element]:
+    """Returns the children of an element that belong to the part with this tag."""
     return [child for child in element.children if _tag_of(child) == tag]
 
 
 def pairs(element: Element, tag: str) -> dict[str, Element] | None:
-    """By name; None if rules, references or repeated names decide which applies."""
+    """Returns the nvpairs of the sets with this tag by name; None if rules, references or repeated names
+    decide which pair applies."""
     sets = children(element, tag)
-    every = [pair for around in sets for pair in around.children]
-    found = {pair.get("name") or "": pair for pair in every}
-    is_plain = all(one.tag != "rule" and not one.get("id-ref") for one in (*sets, *every))
-    return found if is_plain and len(found) == len(every) else None
+    nvpairs = [pair for nvset in sets for pair in nvset.children]
+    by_name = {pair.get("name") or "": pair for pair in nvpairs}
+    is_plain = all(node.tag != "rule" and not node.get("id-ref") for node in (*sets, *nvpairs))
+    return by_name if is_plain and len(by_name) == len(nvpairs) else None
 
 
 def differences(key: Key, old: Element, new: Element) -> Iterator[Part]:
-    def head(one: Element) -> Hashable:
-        return _attributes(one), *map(content, children(one, HEAD))
+    """Yields the parts in which two versions of an object differ."""
 
-    def operations(one: Element) -> Hashable:
-        lists = children(one, OPERATIONS)
-        return frozenset(content(op) for each in lists for op in each.children or [each])
+    def head(element: Element) -> Hashable:
+        return _attributes(element), *map(content, children(element, HEAD))
 
-    for tag, value in ((HEAD, head), (MEMBERS, members), (OPERATIONS, operations)):
-        if value(old) != value(new):
+    def operations(element: Element) -> Hashable:
+        op_lists = children(element, OPERATIONS)
+        return frozenset(
+            content(op) for op_list in op_lists for op in op_list.children or [op_list]
+        )
+
+    for tag, extract in ((HEAD, head), (MEMBERS, members), (OPERATIONS, operations)):
+        if extract(old) != extract(new):
             yield Part(key, tag)
     for tag in sorted(SETS):
         before, after = pairs(old, tag), pairs(new, tag)
@@ -127,7 +140,8 @@ def differences(key: Key, old: Element, new: Element) -> Iterator[Part]:
 
 
 def mixed(old: Objects, new: Objects, parts: Iterable[Part], like: Element) -> Element:
-    """The old configuration with these parts of the new one."""
+    """Returns the old configuration with these parts taken from the new one. `like` is the model for the
+    root element."""
     chosen = {key: _shallow(element) for key, element in old.items()}
     for key, tag, name in parts:
         if tag:
@@ -136,9 +150,9 @@ def mixed(old: Objects, new: Objects, parts: Iterable[Part], like: Element) -> E
             chosen[key] = _shallow(new[key])
         else:
             del chosen[key]
-    known = {key.name for key in chosen if key.section in ("resources", "tags")}
-    inside = {name for element in chosen.values() for name in members(element)}
-    whole = bare(like)
+    defined = {key.name for key in chosen if key.section in ("resources", "tags")}
+    nested = {name for element in chosen.values() for name in members(element)}
+    configuration = bare(like)
     sections = {tag: Element(tag, like.source, 0, 0) for tag in SECTIONS}
     for key, element in chosen.items():
         element.children = [
@@ -147,11 +161,13 @@ def mixed(old: Objects, new: Objects, parts: Iterable[Part], like: Element) -> E
         ]
         if not key.name:
             sections[key.section] = element
-        elif named(element) <= known and (key.section != "resources" or key.name not in inside):
-            made = Element(key.section, like.source, 0, 0)
-            sections.setdefault(key.section, made).children.append(element)
-    whole.children = [one for tag, one in sections.items() if one.children or tag in SECTIONS]
-    return with_unique_ids(whole)
+        elif named(element) <= defined and (key.section != "resources" or key.name not in nested):
+            empty_section = Element(key.section, like.source, 0, 0)
+            sections.setdefault(key.section, empty_section).children.append(element)
+    configuration.children = [
+        section for tag, section in sections.items() if section.children or tag in SECTIONS
+    ]
+    return with_unique_ids(configuration)
 
 
 def _shallow(element: Element) -> Element:
@@ -161,6 +177,8 @@ def _shallow(element: Element) -> Element:
 
 
 def _take(into: Element, new: Element, tag: str, name: str) -> None:
+    """Copies one part from `new` to `into`: the nvpair `name`, or without a name everything with that
+    tag."""
     if not name:
         into.children = [child for child in into.children if _tag_of(child) != tag] + children(
             new, tag
@@ -169,8 +187,8 @@ def _take(into: Element, new: Element, tag: str, name: str) -> None:
             into.attributes = new.attributes
         return
     into.children = [_shallow(child) if child.tag == tag else child for child in into.children]
-    for around in children(into, tag):
-        around.children = [pair for pair in around.children if pair.get("name") != name]
+    for nvset in children(into, tag):
+        nvset.children = [pair for pair in nvset.children if pair.get("name") != name]
     if pair := (pairs(new, tag) or {}).get(name):
         if not children(into, tag):
             into.children.append(bare(children(new, tag)[0]))
@@ -178,67 +196,72 @@ def _take(into: Element, new: Element, tag: str, name: str) -> None:
 
 
 def with_unique_ids(configuration: Element) -> Element:
-    """A copy. Parts from different texts may have the same generated id."""
+    """Returns a copy in which all ids are unique. Parts from different texts may have the same generated
+    id."""
     copy = deep(configuration)
-    own = set(objects(copy).values())
-    taken = {one.id for one in own}
-    for one in copy.walk():
-        if one.id and one not in own and one.tag not in REFERENCES:
-            while one.id in taken:
-                one.attributes["id"] = Value(f"{one.id}-{len(taken)}")
-            taken.add(one.id)
+    named_objects = set(objects(copy).values())
+    taken = {element.id for element in named_objects}
+    for element in copy.walk():
+        if element.id and element not in named_objects and element.tag not in REFERENCES:
+            while element.id in taken:
+                element.attributes["id"] = Value(f"{element.id}-{len(taken)}")
+            taken.add(element.id)
     return copy
 
 
 # Splits the difference between two configurations into edits that can be made one by one.
 
 Parts = tuple[Part, ...]
-"""One edit."""
+"""The parts that make up one edit."""
 
 
 def split(old: Objects, new: Objects) -> list[Parts]:
-    """Most edits are one part. What moves a resource between groups or renames it is one edit, with the
-    constraints that have to follow."""
+    """Returns the edits that turn `old` into `new`.
+
+    Most edits are one part. Moving a resource between groups or renaming it is one edit, together with the
+    constraints that have to change with it."""
     parts = list(changed(old, new))
-    whole = {part.key.name for part in parts if not part.tag and part.key.section == "resources"}
+    replaced = {part.key.name for part in parts if not part.tag and part.key.section == "resources"}
     edits: list[tuple[set[str], list[Part]]] = []
     for part in parts:
-        names, together = _ties(part, old, new, whole), [part]
+        names, group = _ties(part, old, new, replaced), [part]
         for other in [edit for edit in edits if edit[0] & names] if names else ():
             edits.remove(other)
-            names, together = names | other[0], other[1] + together
-        edits.append((names, together))
-    return [tuple(together) for _, together in edits]
+            names, group = names | other[0], other[1] + group
+        edits.append((names, group))
+    return [tuple(group) for _, group in edits]
 
 
 def changed(old: Objects, new: Objects) -> Iterator[Part]:
-    """A constraint with another id is still the same; an object of another kind is not."""
-    gone: dict[Hashable, list[Part]] = defaultdict(list)
+    """Yields the parts that differ. A constraint that only has another id counts as unchanged; an object of
+    another kind counts as replaced."""
+    removed: dict[Hashable, list[Part]] = defaultdict(list)
     for key in old:
         if key not in new:
-            gone[content(old[key]) if key.section == "constraints" else key].append(Part(key))
+            removed[content(old[key]) if key.section == "constraints" else key].append(Part(key))
     for key, element in new.items():
         if key in old and old[key].tag == element.tag:
             yield from differences(key, old[key], element)
-        elif key not in old and key.section == "constraints" and gone[content(element)]:
-            gone[content(element)].pop()
+        elif key not in old and key.section == "constraints" and removed[content(element)]:
+            removed[content(element)].pop()
         else:
             yield Part(key)
-    yield from (part for alike in gone.values() for part in alike)
+    yield from (part for parts in removed.values() for part in parts)
 
 
-def _ties(part: Part, old: Objects, new: Objects, whole: set[str]) -> set[str]:
-    """`whole`: the resources that are added, removed or replaced."""
+def _ties(part: Part, old: Objects, new: Objects, replaced: set[str]) -> set[str]:
+    """Returns the resources that tie a part to other parts of the same edit. `replaced` has the resources
+    that are added, removed or replaced."""
     key = part.key
     before, after = (set(members(side[key])) if key in side else set() for side in (old, new))
     if key.section == "resources" and part.tag in ("", MEMBERS):
         return {key.name, *(before ^ after)}
     if key.section in ("constraints", "tags") and key in old:
-        return (named(old[key]) | (named(new[key]) if key in new else set())) & whole
+        return (named(old[key]) | (named(new[key]) if key in new else set())) & replaced
     return set()
 
 
-# What an edit does, in words, and where it is written.
+# The description of an edit, and its place in the text.
 
 _SECTIONS = {"crm_config": "cluster properties", "fencing-topology": "fencing levels"}
 _SETS = {"instance_attributes": "parameters", "meta_attributes": "meta attributes"}
@@ -246,20 +269,23 @@ _LONGEST = 60
 
 
 def describe(parts: Parts, old: Objects, new: Objects) -> str:
-    texts = [_text(one, old, new) for one in _main(parts, new)]
+    """Returns a description of an edit, with at most four of its parts."""
+    texts = [_text(part, old, new) for part in _main(parts, new)]
     return "; ".join(texts[:4]) + (f"; {len(texts) - 4} more" if texts[4:] else "")
 
 
 def place(parts: Parts, old: Objects, new: Objects, places: Mapping[Part, Span]) -> Span:
-    """`places`: the command that changed each part, if it was one."""
+    """Returns the place of an edit in the user's file. `places` has the command that changed each part, if
+    there was one."""
     main = _main(parts, new)
-    at = next((places[one] for one in main if one in places), None)
+    at = next((places[part] for part in main if part in places), None)
     return origin(at or _place(main[0], old, new))
 
 
 def _main(parts: Parts, new: Objects) -> list[Part]:
+    """Returns the parts that describe an edit best: resources if it has any, with removals last."""
     main = [part for part in parts if part.key.section == "resources"] or parts
-    return sorted(main, key=lambda one: (one.key not in new, bool(one.tag)))
+    return sorted(main, key=lambda part: (part.key not in new, bool(part.tag)))
 
 
 def _place(part: Part, old: Objects, new: Objects) -> Span:
@@ -271,8 +297,8 @@ def _place(part: Part, old: Objects, new: Objects) -> Span:
         return (pair or element).span
     if part.tag == OPERATIONS:
         return next((op for op in _other(element, old[part.key])), element).span
-    own = children(element, part.tag) if part.tag not in (HEAD, MEMBERS) else []
-    return (own[0] if own else element).span
+    elements = children(element, part.tag) if part.tag not in (HEAD, MEMBERS) else []
+    return (elements[0] if elements else element).span
 
 
 def _name(key: Key, element: Element) -> str:
@@ -290,41 +316,44 @@ def _text(part: Part, old: Objects, new: Objects) -> str:
     before, after = old[key], new[key]
     if not tag:
         return f"{_name(key, before)} replaced by {_name(key, after)}"
-    who = f"'{key.name}'" if key.section == "resources" else _name(key, after)
+    subject = f"'{key.name}'" if key.section == "resources" else _name(key, after)
     if name:
-        both = ((pairs(one, tag) or {}).get(name) for one in (before, after))
-        values = (pair.get("value") if pair else None for pair in both)
-        return f"{who}: {_value(name, *values)}"
+        nvpairs = ((pairs(element, tag) or {}).get(name) for element in (before, after))
+        values = (pair.get("value") if pair else None for pair in nvpairs)
+        return f"{subject}: {_value(name, *values)}"
     if tag == MEMBERS:
         return f"{_name(key, after)}: {', '.join(_members(members(before), members(after)))}"
     if tag == OPERATIONS:
         names = {op.get("name") or "": 0 for op in (*_other(after, before), *_other(before, after))}
-        return f"{who}: operation {listed(names)} changes"
+        return f"{subject}: operation {listed(names)} changes"
     if tag != HEAD:
-        return f"{who}: {_SETS.get(tag, 'settings')} change"
+        return f"{subject}: {_SETS.get(tag, 'settings')} change"
     names = dict.fromkeys((*before.attributes, *after.attributes), 0)
-    other = [name for name in names if name != "id" and before.get(name) != after.get(name)]
-    changes = ", ".join(_value(n, before.get(n), after.get(n)) for n in other)
-    return f"{who}: {changes}" if changes else f"{_name(key, after)} changes"
+    changed_names = [name for name in names if name != "id" and before.get(name) != after.get(name)]
+    changes = ", ".join(_value(name, before.get(name), after.get(name)) for name in changed_names)
+    return f"{subject}: {changes}" if changes else f"{_name(key, after)} changes"
 
 
-def _other(one: Element, other: Element) -> Iterator[Element]:
-    """The operations that only the first has."""
-    known = {content(op) for each in children(other, OPERATIONS) for op in each.children}
-    own = (op for each in children(one, OPERATIONS) for op in each.children)
-    return (op for op in own if content(op) not in known)
+def _other(element: Element, other: Element) -> Iterator[Element]:
+    """Returns the operations that `element` has and `other` does not."""
+    known = {content(op) for op_list in children(other, OPERATIONS) for op in op_list.children}
+    operations = (op for op_list in children(element, OPERATIONS) for op in op_list.children)
+    return (op for op in operations if content(op) not in known)
 
 
 def _members(before: list[str], after: list[str]) -> Iterator[str]:
-    if joined := [f"'{one}'" for one in after if one not in before]:
+    if joined := [f"'{member}'" for member in after if member not in before]:
         yield f"{listed(joined)} added"
-    if left := [f"'{one}'" for one in before if one not in after]:
+    if left := [f"'{member}'" for member in before if member not in after]:
         yield f"{listed(left)} taken out"
-    if [one for one in before if one in after] != [one for one in after if one in before]:
+    if [member for member in before if member in after] != [
+        member for member in after if member in before
+    ]:
         yield "new order of members"
 
 
 def _value(name: str, before: str | None, after: str | None) -> str:
+    """Returns a description of a changed value, without revealing a secret."""
     if after is None:
         return f"{name} is removed"
     if is_masked(before) and not is_masked(after):

@@ -10,13 +10,17 @@ from hadoctor.target import DEFAULT, Target
 
 PROVIDERS = ("corosync_votequorum", "corosync_ykd")
 _UINT32 = 0xFFFFFFFF
-"""Corosync calculates with 32 bits. For the device this number means "not set"."""
+"""Corosync calculates votes with 32 bits. As the votes of the device, this number means that they are not
+set."""
 
 
 class Votes(NamedTuple):
+    """The settings of votequorum, and the votes that follow from them."""
+
     provider: str | None
     """The quorum provider; None means no quorum service."""
     nodes: int
+    """The number of nodes in the nodelist."""
     node_votes: int
     """The sum of quorum_votes over the nodelist."""
     expected_votes: int
@@ -24,7 +28,7 @@ class Votes(NamedTuple):
     device: str | None
     """The model of the quorum device; None without a device."""
     device_votes: int | None
-    """The configured value; None if corosync has to calculate it."""
+    """The configured votes of the device; None if corosync has to calculate them."""
     two_node: bool
     wait_for_all: bool
     last_man_standing: bool
@@ -56,19 +60,19 @@ class Votes(NamedTuple):
         corosync's signed arithmetic. Corosync then does not start."""
         if not self.device or not self.device_votes or not self.expected_votes:
             return False
-        left = (self.expected_votes - self.device_votes) & _UINT32
-        return left < 2 or left > _UINT32 // 2
+        remaining = (self.expected_votes - self.device_votes) & _UINT32
+        return remaining < 2 or remaining > _UINT32 // 2
 
     @property
     def two_node_in_force(self) -> bool:
-        """Returns whether two_node is effective. A tie breaker disables it, even one that is disabled
-        itself later."""
+        """Returns whether two_node is effective. auto_tie_breaker disables it, even if corosync later
+        disables the tie breaker too."""
         return self.two_node and not self.auto_tie_breaker
 
     @property
     def expected(self) -> int:
-        """The expected votes at startup. Calculated votes of a device are included; configured ones are
-        added when the device is connected."""
+        """Returns the expected votes at startup. Calculated votes of a device are included; configured
+        votes are added when the device is connected."""
         if self.expected_votes and not self.tracking:
             return self.expected_votes
         if self.device and self.device_votes is None:
@@ -77,20 +81,20 @@ class Votes(NamedTuple):
 
     @property
     def quorum(self) -> int:
-        """The number of votes for quorum at startup."""
+        """Returns the number of votes needed for quorum at startup."""
         return 1 if self.two_node_in_force else max(1, ((self.expected + 2) & _UINT32) // 2)
 
 
 def votes(cmap: Cmap, nodes: tuple[Node, ...], target: Target = DEFAULT) -> Votes:
-    def on(key: str) -> bool:
+    def is_on(key: str) -> bool:
         return bool(cmap.number(f"quorum.{key}"))
 
     if target.before("3.0"):
         nodes = tuple(node for node in nodes if "ring0_addr" in node.keys)
     model = cmap.text("quorum.device.model")
     device_votes = cmap.number("quorum.device.votes")
-    two_node = on("two_node")
-    wait = cmap.number("quorum.wait_for_all")
+    two_node = is_on("two_node")
+    wait_for_all = cmap.number("quorum.wait_for_all")
     return Votes(
         provider=cmap.text("quorum.provider"),
         nodes=len(nodes),
@@ -99,12 +103,12 @@ def votes(cmap: Cmap, nodes: tuple[Node, ...], target: Target = DEFAULT) -> Vote
         device=model or None,
         device_votes=None if device_votes == _UINT32 else device_votes,
         two_node=two_node,
-        wait_for_all=two_node if wait is None else bool(wait),
-        last_man_standing=on("last_man_standing"),
-        auto_tie_breaker=on("auto_tie_breaker")
+        wait_for_all=two_node if wait_for_all is None else bool(wait_for_all),
+        last_man_standing=is_on("last_man_standing"),
+        auto_tie_breaker=is_on("auto_tie_breaker")
         and tie_breaker_usable(cmap.entries.get("quorum.auto_tie_breaker_node")),
-        allow_downscale=on("allow_downscale"),
-        tracking=on("allow_downscale") or on("expected_votes_tracking"),
+        allow_downscale=is_on("allow_downscale"),
+        tracking=is_on("allow_downscale") or is_on("expected_votes_tracking"),
     )
 
 
@@ -118,16 +122,16 @@ def tie_breaker_usable(entry: Entry | None) -> bool:
 
 
 def tie_breaker_ids(text: str) -> list[int]:
-    """The node ids that corosync reads. It stops at the first text that is not a number, and reads nothing
-    if the first number is 0 in 32 bits."""
+    """Returns the node ids that corosync reads from auto_tie_breaker_node. It stops at 0 or at the first
+    text that is not a number, and reads nothing if the first number is 0 in 32 bits."""
     import re
 
     ids: list[int] = []
-    rest = text
-    while match := re.match(r"[ \t\n\v\f\r]*([+-]?[0-9]+)", rest):
+    unread = text
+    while match := re.match(r"[ \t\n\v\f\r]*([+-]?[0-9]+)", unread):
         number = max(-(2**63), min(int(match[1][:40]), 2**63 - 1))
         if number == 0 or (not ids and number & _UINT32 == 0):
             break
         ids.append(number & _UINT32)
-        rest = rest[match.end() :]
+        unread = unread[match.end() :]
     return ids

@@ -1,10 +1,9 @@
-"""Parses text into syntax trees. Any text gives a tree with positions and a list of problems.
+"""Parses text into syntax trees with positions.
 
 * `grammar` parses with Lark and the grammars in `grammars/`.
-* corosync.conf: `corosync` builds a `tree` with the help of `lines`, `reader` and `indentation`.
-* crm text and CIB XML become the same `element`s: `crm` with `crm_lines` and `crm_words`, `xml` with
-  `xml_faults`.
-* `shell` gives the `shell_tree` of a script or a pasted session.
-* `yaml` gives the tree of a playbook, with PyYAML.
-* `remarks` finds the comments for hadoctor, in all languages.
-"""
+* `corosync` parses corosync.conf into the nodes of `tree`.
+* `crm` splits crm shell text into statements, and `pcs` parses the commands and the output of pcs.
+* `xml` parses XML into the elements of `element`, the common form of all Pacemaker configurations.
+* `shell` parses a script or a pasted session, and `yaml` a playbook.
+* `derived` maps a generated text back to the user's file, and finds the comments for hadoctor.
+* `diff` writes unified diffs."""

@@ -1,8 +1,7 @@
 """Parses corosync.conf into a tree with positions. Any input gives a tree and a list of problems.
 
-The grammar finds the lines and nests the sections (`grammars/corosync.lark`). This module reads the
-content of each line and reports what is wrong with it.
-"""
+The grammar finds the lines and nests the sections (`grammars/corosync.lark`). This module reads the content
+of each line and reports its errors."""
 
 from __future__ import annotations
 
@@ -20,23 +19,25 @@ if TYPE_CHECKING:
 
 def parse(source: Source, target: Target = DEFAULT) -> Document:
     reader = Reader.of(target)
-    found, unreadable = lines(source, reader)
+    line_tokens, unreadable = lines(source, reader)
     builder = _Builder(source, reader)
-    root = builder.build(tree("corosync", found))
+    root = builder.build(tree("corosync", line_tokens))
     problems = builder.problems
     if unreadable:
         problems = sorted(unreadable + problems, key=lambda problem: problem.at.start)
-    misplaced = builder.misplaced()
-    if not misplaced:
+    brace_problems = builder.misplaced()
+    if not brace_problems:
         return Document(source, root, tuple(problems), nesting_sure=True)
 
-    found, causes = closed_by_indentation(source, found, builder.sections, misplaced)
-    root = _Builder(source, reader).build(tree("corosync", found))
-    return Document(source, root, (*problems, *(causes or misplaced)), nesting_sure=False)
+    line_tokens, causes = closed_by_indentation(
+        source, line_tokens, builder.sections, brace_problems
+    )
+    root = _Builder(source, reader).build(tree("corosync", line_tokens))
+    return Document(source, root, (*problems, *(causes or brace_problems)), nesting_sure=False)
 
 
 class _Builder:
-    """Turns the grammar's nodes into ours."""
+    """Builds the nodes of `syntax.tree` from Lark's tree, and collects the problems."""
 
     def __init__(self, source: Source, reader: Reader) -> None:
         self.source = source
@@ -44,6 +45,7 @@ class _Builder:
         self.problems: list[Problem] = []
         """Problems in single lines."""
         self.surplus: list[Problem] = []
+        """Problems for closing braces that close no section."""
         self.unclosed: list[Section] = []
         self.sections: list[Section] = []
         """All sections, in text order."""
@@ -54,18 +56,18 @@ class _Builder:
 
     def build(self, parsed: Tree[Token]) -> Section:
         # No recursion, because sections can be nested as deeply as the text is long.
-        todo: list[tuple[Section, Iterator[Token | Tree[Token]]]] = []
-        todo.append((self.root, iter(parsed.children)))
-        while todo:
-            section, rest = todo[-1]
-            for item in rest:
+        stack: list[tuple[Section, Iterator[Token | Tree[Token]]]] = []
+        stack.append((self.root, iter(parsed.children)))
+        while stack:
+            section, items = stack[-1]
+            for item in items:
                 if not isinstance(item, str):
-                    inside = iter(item.children)
-                    below = self.open(next(inside))  # type: ignore[arg-type]
-                    section.children.append(below)
+                    children = iter(item.children)
+                    subsection = self.open(next(children))  # type: ignore[arg-type]
+                    section.children.append(subsection)
                     if item.data == "unclosed":
-                        self.unclosed.append(below)
-                    todo.append((below, inside))
+                        self.unclosed.append(subsection)
+                    stack.append((subsection, children))
                     break
                 if item.type == "PAIR":
                     section.children.append(self.pair(item))
@@ -77,7 +79,7 @@ class _Builder:
                 else:
                     section.children.append(self.junk(item))
             else:
-                todo.pop()
+                stack.pop()
         return self.root
 
     def problem(self, kind: Kind, start: int, end: int, *, refused: bool = True) -> None:
@@ -86,15 +88,15 @@ class _Builder:
     def pair(self, line: Token) -> Pair:
         start = line.start_pos or 0
         content = self.reader.content(line)
-        key_start, key_end, value = self.reader.pair(content)
+        key_start, key_end, value_start = self.reader.pair(content)
         pair = Pair(
             self.source,
             start,
             start + len(line),
             start + key_start,
             start + key_end,
-            start + value,
-            start + max(value, len(content)),
+            start + value_start,
+            start + max(value_start, len(content)),
         )
         if key_start == key_end and self.reader.refuses_empty_key:
             self.problem(Kind.EMPTY_KEY, *pair.span[1:])
@@ -110,16 +112,16 @@ class _Builder:
     def open(self, line: Token) -> Section:
         start = line.start_pos or 0
         content = self.reader.content(line)
-        name_start, name_end, after = self.reader.open(content)
+        name_start, name_end, after_brace = self.reader.open(content)
         self.last_brace = start
         name = self.source.text[start + name_start : start + name_end]
         if self.reader.strict and not name:
             brace = start + content.index("{")
             self.problem(Kind.NO_SECTION_NAME, brace, brace + 1)
             name = self.word_above(start)
-        if after < len(content):
+        if after_brace < len(content):
             end = start + len(content)
-            self.problem(Kind.TEXT_AFTER_OPEN, start + after, end, refused=self.reader.strict)
+            self.problem(Kind.TEXT_AFTER_OPEN, start + after_brace, end, refused=self.reader.strict)
         section = Section(
             self.source, name, start, start + len(line), start + name_start, start + name_end
         )
@@ -127,15 +129,17 @@ class _Builder:
         return section
 
     def word_above(self, start: int) -> str:
-        """The word on the line above a lone brace, where people often write the name."""
+        """Returns the text on the line above a lone brace, where people often write the name of the
+        section."""
         above = self.last_junk
         if above is None or self.source.text[above.end : start].strip(" \t\r\n"):
             return ""
         return above.text
 
     def close(self, section: Section, line: Token) -> None:
+        """Records the closing brace of a section, or reports it as surplus at the top level."""
         if not line:
-            return  # The brace is missing: see indentation.py.
+            return  # `close_by_indentation` inserted this token for a missing brace.
         start = line.start_pos or 0
         if start != self.last_brace:
             self.text_around(start, line)
@@ -163,7 +167,7 @@ class _Builder:
         self.problems.append(Problem(Kind.TEXT_AROUND_CLOSE, at, self.reader.strict, brace))
 
     def misplaced(self) -> list[Problem]:
-        """Missing and surplus braces."""
+        """Returns the problems for missing and surplus braces."""
         unclosed = self.unclosed
         if len(unclosed) == 1 and not unclosed[0].name and not self.reader.strict:
             unclosed = []  # Corosync 2 treats a nameless section at top level as the file itself.
@@ -179,7 +183,7 @@ BLANKS = " \t"
 
 
 class Reader(NamedTuple):
-    """How one release reads lines."""
+    """Splits lines in the same way as one release of corosync."""
 
     nbsp_is_blank: bool
     """Whether the byte 0xA0 counts as a blank. If so, callers replace it with a space first."""
@@ -189,6 +193,7 @@ class Reader(NamedTuple):
 
     @staticmethod
     def of(target: Target) -> Reader:
+        """Returns the line reader for a release."""
         return Reader(
             nbsp_is_blank=target.since("3.1.8"),
             strict=target.since("3.0"),
@@ -196,7 +201,7 @@ class Reader(NamedTuple):
         )
 
     def content(self, line: str) -> str:
-        """The part of a line that the daemon looks at: without line end and trailing blanks."""
+        """Returns the part of a line that corosync looks at: without the line end and trailing blanks."""
         if line.endswith("\n"):
             line = line[:-1]
         if line.endswith("\r"):
@@ -204,9 +209,9 @@ class Reader(NamedTuple):
         return line.rstrip(BLANKS)
 
     def trim(self, text: str) -> tuple[int, int]:
-        """The bounds of a name or key in `text`, without blanks, trailing colons and braces. The
-        first character always stays. 2.x does not trim the end of a name with a single character.
-        """
+        """Returns the bounds of a name or key in `text`, without blanks, trailing colons and braces.
+
+        The first character always stays. 2.x does not trim the end of a name with a single character."""
         start = len(text) - len(text.lstrip(BLANKS))
         end = len(text)
         while end - 1 > start and text[end - 1] in BLANKS + ":{":
@@ -215,31 +220,31 @@ class Reader(NamedTuple):
             end = len(text)
         return start, max(start, end)
 
-    def behind(self, text: str, mark: int) -> int:
-        """The start of the text after the character at index `mark`, skipping blanks."""
-        at = mark + 1
+    def behind(self, text: str, index: int) -> int:
+        """Returns the start of the text after the character at `index`, skipping blanks."""
+        at = index + 1
         while at < len(text) and text[at] in BLANKS:
             at += 1
         return at
 
     def open(self, text: str) -> tuple[int, int, int]:
-        """For a line with `{`: the start and end of the section name, and the start of the text
-        after the brace."""
-        after = self.behind(text, text.index("{"))
+        """Returns the start and end of the section name on a line with `{`, and the start of the text after
+        the brace."""
+        after_brace = self.behind(text, text.index("{"))
         if self.strict:
-            start, end = self.trim(text[: after - 1])
+            start, end = self.trim(text[: after_brace - 1])
         else:
             # 2.x first trims the whole line and then cuts it after the brace, so text after the
             # brace leaves the brace in the name.
             start, end = self.trim(text)
-            end = max(start, min(end, after - 1))
-        return start, end, after
+            end = max(start, min(end, after_brace - 1))
+        return start, end, after_brace
 
     def pair(self, text: str) -> tuple[int, int, int]:
-        """For a line with `:`: the start and end of the key, and the start of the value."""
-        value = self.behind(text, text.index(":"))
-        start, end = self.trim(text[: value - 1])
-        return start, end, value
+        """Returns the start and end of the key on a line with `:`, and the start of the value."""
+        value_start = self.behind(text, text.index(":"))
+        start, end = self.trim(text[: value_start - 1])
+        return start, end, value_start
 
 
 # Splits a corosync.conf into lines as one release of the daemon reads them: the tokens for the
@@ -253,53 +258,58 @@ BUFFER = 511
 
 
 def lines(source: Source, reader: Reader) -> tuple[list[Token], list[Problem]]:
-    """The tokens, and the lines that the daemon cannot read completely."""
+    """Returns a token for each line, and a problem for each line that corosync cannot read completely."""
     text = source.text
     if reader.nbsp_is_blank:
         text = text.replace("\xa0", " ")
-    found = tokens("corosync", text)
+    line_tokens = tokens("corosync", text)
     problems: list[Problem] = []
     if "\0" in text or max(map(len, text.split("\n"))) >= BUFFER:
-        found = [part for line in found for part in _readable(line, source, reader, problems)]
+        line_tokens = [
+            part for line in line_tokens for part in _readable(line, source, reader, problems)
+        ]
     if reader.strict:
-        found = [
+        line_tokens = [
             part
-            for line in found
+            for line in line_tokens
             for part in (_braces(line) if line.type in ("OPEN", "CLOSE") else (line,))
         ]
-    return found, problems
+    return line_tokens, problems
 
 
 def _readable(
     line: Token, source: Source, reader: Reader, problems: list[Problem]
 ) -> Iterator[Token]:
-    """Corosync 2 splits long lines every 511 bytes, and ignores the rest of a line after a NUL.
-    Corosync 3 rejects both, unless the NUL comes first (then the line is empty) or the file ends
-    without a newline."""
+    """Yields the tokens that corosync reads from a line that may be too long or contain a NUL byte.
+
+    Corosync 2 splits long lines every 511 bytes, and ignores the rest of a line after a NUL. Corosync 3
+    rejects both, unless the NUL comes first (then the line is empty) or the file ends without a newline."""
     if len(line) < BUFFER and "\0" not in line:
         yield line
         return
-    first = line.start_pos or 0
+    line_start = line.start_pos or 0
     reported = False
-    for start in range(first, first + len(line), BUFFER):
-        piece = line[start - first : start - first + BUFFER]
-        seen = piece.partition("\0")[0]
+    for start in range(line_start, line_start + len(line), BUFFER):
+        piece = line[start - line_start : start - line_start + BUFFER]
+        visible = piece.partition("\0")[0]
         at_end = start + len(piece) == len(source.data) and len(piece) < BUFFER
-        if seen and not seen.endswith("\n") and not at_end and not reported:
+        if visible and not visible.endswith("\n") and not at_end and not reported:
             reported = True
             kind = Kind.NUL if "\0" in piece else Kind.LINE_TOO_LONG
-            end = first + len(line.rstrip("\r\n"))
+            end = line_start + len(line.rstrip("\r\n"))
             at = source.span(start, max(start, end))
             problems.append(Problem(kind, at, refused=reader.strict))
             if reader.strict:
-                yield token("UNREADABLE", line, first)
+                yield token("UNREADABLE", line, line_start)
                 return
-        yield from tokens("corosync", seen, start)
+        yield from tokens("corosync", visible, start)
 
 
 def _braces(line: Token) -> Iterator[Token]:
-    """Corosync 3 rejects lines like `}}` and `node { nodeid: 1 }`. The first is meant to end two
-    sections, the second its own."""
+    """Yields a line, and an extra CLOSE token for each further section that it is meant to end.
+
+    Corosync 3 rejects lines like `}}` and `node { nodeid: 1 }`. The first is meant to end two sections, and
+    the second to end the section that it opens."""
     yield line
     closing = line.count("}")
     if line.type == "CLOSE":
@@ -330,11 +340,10 @@ MEMBERS = {
 def closed_by_indentation(
     source: Source, lines: list[Token], sections: list[Section], misplaced: list[Problem]
 ) -> tuple[list[Token], list[Problem]]:
-    """The lines with an empty CLOSE token for each missing brace, and the problems, placed at their
+    """Returns the lines with an empty CLOSE token for each missing brace, and the problems, placed at their
     causes.
 
-    `sections`: the sections of these lines, in order.
-    """
+    `sections` are the sections of these lines, in order."""
     closer = _Closer(any(problem.kind is Kind.UNCLOSED for problem in misplaced))
     heads = iter(sections)
     for line in lines:
@@ -345,8 +354,8 @@ def closed_by_indentation(
         elif line.type == "CLOSE":
             closer.close(line, source)
         closer.lines.append(line)
-    for left in closer.stack:
-        closer.unclosed(left)
+    for open_section in closer.stack:
+        closer.unclosed(open_section)
     return closer.lines, closer.problems
 
 
@@ -361,9 +370,12 @@ class _Open:
 
 
 class _Closer:
+    """Follows the indentation line by line, and inserts the missing closing braces."""
+
     def __init__(self, left_open: bool) -> None:
         self.left_open = left_open
-        """False if there are only surplus braces: then all sections end where the daemon ends them."""
+        """Whether a brace is missing. If there are only surplus braces, all sections end where corosync
+        ends them."""
         self.lines: list[Token] = []
         self.problems: list[Problem] = []
         self.stack: list[_Open] = []
@@ -389,11 +401,12 @@ class _Closer:
         self.content(indent)
 
     def content(self, indent: int) -> None:
+        """Records whether the first line inside the innermost section is indented deeper than its head."""
         if self.stack and self.stack[-1].indented is None:
             self.stack[-1].indented = indent > self.stack[-1].indent
 
     def leave(self, line: Token, indent: int, at: Span) -> None:
-        """Ends the sections whose content is indented deeper than this line."""
+        """Ends the sections that a line with this indentation cannot be inside."""
         while self.deeper_than(indent - 1):
             self.end(line, at)
 
@@ -423,8 +436,9 @@ class _Closer:
         self.lines.append(token("CLOSE", "", line.start_pos or 0))
         self.unclosed(self.stack.pop(), at)
 
-    def unclosed(self, left: _Open, at: Span | None = None) -> None:
-        self.problems.append(Problem(Kind.UNCLOSED, left.section.head_span, True, at))
+    def unclosed(self, open_section: _Open, at: Span | None = None) -> None:
+        """Reports a section without a closing brace. `at` is the line before which the brace belongs."""
+        self.problems.append(Problem(Kind.UNCLOSED, open_section.section.head_span, True, at))
 
 
 def _indent(line: Token) -> int:

@@ -1,4 +1,5 @@
-"""Parses crm shell text into statements of unquoted words. Any input gives a script."""
+"""Parses crm shell text into statements of unquoted words. Parsing never fails: errors are part of the
+result."""
 
 from __future__ import annotations
 
@@ -18,7 +19,7 @@ __all__ = ["Fault", "Script", "Statement", "Word", "parse"]
 
 
 class Fault(NamedTuple):
-    """An error that stops the shell before it recognises the statement."""
+    """An error that stops the crm shell before it recognises the statement."""
 
     message: str
     at: Span
@@ -41,7 +42,7 @@ class Statement(NamedTuple):
         return Span(self.source, self.start, self.end)
 
     def raw_offsets(self) -> Callable[[int], int]:
-        """Returns a function from an index in `raw` to the byte offset of that character."""
+        """Returns a function that maps an index in `raw` to the byte offset of that character."""
         parts = self.words[1:]
         starts: list[int] = []
         at = 0
@@ -51,17 +52,17 @@ class Statement(NamedTuple):
 
         def offset(index: int) -> int:
             number = bisect_right(starts, index) - 1
-            word, inside = parts[number], index - starts[number]
-            if inside >= len(word.text):
+            word, index_in_word = parts[number], index - starts[number]
+            if index_in_word >= len(word.text):
                 return word.end
-            return word.place(inside, inside)[0]
+            return word.place(index_in_word, index_in_word)[0]
 
         return offset
 
 
 class Statements:
-    """Each statement is split into words when it is asked for: the words of a whole text would take
-    thirty times its size."""
+    """The statements of a text, as a lazy sequence. A statement is split into words only when it is
+    accessed, because the words of a whole text would take thirty times its size."""
 
     def __init__(self, source: Source, lines: list[list[Token]]) -> None:
         self._source = source
@@ -79,23 +80,26 @@ class Statements:
 
 
 class Script(NamedTuple):
+    """A parsed crm text."""
+
     source: Source
     statements: Statements
     problems: tuple[Fault, ...] = ()
-    """Faults of the whole text; a statement has its own fault."""
+    """Errors of the whole text. The error of a statement is in its `fault`."""
     lost: tuple[Comment, ...] = ()
     """Comments after the last statement, which the shell drops."""
 
 
 MAX_STATEMENT = 50_000
-"""Maximum words in a statement. The longest ones of real clusters have a few hundred."""
+"""The maximum number of words in a statement. The longest statements of real clusters have a few
+hundred."""
 
 
 def parse(source: Source) -> Script:
-    top: list[Any] = parser("crm").parse(source.text).children
-    lines = [item.children for item in top if hasattr(item, "children")]
-    lost = tuple(_comment(item) for item in top if not hasattr(item, "children"))
-    return Script(source, Statements(source, lines), _not_utf8(source), lost)
+    items: list[Any] = parser("crm").parse(source.text).children
+    lines = [item.children for item in items if hasattr(item, "children")]
+    trailing_comments = tuple(_comment(item) for item in items if not hasattr(item, "children"))
+    return Script(source, Statements(source, lines), _not_utf8(source), trailing_comments)
 
 
 def _logical(token: Token) -> Logical:
@@ -114,14 +118,19 @@ def _statement(source: Source, code: Token, comments: tuple[Comment, ...]) -> St
             return Statement(source, tuple(plain), comments, plain[0].start, plain[-1].end)
     line = _logical(code)
     split = xml_words if line.text.startswith("xml") else words
-    found, message, at = split(line, MAX_STATEMENT)
+    statement_words, message, at = split(line, MAX_STATEMENT)
     fault = Fault(message, Span(source, at, at + 1)) if message else None
-    raw = _raw(found) if found and found[0].text.lower() == "xml" else None
-    return Statement(source, found, comments, line.start, line.end, raw, fault)
+    raw = (
+        _raw(statement_words)
+        if statement_words and statement_words[0].text.lower() == "xml"
+        else None
+    )
+    return Statement(source, statement_words, comments, line.start, line.end, raw, fault)
 
 
-def _raw(found: tuple[Word, ...]) -> str:
-    return " ".join(word.text for word in found[1:])
+def _raw(statement_words: tuple[Word, ...]) -> str:
+    """Returns the XML text of an `xml` statement."""
+    return " ".join(word.text for word in statement_words[1:])
 
 
 def _not_utf8(source: Source) -> tuple[Fault, ...]:
@@ -138,9 +147,10 @@ def _not_utf8(source: Source) -> tuple[Fault, ...]:
 
 
 class Run(NamedTuple):
-    """Characters of a logical line up to the index `end` that are contiguous in the source: the
-    byte offset of each is its index plus `shift`. If `shift` is None, the mapping is not that
-    simple."""
+    """A stretch of a logical line, up to the index `end`, that is contiguous in the source.
+
+    The byte offset of each character is its index plus `shift`. `shift` is None if the line has character
+    references, so that each offset must be looked up."""
 
     end: int
     shift: int | None
@@ -166,7 +176,7 @@ class Logical:
 
     @property
     def places(self) -> list[int]:
-        """The byte offset of every character, and of the end."""
+        """Returns the byte offset of every character, and of the end."""
         if self._places is None:
             places: list[int] = []
             for end, shift in self.runs:
@@ -196,7 +206,7 @@ _PHYSICAL = re.compile(r"[^\r\n]+")
 
 
 def logical(text: str, start: int) -> Logical:
-    """A statement or comment of the grammar that begins at the byte `start`, as one line."""
+    """Returns the logical line for a statement or comment that begins at the byte `start`."""
     pieces: list[tuple[str, int]] = []
     continued = False
     for match in _PHYSICAL.finditer(text):
@@ -207,8 +217,8 @@ def logical(text: str, start: int) -> Logical:
             piece = piece.rstrip("\\")
         if piece:
             pieces.append((piece, start + match.start() + i))
-    # Blanks before a backslash are kept, except at the end: there only a text without a final
-    # newline keeps them.
+    # Blanks before a backslash are kept. At the end of the line they are stripped, unless the text has no
+    # final newline.
     if not continued or text[-1] in "\r\n":
         piece, at = pieces[-1]
         pieces[-1] = (piece[: _stripped(piece)[1]], at)
@@ -216,12 +226,12 @@ def logical(text: str, start: int) -> Logical:
 
 
 def _stripped(text: str) -> tuple[int, int]:
-    """The start and end of the text without surrounding blanks."""
+    """Returns the start and end of the text without surrounding blanks."""
     end = len(text.rstrip(_BLANKS))
     if text.isascii():
         return end - len(text[:end].lstrip(_BLANKS)), end
-    start = _LEADING.match(text, 0, end)
-    i = start.end() if start else 0
+    leading = _LEADING.match(text, 0, end)
+    i = leading.end() if leading else 0
     while end > i:
         if text[end - 1] in _BLANKS:
             end -= 1
@@ -233,6 +243,7 @@ def _stripped(text: str) -> tuple[int, int]:
 
 
 def _mapped(pieces: list[tuple[str, int]]) -> Logical:
+    """Joins pieces, each with its byte offset, into a logical line."""
     start = pieces[0][1]
     end = pieces[-1][1] + len(pieces[-1][0])
     text = "".join([piece for piece, _ in pieces])
@@ -256,6 +267,8 @@ def _with_references(pieces: list[tuple[str, int]], start: int, end: int) -> Log
 
 
 def _referenced(piece: str, start: int, texts: list[str], places: list[int]) -> None:
+    """Appends a piece to `texts`, with references for characters outside ASCII, and their byte offsets to
+    `places`."""
     for match in _CHARACTER.finditer(piece):
         i, j = match.span()
         text = match[0]
@@ -265,8 +278,8 @@ def _referenced(piece: str, start: int, texts: list[str], places: list[int]) -> 
             continue
         reference = f"&#{ord(text.encode('latin-1').decode('utf-8', 'replace'))};"
         texts.append(reference)
-        # The last character of the reference maps to the last byte, because a position ends after
-        # it.
+        # The last character of the reference maps to the last byte, so that a span that ends with it covers
+        # the whole UTF-8 character.
         places.extend([start + i] * (len(reference) - 1))
         places.append(start + j - 1)
 
@@ -290,7 +303,7 @@ class Word(NamedTuple):
     unchanged in the source from `start` on."""
 
     def place(self, i: int, j: int) -> tuple[int, int]:
-        """The byte offsets of `text[i:j]`."""
+        """Returns the start and end of `text[i:j]` as byte offsets."""
         offsets = self.offsets
         if offsets is None:
             return self.start + i, self.start + j
@@ -301,7 +314,7 @@ class Word(NamedTuple):
 
 
 _new = tuple.__new__
-"""Creates a Word in half the time, as there are many."""
+"""Creates a word in half the time of its constructor, which matters as there are many."""
 
 
 class Unquoted(NamedTuple):
@@ -332,57 +345,58 @@ _XML_WORD = re.compile(r"\S+")
 
 
 def plain_words(text: str, start: int) -> list[Word] | None:
-    """The words of a statement that begins at the byte `start`, if they are separated only by
-    blanks, as in most statements. None if there are quotes or continued lines."""
+    """Returns the words of a statement that begins at the byte `start`, if only blanks separate them, as in
+    most statements. Returns None if the statement needs the full parser, for example for quotes."""
     line = text.replace(" \\\n", "   ").replace("\n", " ").replace("\t", " ")
     if "\\" in line or '"' in line or "'" in line or not (line.isascii() and line.isprintable()):
         return None
-    found: list[Word] = []
+    line_words: list[Word] = []
     for word in line.split(" "):
         end = start + len(word)
         if word:
-            found.append(_new(Word, (word, start, end, None)))
+            line_words.append(_new(Word, (word, start, end, None)))
         start = end + 1
-    return found
+    return line_words
 
 
-def words(line: Logical, most: int) -> Unquoted:
-    """Splits a logical line; stops after `most` words."""
+def words(line: Logical, max_words: int) -> Unquoted:
+    """Splits a logical line into words, and stops after `max_words`."""
     text, runs = line.text, iter(line.runs)
     run_end, shift = next(runs)
-    found: list[Word] = []
-    add = found.append
+    line_words: list[Word] = []
+    add = line_words.append
     for match in _WORD.finditer(text):
         i, j = match.span()
         while i >= run_end:
             run_end, shift = next(runs)
-        if len(found) == most:
-            return Unquoted(tuple(found), _TOO_MANY.format(most), line.places[i])
+        if len(line_words) == max_words:
+            return Unquoted(tuple(line_words), _TOO_MANY.format(max_words), line.places[i])
         if match.lastindex:
             if shift is not None and j <= run_end:
                 add(Word(match[0], i + shift, j + shift))
             else:
                 add(_plain(match[0], i, j, line.places))
         elif j - i == 1 and (fault := _OPEN.get(text[i])):
-            return Unquoted(tuple(found), fault, line.places[i])
+            return Unquoted(tuple(line_words), fault, line.places[i])
         else:
             add(_quoted(match[0], i, j, line.places))
-    return Unquoted(tuple(found))
+    return Unquoted(tuple(line_words))
 
 
-def xml_words(line: Logical, most: int) -> Unquoted:
-    """The words of an `xml` line: quotes are kept, only blanks separate words."""
+def xml_words(line: Logical, max_words: int) -> Unquoted:
+    """Splits an `xml` line into words: quotes are kept, and only blanks separate words."""
     # A backslash can be left at the very end of a file; the shell drops it here.
     text, places = line.text.rstrip().rstrip("\\"), line.places
-    found: list[Word] = []
+    line_words: list[Word] = []
     for match in _XML_WORD.finditer(text):
-        if len(found) == most:
-            return Unquoted(tuple(found), _TOO_MANY.format(most), places[match.start()])
-        found.append(_plain(match[0], *match.span(), places))
-    return Unquoted(tuple(found))
+        if len(line_words) == max_words:
+            return Unquoted(tuple(line_words), _TOO_MANY.format(max_words), places[match.start()])
+        line_words.append(_plain(match[0], *match.span(), places))
+    return Unquoted(tuple(line_words))
 
 
 def _plain(text: str, i: int, j: int, places: Sequence[int]) -> Word:
+    """Returns the word for a text without quotes, from index `i` to `j` of its line."""
     start, end = places[i], places[j - 1] + 1
     if end - start == j - i and _verbatim(i, j, places):
         return Word(text, start, end)
@@ -390,32 +404,35 @@ def _plain(text: str, i: int, j: int, places: Sequence[int]) -> Word:
 
 
 def _verbatim(i: int, j: int, places: Sequence[int]) -> bool:
-    return all(places[k] == places[i] + k - i for k in range(i, j))
+    """Returns whether the characters from index `i` to `j` have consecutive byte offsets."""
+    return all(places[index] == places[i] + index - i for index in range(i, j))
 
 
 def _quoted(raw: str, i: int, j: int, places: Sequence[int]) -> Word:
+    """Returns the word for a text with quotes or escapes, from index `i` to `j` of its line."""
     texts: list[str] = []
-    at: list[int] = []
+    indexes: list[int] = []
     start, end = places[i], places[j - 1] + 1
-    last = end
-    for text, where, closed in _parts(raw):
+    text_end = end
+    for text, part_indexes, part_end in _parts(raw):
         texts.append(text)
-        at.extend(where)
-        last = end if closed == len(raw) else places[i + closed]
-    return Word("".join(texts), start, end, (*(places[i + k] for k in at), last))
+        indexes.extend(part_indexes)
+        text_end = end if part_end == len(raw) else places[i + part_end]
+    return Word("".join(texts), start, end, (*(places[i + index] for index in indexes), text_end))
 
 
 def _parts(raw: str) -> Iterator[tuple[str, Sequence[int], int]]:
-    """The text, the index of each of its characters in `raw`, and the index where the part ends."""
+    """Yields the quoted, escaped and plain parts of a word: the text, the index of each of its characters
+    in `raw`, and the index where the part ends."""
     for match in _PART.finditer(raw):
-        kind = match.lastindex or 1
-        text, (i, j) = match[kind], match.span(kind)
-        if kind < 4 or "\\" not in text:
+        group = match.lastindex or 1
+        text, (i, j) = match[group], match.span(group)
+        if group < 4 or "\\" not in text:
             yield text, range(i, j), j
             continue
-        for inside in _INSIDE.finditer(text):
-            piece, k = inside[0], i + inside.start()
+        for inner_match in _INSIDE.finditer(text):
+            piece, index = inner_match[0], i + inner_match.start()
             if piece in ('\\"', "\\\\"):
-                yield piece[1], range(k + 1, k + 2), j
+                yield piece[1], range(index + 1, index + 2), j
             else:
-                yield piece, range(k, k + len(piece)), j
+                yield piece, range(index, index + len(piece)), j

@@ -1,9 +1,9 @@
-"""A text that is put together from another one, and knows where each of its bytes came from.
+"""Texts that are put together from another text and know where each byte came from, and the comments that
+address hadoctor.
 
-The commands in a runbook, a template with values filled in, and the corosync.conf that `pcs cluster
-setup` writes are such texts. Readers and rules treat them like any other source. The engine then moves
-each finding to its place in the user's file.
-"""
+The commands in a runbook, a template with values filled in, and the corosync.conf that `pcs cluster setup`
+writes are derived texts. Readers and rules treat them like any other source. The engine then moves each
+finding to its place in the user's file."""
 
 from __future__ import annotations
 
@@ -21,7 +21,8 @@ from hadoctor.syntax.tree import Comment, Document, Section
 
 
 class Piece(NamedTuple):
-    """`text`, with one character per byte, replaces the bytes from `start` to `end` of the base."""
+    """A piece of a derived text. `text` has one character per byte, and corresponds to the bytes from
+    `start` to `end` of the base text."""
 
     text: str
     start: int
@@ -29,16 +30,18 @@ class Piece(NamedTuple):
 
 
 def copy(source: Source, start: int, end: int) -> Piece:
+    """Returns a piece that is copied unchanged from the source."""
     return Piece(source.data[start:end].decode("latin-1"), start, end)
 
 
 def added(text: str, at: int) -> Piece:
-    """Text that the base does not have."""
+    """Returns a piece that the base text does not have, placed at the offset `at`."""
     return Piece(text, at, at)
 
 
 class Derived(Source):
-    """The pieces may be in any order, and may repeat parts of the base."""
+    """A source that consists of pieces of a `base` source. The pieces may be in any order, and may repeat
+    parts of the base."""
 
     def __init__(self, base: Source, pieces: Iterable[Piece]) -> None:
         self.base = base
@@ -59,14 +62,18 @@ class Derived(Source):
         return Derived(self.base.renamed(name), self._pieces)
 
     def in_base(self, start: int, end: int) -> Span:
+        """Returns the span of the base that corresponds to these offsets."""
         first = max(0, bisect_right(self._starts, start) - 1)
         last = max(first, bisect_left(self._starts, end) - 1)
-        begins = self._moved(first, start, self._pieces[first].start)
-        ends = self._moved(last, end, self._pieces[last].end)
-        return Span(self.base, begins, ends if ends >= begins else self._pieces[first].end)
+        base_start = self._moved(first, start, self._pieces[first].start)
+        base_end = self._moved(last, end, self._pieces[last].end)
+        return Span(
+            self.base, base_start, base_end if base_end >= base_start else self._pieces[first].end
+        )
 
     def place_in_base(self, at: Span) -> Span | None:
-        """For a place in this text, or in one that is derived from it; None for any other."""
+        """Returns the span of the base for a place in this text or in a text derived from it; None for any
+        other place."""
         while isinstance(at.source, Derived):
             # The reader of crm commands works on a shallow copy, which has the same pieces.
             if at.source._pieces is self._pieces:
@@ -74,50 +81,59 @@ class Derived(Source):
             at = at.source.in_base(at.start, at.end)
         return None
 
-    def _moved(self, number: int, offset: int, otherwise: int) -> int:
+    def _moved(self, number: int, offset: int, fallback: int) -> int:
+        """Returns the offset in the base for an offset in the piece `number`; `fallback` if that piece is
+        not a copy."""
         piece = self._pieces[number]
-        moved = piece.start + max(0, offset - self._starts[number])
-        return min(moved, piece.end) if self._copied[number] else otherwise
+        base_offset = piece.start + max(0, offset - self._starts[number])
+        return min(base_offset, piece.end) if self._copied[number] else fallback
 
     def edit_of_base(self, edit: Edit) -> Edit | None:
-        """None unless the edit is within text that was copied."""
+        """Returns the same edit for the base; None unless the edit is within copied text."""
         _, start, end = edit.span
         # An insertion belongs to the word before it.
         first = max(0, bisect_right(self._starts, start if end > start else start - 1) - 1)
         last = max(first, bisect_left(self._starts, end) - 1)
-        begins = self._moved(first, start, 0)
-        span = Span(self.base, begins, begins + end - start)
-        same = self.base.data[span.start : span.end] == self.data[start:end]
-        return Edit(span, edit.text) if same and all(self._copied[first : last + 1]) else None
+        base_start = self._moved(first, start, 0)
+        span = Span(self.base, base_start, base_start + end - start)
+        is_same_text = self.base.data[span.start : span.end] == self.data[start:end]
+        return (
+            Edit(span, edit.text) if is_same_text and all(self._copied[first : last + 1]) else None
+        )
 
     @cached_property
     def _copies(self) -> tuple[list[int], list[int]]:
+        """Returns the sorted starts and the sorted ends of the copied pieces."""
         copied = list(compress(self._pieces, self._copied))
-        return sorted(one.start for one in copied), sorted(one.end for one in copied)
+        return sorted(piece.start for piece in copied), sorted(piece.end for piece in copied)
 
     def uses(self, at: Span) -> int:
-        """How often this text has a word of the base. A loop or a function repeats its words."""
+        """Returns how often a word of the base occurs in this text. A shell loop or function repeats its
+        words."""
         starts, ends = self._copies
         byte = at.start if at.end > at.start else at.start - 1
         return bisect_right(starts, byte) - bisect_right(ends, byte)
 
 
 def origin(span: Span) -> Span:
-    """The same place in the user's file."""
+    """Returns the corresponding place in the user's file."""
     while isinstance(span.source, Derived):
         span = span.source.in_base(span.start, span.end)
     return span
 
 
 def changes_words(edit: Edit) -> bool:
-    """In a script or document, only plain words are changed or added: a new line would be run as a
-    command, a command without its arguments does something else, and other characters need quoting."""
+    """Returns whether an edit only changes or adds plain words.
+
+    Other edits are not safe in a script or document: a new line would be run as a command, a command
+    without its arguments does something else, and other characters need quoting."""
     return bool(edit.text and re.fullmatch(r"[\w .:=/-]+", edit.span.text + edit.text, re.ASCII))
 
 
 def _edits_of_file(edits: Iterable[Edit]) -> tuple[Edit, ...]:
-    """Empty if one is impossible. A word that is used several times must change in each place."""
-    made: Counter[Edit] = Counter()
+    """Returns the edits moved to the user's file; none if any of them is impossible there. A word that is
+    used several times must change in each use."""
+    counts: Counter[Edit] = Counter()
     needed: dict[Edit, int] = {}
     for edit in edits:
         uses = 1
@@ -126,13 +142,14 @@ def _edits_of_file(edits: Iterable[Edit]) -> tuple[Edit, ...]:
             if moved is None:
                 return ()
             edit, uses = moved, uses * source.uses(moved.span)
-        made[edit] += 1
+        counts[edit] += 1
         needed[edit] = uses
-    return tuple(made) if all(made[edit] >= uses for edit, uses in needed.items()) else ()
+    return tuple(counts) if all(counts[edit] >= uses for edit, uses in needed.items()) else ()
 
 
 def relocated(finding: Finding) -> Finding:
-    """The finding at its places in the user's files. A fix that cannot be made there keeps its title."""
+    """Returns the finding with its places in the user's files. A fix that cannot be made there keeps only
+    its title."""
     fix = finding.fix
     if fix and fix.edits:
         edits = _edits_of_file(fix.edits)
@@ -146,6 +163,7 @@ def relocated(finding: Finding) -> Finding:
 
 
 def relocated_remark(remark: Remark) -> Remark:
+    """Returns the comment with its place and lines in the user's file."""
     source = remark.at.source
     starts = source.line_starts
     first, last = (min(line, len(starts)) for line in (remark.first, remark.last))
@@ -154,13 +172,14 @@ def relocated_remark(remark: Remark) -> Remark:
     return Remark(remark.text, origin(remark.at), lines.line, lines.last.line)
 
 
-# Comments for hadoctor, in any of the languages.
+# Comments that address hadoctor, such as suppressions, in any of the languages.
 
 MARK = b"hadoctor:"
 
 
 class Remark(NamedTuple):
-    """A comment. `first` and `last` are the lines it applies to: those that follow it."""
+    """A comment that addresses hadoctor. It applies to the lines from `first` to `last`, which follow
+    it."""
 
     text: str
     at: Span
@@ -169,29 +188,30 @@ class Remark(NamedTuple):
 
 
 def of_document(document: Document) -> tuple[Remark, ...]:
-    """The comments of a corosync.conf; each applies to the next line that is not a comment."""
+    """Returns the comments of a corosync.conf that address hadoctor. Each applies to the next line that is
+    neither a comment nor blank."""
     if MARK not in document.source.data:
         return ()
-    found = []
+    remarks = []
     for comment in _comments(document.root):
         if MARK.decode() in comment.text:
             line = _next_line(comment)
-            found.append(Remark(comment.text, comment.span, line, line))
-    return tuple(found)
+            remarks.append(Remark(comment.text, comment.span, line, line))
+    return tuple(remarks)
 
 
 def _comments(root: Section) -> Iterator[Comment]:
-    todo = list(reversed(root.children))
-    while todo:
-        node = todo.pop()
+    pending = list(reversed(root.children))
+    while pending:
+        node = pending.pop()
         if isinstance(node, Comment):
             yield node
         elif isinstance(node, Section):
-            todo.extend(reversed(node.children))
+            pending.extend(reversed(node.children))
 
 
 def _next_line(comment: Comment) -> int:
-    """The next line that is neither a comment nor blank."""
+    """Returns the number of the next line that is neither a comment nor blank."""
     source = comment.source
     line = source.line_number(comment.start) + 1
     while line <= len(source.line_starts):

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 from difflib import Match, SequenceMatcher
 
 WINDOW = 150
-"""Lines that are compared at once."""
+"""The number of lines that are compared at once, if the text can be cut there."""
 
 
 def unified(before: list[str], after: list[str], context: int) -> Iterator[str]:
-    """The lines of all hunks."""
+    """Yields the lines of all hunks of a unified diff, without the file header."""
     for hunk in _Windowed(before, after).get_grouped_opcodes(context):
         yield f"@@ -{_range(hunk[0][1], hunk[-1][2])} +{_range(hunk[0][3], hunk[-1][4])} @@"
         for tag, i, i_end, j, j_end in hunk:
@@ -21,10 +21,13 @@ def unified(before: list[str], after: list[str], context: int) -> Iterator[str]:
 
 
 def _range(start: int, end: int) -> str:
+    """Returns a range of lines as a hunk header writes it."""
     return str(end) if end - start == 1 else f"{min(start + 1, end)},{end - start}"
 
 
 class _Windowed(SequenceMatcher[str]):
+    """A SequenceMatcher that compares long texts window by window."""
+
     def __init__(self, before: list[str], after: list[str]) -> None:
         super().__init__(None, [], [])
         self.before, self.after = before, after
@@ -34,22 +37,22 @@ class _Windowed(SequenceMatcher[str]):
         i = j = 0
         for i_end, j_end in self._cuts():
             window = SequenceMatcher(None, self.before[i:i_end], self.after[j:j_end])
-            for a, b, size in window.get_matching_blocks()[:-1]:
+            for before_index, after_index, size in window.get_matching_blocks()[:-1]:
                 last = blocks[-1]
-                if (last.a + last.size, last.b + last.size) == (i + a, j + b):
+                if (last.a + last.size, last.b + last.size) == (i + before_index, j + after_index):
                     blocks[-1] = last._replace(size=last.size + size)
                 else:
-                    blocks.append(Match(i + a, j + b, size))
+                    blocks.append(Match(i + before_index, j + after_index, size))
             i, j = i_end, j_end
         return [*blocks, Match(i, j, 0)]
 
     def _cuts(self) -> Iterator[tuple[int, int]]:
-        """Where windows end: at lines that occur once in each text."""
+        """Yields the indexes in both texts at which windows end: at lines that occur once in each text."""
         counts = Counter(self.before + self.after)
-        places = {line: j for j, line in enumerate(self.after) if counts[line] == 2}
+        index_in_after = {line: j for j, line in enumerate(self.after) if counts[line] == 2}
         last = (0, 0)
         for i, line in enumerate(self.before):
-            if i >= last[0] + WINDOW and places.get(line, -1) > last[1]:
-                last = (i, places[line])
+            if i >= last[0] + WINDOW and index_in_after.get(line, -1) > last[1]:
+                last = (i, index_in_after[line])
                 yield last
         yield len(self.before), len(self.after)

@@ -1,8 +1,7 @@
 """Elements with positions: the tree that crm text and CIB XML have in common.
 
 The CIB is the model, and the crm language another notation for it. The readers of both build these
-elements; checks and output use nothing else. Only its reader changes an element.
-"""
+elements; checks and output use nothing else. Only the reader that creates an element may change it."""
 
 from __future__ import annotations
 
@@ -16,17 +15,16 @@ NOWHERE = -1
 """The offset of anything that is not in the text, but was added by the shell or the reader."""
 _SHORT = 20
 _BITS = 28
-"""Enough for offsets in 256 MiB, four times the largest input."""
+"""The bits for one offset. They suffice for 256 MiB, four times the largest input."""
 _MASK = (1 << _BITS) - 1
 
 
 class Value:
-    """The value of an attribute; never changed. `text` is decoded; `start` and `end` are the byte
-    offsets of the value as written, without quotes.
+    """The immutable value of an attribute. `text` is decoded; `start` and `end` are the byte offsets of the
+    value as written, without quotes.
 
-    A large CIB has a million values. So short texts are shared, and the three places are packed
-    into one number.
-    """
+    A large CIB has a million values. So short texts are interned, and the three offsets are packed into one
+    number."""
 
     __slots__ = ("_places", "text")
 
@@ -34,8 +32,8 @@ class Value:
         self, text: str, start: int = NOWHERE, end: int = NOWHERE, name_start: int = NOWHERE
     ) -> None:
         self.text = intern(text) if start >= 0 and len(text) < _SHORT else text
-        name = 0 if name_start < 0 else start - name_start + 1
-        self._places = (name << _BITS | end + 1) << _BITS | start + 1
+        name_distance = 0 if name_start < 0 else start - name_start + 1
+        self._places = (name_distance << _BITS | end + 1) << _BITS | start + 1
 
     def __repr__(self) -> str:
         return f"Value({self.text!r}, {self.start}, {self.end}, {self.name_start})"
@@ -50,16 +48,17 @@ class Value:
 
     @property
     def name_start(self) -> int:
-        """Where `name=` begins; NOWHERE if the attribute is written without its name."""
-        name = self._places >> 2 * _BITS
-        return self.start - name + 1 if name else NOWHERE
+        """Returns the offset where `name=` begins; NOWHERE if the attribute is written without its name."""
+        name_distance = self._places >> 2 * _BITS
+        return self.start - name_distance + 1 if name_distance else NOWHERE
 
     def with_text(self, text: str) -> Value:
         return Value(text, self.start, self.end, self.name_start)
 
     @property
     def written(self) -> bool:
-        """False for generated values, e.g. the id of a list that has none in the text."""
+        """Returns whether the value is in the text. Generated values are not, such as the id of a list that
+        has none in the text."""
         return self.start >= 0
 
 
@@ -76,18 +75,18 @@ _KEY_OWNERS = {
     tag: type(tag, (), {})
     for tag in ("nvpair", "op", "primitive", "instance_attributes", "meta_attributes")
 }
-"""The `__dict__`s of one class share their keys (PEP 412) and take half the memory of other
-dictionaries. The most frequent elements keep their attributes in such a one."""
+"""An empty class for each of the most frequent tags. The `__dict__`s of one class share their keys (PEP
+412) and take half the memory of other dictionaries, so these elements keep their attributes in such a
+`__dict__`."""
 NO_CHILDREN: list[Element] = []
-"""Shared by finished elements without children; nothing may be added to it."""
+"""The list that all finished elements without children share. Nothing may be added to it."""
 
 
 class Element:
-    """One element. Elements are compared by identity, not content.
+    """An element of a configuration. Elements are compared by identity, not content.
 
-    `start` to `head_end` is its head: the start tag, or the words of crm text up to its first part.
-    `start` to `end` is the whole element.
-    """
+    `start` to `head_end` is its head: the start tag, or the words of crm text up to its first child.
+    `start` to `end` is the whole element."""
 
     __slots__ = (
         "attributes",
@@ -114,64 +113,67 @@ class Element:
         self.comments: Sequence[Comment] = ()
 
     def add_comment(self, comment: Comment) -> None:
-        """Few elements have comments, so the list is made for the first one."""
+        """Adds a comment. Few elements have comments, so the list is created only when needed."""
         if not isinstance(self.comments, list):
             self.comments = []
         self.comments.append(comment)
 
     def __repr__(self) -> str:
-        inside = "".join(f" {name}={v.text!r}" for name, v in self.attributes.items())
-        return f"<{self.tag}{inside}> ({len(self.children)} children)"
+        attributes = "".join(f" {name}={value.text!r}" for name, value in self.attributes.items())
+        return f"<{self.tag}{attributes}> ({len(self.children)} children)"
 
     def get(self, name: str) -> str | None:
-        """The text of an attribute, or None."""
+        """Returns the text of an attribute, or None."""
         value = self.attributes.get(name)
         return None if value is None else value.text
 
     @property
     def id(self) -> str:
-        """The id, or an empty text."""
+        """Returns the id, or an empty text."""
         value = self.attributes.get("id")
         return "" if value is None else value.text
 
     @property
     def span(self) -> Span:
-        """The place to show for the element: its head."""
+        """Returns the place to show for the element: its head."""
         return Span(self.source, self.start, self.head_end)
 
     @property
     def whole(self) -> Span:
+        """Returns the span of the whole element, with its children."""
         return Span(self.source, self.start, self.end)
 
     def place(self, name: str) -> Span:
-        """The place of an attribute's value, or of the element if the attribute is not written."""
+        """Returns the place of an attribute's value, or of the element if the attribute is not written."""
         value = self.attributes.get(name)
         if value is None or not value.written:
             return self.span
         return Span(self.source, value.start, value.end)
 
     def all(self, *tags: str) -> Iterator[Element]:
-        """The children with one of these tags."""
+        """Returns the children with one of these tags."""
         return (child for child in self.children if child.tag in tags)
 
     def first(self, tag: str) -> Element | None:
+        """Returns the first child with this tag, or None."""
         for child in self.children:
             if child.tag == tag:
                 return child
         return None
 
     def walk(self) -> Iterator[Element]:
-        """The element and its descendants, in text order. Not recursive, so any depth is safe."""
-        todo = [self]
-        while todo:
-            element = todo.pop()
+        """Yields the element and its descendants, in text order. It is not recursive, so any depth is
+        safe."""
+        pending = [self]
+        while pending:
+            element = pending.pop()
             yield element
-            todo.extend(reversed(element.children))
+            pending.extend(reversed(element.children))
 
 
 PARTS = 2_000_000
-"""The size of the largest configuration. A part takes about 125 bytes while it is checked: an
-attribute is one part, an element three, and more if the rules build objects for it."""
+"""The maximum size of a configuration, in parts. A part takes about 125 bytes while it is checked. An
+attribute counts as one part, and an element as three, or more if the rules build objects for it."""
 _WEIGHTS = {
     **dict.fromkeys(("primitive", "template", "group", "clone", "master", "bundle", "node"), 20),
     **dict.fromkeys(("rsc_location", "rsc_colocation", "rsc_order", "rsc_ticket"), 8),
@@ -180,7 +182,7 @@ _WEIGHTS = {
 
 
 def scaled(limit: int, size: int) -> int:
-    """A limit for a text of `size` bytes: beyond 20 MB it grows with the text."""
+    """Returns the limit for a text of `size` bytes: beyond 20 MB, it grows with the text."""
     return max(limit, limit * size // 20_000_000)
 
 
@@ -191,6 +193,8 @@ class Budget:
         self._limit = self._left = scaled(PARTS, len(source.data))
 
     def spend(self, tag: str, attributes: int) -> None:
+        """Counts an element with its number of attributes, and raises TooLargeError if the limit is
+        exceeded."""
         self._left -= _WEIGHTS.get(tag, 3) + attributes
         if self._left < 0:
             raise TooLargeError(

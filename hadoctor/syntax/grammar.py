@@ -24,7 +24,7 @@ FOLDERS = (os.path.join(_PACKAGE, "grammars"), os.path.join(os.path.dirname(_PAC
 
 
 def grammar(language: str) -> str:
-    """The text of a grammar."""
+    """Returns the text of the grammar for a language."""
     for folder in FOLDERS:
         with suppress(OSError):
             return read_text(os.path.join(folder, f"{language}.lark"))
@@ -39,27 +39,27 @@ def parser(language: str) -> Lark:
 
 
 def tokens(language: str, text: str, offset: int = 0) -> list[Token]:
-    """The tokens of a text that begins at `offset` in its source."""
-    reading: Any = parser(language).parse_interactive(text)  # Lark's lexer has no types.
-    found: list[Token] = list(reading.lexer_thread.lex(reading.parser_state))
+    """Returns the tokens of a text that begins at `offset` in its source."""
+    interactive: Any = parser(language).parse_interactive(text)  # Lark's lexer has no types.
+    lexed: list[Token] = list(interactive.lexer_thread.lex(interactive.parser_state))
     if offset:
-        for one in found:
-            one.start_pos = (one.start_pos or 0) + offset
-    return found
+        for lexeme in lexed:
+            lexeme.start_pos = (lexeme.start_pos or 0) + offset
+    return lexed
 
 
 def token(kind: str, text: str, start: int) -> Token:
-    """A token that is not in the text itself."""
+    """Returns a new token that does not come from the lexer."""
     from lark import Token
 
     return Token(kind, text, start)
 
 
-def tree(language: str, found: Iterable[Token]) -> Tree[Token]:
-    """The syntax tree of the tokens."""
-    reading: Any = parser(language).parse_interactive()
-    feed = reading.feed_token
-    for one in found:
-        feed(one)
-    made: Tree[Token] = reading.feed_eof()
-    return made
+def tree(language: str, lexemes: Iterable[Token]) -> Tree[Token]:
+    """Returns the syntax tree for a sequence of tokens."""
+    interactive: Any = parser(language).parse_interactive()
+    feed = interactive.feed_token
+    for lexeme in lexemes:
+        feed(lexeme)
+    root: Tree[Token] = interactive.feed_eof()
+    return root

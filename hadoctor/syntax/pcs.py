@@ -10,34 +10,37 @@ from hadoctor.source import Source, Span, shown
 from hadoctor.syntax.element import NOWHERE, Value
 from hadoctor.syntax.grammar import parser
 
-# Commands of pcs: their words and options, with places.
+# Commands of pcs: their words and options.
 
 _QUOTING = re.compile(r"""\\\r?\n|\\([\s\S])|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)\"""")
 _IN_DOUBLE_QUOTES = re.compile(r"""\\\r?\n|\\([$`"\\])""")
 
 
 class Word(NamedTuple):
-    """`text` is what pcs gets; `at` is the word as written, with its quotes."""
+    """A word of a pcs command. `text` is the argument that pcs gets; `at` is the word as written, with its
+    quotes."""
 
     text: str
     at: Span
     name_start: int = NOWHERE
-    """For the value of `name=value`: where the name begins."""
+    """The offset of the name, if this word is the value in `name=value`."""
 
     def pair(self) -> Pair | None:
+        """Returns the word split at its first `=`; None if it has none."""
         name, equals, value = self.text.partition("=")
         if not equals:
             return None
         source, start, end = self.at
-        middle = source.data.index(b"=", start, end)
+        equals_at = source.data.index(b"=", start, end)
         return Pair(
-            Word(name, Span(source, start, middle)),
-            Word(value, Span(source, middle + 1, end), start),
+            Word(name, Span(source, start, equals_at)),
+            Word(value, Span(source, equals_at + 1, end), start),
             self.at,
         )
 
     def typed(self) -> tuple[str, Word]:
-        """The parts of `regexp%PATTERN` and the like. A plain word has the empty type."""
+        """Returns the type and the value of a word such as `regexp%PATTERN`. A plain word has the empty
+        type."""
         kind, percent, text = self.text.partition("%")
         if not percent:
             return "", self
@@ -45,12 +48,12 @@ class Word(NamedTuple):
         return kind, Word(text, Span(source, source.data.index(b"%", start, end) + 1, end))
 
     def with_text(self, text: str) -> Word:
-        """For a value that pcs stores in another spelling."""
+        """Returns the word with another text, for a value that pcs stores in another spelling."""
         return self._replace(text=text)
 
     @property
     def value(self) -> Value:
-        """The word as an attribute, whose place is within the quotes."""
+        """Returns the word as the value of an attribute, whose place is within the quotes."""
         source, start, end = self.at
         start += start < end and source.data[start] in b"'\""
         end -= start < end and source.data[end - 1] in b"'\""
@@ -58,13 +61,15 @@ class Word(NamedTuple):
 
 
 class Pair(NamedTuple):
+    """An argument of the form `name=value`."""
+
     name: Word
     value: Word
     at: Span
 
 
 class Option(NamedTuple):
-    """`--name`, `--name=VALUE` or `--name VALUE`."""
+    """A command-line option: `--name`, `--name=VALUE` or `--name VALUE`."""
 
     name: Word
     value: Word | None
@@ -72,43 +77,45 @@ class Option(NamedTuple):
 
 
 class Invocation(NamedTuple):
+    """One pcs command."""
+
     program: Word
     words: tuple[Word, ...]
     """The arguments that are not options."""
     options: Mapping[str, Option]
-    """By name, with its hyphens."""
+    """The options by name, including its hyphens."""
     at: Span
     comments: tuple[Span, ...] = ()
-    """Those above it."""
+    """The comments on the lines above the command."""
     last_comment: Span | None = None
-    """The one at its end."""
+    """The comment at the end of the command."""
 
 
 def commands(source: Source) -> Iterator[Invocation]:
-    above: list[Span] = []
+    comments_above: list[Span] = []
     for line in parser("pcs").parse(f"{source.text}\n").children:
         parts: list[Any] = cast(Any, line).children
         comment = _pcs_word(source, parts[-1]).at if isinstance(parts[-1], str) else None
         if not isinstance(parts[0], str):
-            found = _command(source, parts[0].children)
-            yield found._replace(comments=tuple(above), last_comment=comment)
-            above.clear()
+            command = _command(source, parts[0].children)
+            yield command._replace(comments=tuple(comments_above), last_comment=comment)
+            comments_above.clear()
         elif comment is not None:
-            above.append(comment)
+            comments_above.append(comment)
 
 
 def _command(source: Source, parts: list[Any]) -> Invocation:
-    found = [
+    items = [
         _pcs_word(source, part) if isinstance(part, str) else _option(source, part.children)
         for part in parts
     ]
-    first, *rest = found
+    first, *arguments = items
     return Invocation(
         first if isinstance(first, Word) else first.name,
         # `--` comes before a negative score, which would look like an option.
-        tuple(one for one in rest if isinstance(one, Word) and one.text != "--"),
-        {one.name.text: one for one in rest if isinstance(one, Option)},
-        Span(source, first.at.start, found[-1].at.end),
+        tuple(item for item in arguments if isinstance(item, Word) and item.text != "--"),
+        {item.name.text: item for item in arguments if isinstance(item, Option)},
+        Span(source, first.at.start, items[-1].at.end),
     )
 
 
@@ -126,20 +133,20 @@ def _pcs_word(source: Source, token: Any) -> Word:
 
 
 def unquoted(word: str) -> str:
-    """A word of a POSIX shell without its quotes and escapes."""
+    """Returns a word of a POSIX shell without its quotes and escapes."""
 
-    def inside(found: re.Match[str]) -> str:
-        if found[3] is not None:
-            return _IN_DOUBLE_QUOTES.sub(lambda escape: escape[1] or "", found[3])
-        return found[1] or found[2] or ""
+    def unquote_match(match: re.Match[str]) -> str:
+        if match[3] is not None:
+            return _IN_DOUBLE_QUOTES.sub(lambda escape: escape[1] or "", match[3])
+        return match[1] or match[2] or ""
 
-    return _QUOTING.sub(inside, word)
+    return _QUOTING.sub(unquote_match, word)
 
 
-# Rule expressions of pcs, with places.
+# Rule expressions of pcs.
 
 DEEPEST = 30
-"""The most levels of `and` and `or`. Each makes the ids longer."""
+"""The maximum nesting depth of `and` and `or`. Each level makes the generated ids longer."""
 _PART = re.compile(r"[()]|[^\s()]+")
 _BESIDE_PARENTHESES = re.compile(r"[()]|[^()]+")
 
@@ -162,15 +169,16 @@ class Expression(NamedTuple):
 
 
 def words_in(at: Span) -> list[Word]:
-    """The words of a text that no shell has read, such as a line that pcs prints."""
+    """Returns the words of a text that no shell has read, such as a line that pcs prints."""
     return [
-        Word(shown(found[0]), Span(at.source, at.start + found.start(), at.start + found.end()))
-        for found in re.finditer(rb"[()]|[^\s()]+", at.source.data[at.start : at.end])
+        Word(shown(match[0]), Span(at.source, at.start + match.start(), at.start + match.end()))
+        for match in re.finditer(rb"[()]|[^\s()]+", at.source.data[at.start : at.end])
     ]
 
 
 def expression(words: Sequence[Word]) -> Expression:
-    """Reads at least one word: the whole expression in one, or a word for each of its parts."""
+    """Parses a rule expression, or raises RuleError. `words` is either one word with the whole expression,
+    or a word for each of its parts."""
     from lark import UnexpectedInput
 
     pattern = _PART if len(words) == 1 else _BESIDE_PARENTHESES
@@ -189,13 +197,14 @@ def expression(words: Sequence[Word]) -> Expression:
         token: Any = getattr(error, "token", None)
         if token is None or token.type == "$END":
             raise RuleError("the rule is incomplete", parts[max(parts)].at) from None
-        wrong = parts[token.start_pos]
-        raise RuleError(f"unexpected '{wrong.text}' in the rule", wrong.at) from None
+        unexpected = parts[token.start_pos]
+        raise RuleError(f"unexpected '{unexpected.text}' in the rule", unexpected.at) from None
     return _joined(tree, parts, 0)
 
 
 def _split(word: Word, pattern: re.Pattern[str]) -> Iterator[Word]:
-    """A part that escapes keep from being found gets the place of the whole word."""
+    """Yields the parts of a word. If escapes prevent finding a part in the source, it gets the place of the
+    whole word."""
     texts = pattern.findall(word.text)
     if texts == [word.text]:
         yield word
@@ -203,13 +212,15 @@ def _split(word: Word, pattern: re.Pattern[str]) -> Iterator[Word]:
     source, start, end = word.at
     for text in texts:
         data = text.encode(errors="replace")
-        found = source.data.find(data, start, min(end, start + len(data) + 200))
-        if found >= 0:
-            start = found + len(data)
-        yield Word(text, word.at if found < 0 else Span(source, found, start))
+        offset = source.data.find(data, start, min(end, start + len(data) + 200))
+        if offset >= 0:
+            start = offset + len(data)
+        yield Word(text, word.at if offset < 0 else Span(source, offset, start))
 
 
 def _joined(tree: Any, parts: Mapping[int, Word], level: int) -> Expression:
+    """Returns the expression for a tree with `and` and `or`. They have equal precedence and group from the
+    left. `parts` has the words by their offset in the parsed text."""
     while tree.data == "start" and len(tree.children) == 1:
         tree = tree.children[0]
     if tree.data != "start":
@@ -217,13 +228,13 @@ def _joined(tree: Any, parts: Mapping[int, Word], level: int) -> Expression:
     operators = [parts[token.start_pos] for token in tree.children[1::2]]
     if level > DEEPEST:
         raise RuleError("the rule is nested too deeply", operators[0].at)
-    first, *rest = (_joined(child, parts, level + 1) for child in tree.children[::2])
-    operands, last = [first], operators[0]
-    for operator, operand in zip(operators, rest, strict=True):
-        if operator.text.lower() != last.text.lower():
-            operands, last = [_rule(last, operands)], operator
+    first, *others = (_joined(child, parts, level + 1) for child in tree.children[::2])
+    operands, last_operator = [first], operators[0]
+    for operator, operand in zip(operators, others, strict=True):
+        if operator.text.lower() != last_operator.text.lower():
+            operands, last_operator = [_rule(last_operator, operands)], operator
         operands.append(operand)
-    return _rule(last, operands)
+    return _rule(last_operator, operands)
 
 
 def _rule(operator: Word, operands: Sequence[Expression]) -> Expression:
@@ -235,45 +246,49 @@ def _rule(operator: Word, operands: Sequence[Expression]) -> Expression:
 
 
 def _single(tree: Any, parts: Mapping[int, Word]) -> Expression:
+    """Returns the expression for a tree without `and` and `or`."""
     words = [parts[token.start_pos] for token in tree.scan_values(lambda _: True)]
-    first, *rest = words
+    first, *arguments = words
     at = first.at._replace(end=words[-1].at.end)
     attributes: dict[str, Word | str]
     if tree.data == "presence":
-        return Expression("expression", {"attribute": rest[0], "operation": _lower(first)}, at)
+        return Expression("expression", {"attribute": arguments[0], "operation": _lower(first)}, at)
     if tree.data == "date_spec":
-        spec = Expression("date_spec", _pairs(rest), at)
+        spec = Expression("date_spec", _pairs(arguments), at)
         return Expression("date_expression", {"operation": "date_spec"}, at, (spec,))
     if tree.data == "operation":
-        return Expression("op_expression", {"name": rest[0], **_pairs(rest[1:])}, at)
+        return Expression("op_expression", {"name": arguments[0], **_pairs(arguments[1:])}, at)
     if tree.data == "resource":
-        return Expression("rsc_expression", _agent(rest[0]), at)
+        return Expression("rsc_expression", _agent(arguments[0]), at)
     if tree.data == "range":
         return _range(words, at)
-    operation = _lower(rest[0])
-    limit = {"gt": "start", "lt": "end"}.get(operation.text)
-    if first.text.lower() == "date" and limit and len(rest) == 2:
-        return Expression("date_expression", {"operation": operation, limit: rest[1]}, at)
-    attributes = {"attribute": first, "operation": operation, "value": rest[-1]}
-    if len(rest) == 3:
-        attributes["type"] = _lower(rest[1])
+    operation = _lower(arguments[0])
+    bound = {"gt": "start", "lt": "end"}.get(operation.text)
+    if first.text.lower() == "date" and bound and len(arguments) == 2:
+        return Expression("date_expression", {"operation": operation, bound: arguments[1]}, at)
+    attributes = {"attribute": first, "operation": operation, "value": arguments[-1]}
+    if len(arguments) == 3:
+        attributes["type"] = _lower(arguments[1])
     return Expression("expression", attributes, at)
 
 
 def _range(words: Sequence[Word], at: Span) -> Expression:
-    subject, operation, *rest = words
+    subject, operation, *arguments = words
     if subject.text.lower() != "date":
         raise RuleError("only 'date' can be in a range", subject.at)
     attributes = {"operation": _lower(operation)}
-    if rest[0].text.lower() != "to":
-        attributes["start"] = rest.pop(0)
-    if len(rest) == 2:
-        return Expression("date_expression", {**attributes, "end": rest[1]}, at)
-    duration = Expression("duration", _pairs(rest[2:]), at._replace(start=rest[1].at.start))
+    if arguments[0].text.lower() != "to":
+        attributes["start"] = arguments.pop(0)
+    if len(arguments) == 2:
+        return Expression("date_expression", {**attributes, "end": arguments[1]}, at)
+    duration = Expression(
+        "duration", _pairs(arguments[2:]), at._replace(start=arguments[1].at.start)
+    )
     return Expression("date_expression", attributes, at, (duration,))
 
 
 def _agent(word: Word) -> dict[str, Word | str]:
+    """Returns the attributes for `STANDARD:PROVIDER:TYPE`, without the empty ones."""
     texts = word.text.split(":")
     if len(texts) != 3:
         raise RuleError("expected [STANDARD]:[PROVIDER]:[TYPE]", word.at)
@@ -289,23 +304,25 @@ def _lower(word: Word) -> Word:
     return word.with_text(word.text.lower())
 
 
-# The lines of what `pcs config` prints: indentation, label and words, with places.
+# The output of `pcs config`, as lines with indentation, label and words.
 
 _GAP = "\x01"
-"""Takes the place of what wrapping has added, so that all offsets stay valid."""
+"""A filler that replaces the characters added by line wrapping, so that all offsets stay valid."""
 _HANGING = 4
-"""On a terminal, pcs indents the rest of a long line by so much more."""
+"""The extra indentation that pcs gives to the rest of a long line on a terminal."""
 _NARROWEST = 40
+"""pcs is assumed not to wrap lines that fit into this width."""
 _MAIL_WIDTH = 64
 _TERMINAL = 80
 _BEGINS = r"[A-Z][A-Za-z ()]{0,40}:(?!\S)|Level \d|[#$]|\[?[\w.-]{1,80}(?:@|:[~/])|(?:sudo )?pcs "
+"""Matches the start of a line that cannot be the rest of a wrapped line."""
 _ANNOTATED = r"""(?m)([=)]\S{0,200}) {1,80}# [^"'\r\n]{0,200}(?=\r?$)"""
-"""The end of a line, with a comment that the author of a guide has added."""
+"""Matches a comment that the author of a guide has added at the end of a line."""
 _IN_ASIDE = r"""([^\s=:]{1,200})(?:=|: ?(?!\S{1,200}=))("[^"]*"|\S*)|\S+"""
 
 
 class Aside(NamedTuple):
-    """Something in parentheses: `(score:50)`, `(class=ocf type=Dummy)`, `(non-symmetrical)`."""
+    """A group in parentheses: `(score:50)`, `(class=ocf type=Dummy)`, `(non-symmetrical)`."""
 
     items: tuple[Word | Pair, ...]
     at: Span
@@ -315,26 +332,29 @@ Item = Word | Pair | Aside
 
 
 class Line(NamedTuple):
+    """A line that pcs has printed."""
+
     indent: int
     label: str
-    """Without its colon."""
+    """The label at the start of the line, without its colon."""
     items: tuple[Item, ...]
     at: Span
 
 
 class Typed(NamedTuple):
-    """A line that pcs has not printed."""
+    """A line that the user has typed, rather than output of pcs."""
 
     is_command: bool
-    """A prompt with its command, or else a comment."""
+    """True for a prompt with its command, False for a comment."""
     at: Span
 
 
 def lines(source: Source) -> Iterator[Line | Typed]:
+    """Yields the lines of the output of `pcs config`, with wrapped lines joined."""
     text = source.text.replace("\xc2\xa0", f" {_GAP}")
-    text = _unwrapped(re.sub(_ANNOTATED, lambda one: one[1].ljust(len(one[0])), text))
-    found: list[Any] = parser("pcs_config").parse(f"{text}\n").children
-    for line in found:
+    text = _unwrapped(re.sub(_ANNOTATED, lambda match: match[1].ljust(len(match[0])), text))
+    parsed_lines: list[Any] = parser("pcs_config").parse(f"{text}\n").children
+    for line in parsed_lines:
         tokens = line.children
         indent = _width(tokens.pop(0)) if tokens[0].type == "INDENT" else 0
         if not tokens:
@@ -356,26 +376,31 @@ def _width(indentation: str) -> int:
 def _item(source: Source, token: Any) -> Item:
     start = token.start_pos
     if token.type == "PAIR":
-        middle = token.index("=", token.find('"=') if token[0] == '"' and '"=' in token else 0)
-        return _pair(source, start, token[:middle], start + middle + 1, token[middle + 1 :])
+        equals_at = token.index("=", token.find('"=') if token[0] == '"' and '"=' in token else 0)
+        return _pair(
+            source, start, token[:equals_at], start + equals_at + 1, token[equals_at + 1 :]
+        )
     if token.type != "ASIDE":
         return _pcs_config_word(source, start, token)
-    inside = re.finditer(_IN_ASIDE, token[1:-1], re.ASCII)
+    matches = re.finditer(_IN_ASIDE, token[1:-1], re.ASCII)
     items = (
-        _pair(source, start + 1 + one.start(), one[1], start + 1 + one.start(2), one[2])
-        if one[1]
-        else _pcs_config_word(source, start + 1 + one.start(), one[0])
-        for one in inside
+        _pair(source, start + 1 + match.start(), match[1], start + 1 + match.start(2), match[2])
+        if match[1]
+        else _pcs_config_word(source, start + 1 + match.start(), match[0])
+        for match in matches
     )
     return Aside(tuple(items), Span(source, start, start + len(token)))
 
 
 def _pair(source: Source, start: int, name: str, value_start: int, value: str) -> Pair:
-    given = _pcs_config_word(source, value_start, value)._replace(name_start=start)
-    return Pair(_pcs_config_word(source, start, name), given, Span(source, start, given.at.end))
+    value_word = _pcs_config_word(source, value_start, value)._replace(name_start=start)
+    return Pair(
+        _pcs_config_word(source, start, name), value_word, Span(source, start, value_word.at.end)
+    )
 
 
 def _pcs_config_word(source: Source, start: int, written: str) -> Word:
+    """Returns a word of the output, without fillers and without the quotes that pcs has added."""
     text = written.replace(_GAP, "")
     # pcs quotes only what needs it, so any other quotes belong to the value.
     if len(text) > 2 and text[0] == text[-1] in "\"'" and (" " in text or "=" in text):
@@ -387,44 +412,52 @@ def _pcs_config_word(source: Source, start: int, written: str) -> Word:
 def _unwrapped(text: str) -> str:
     """Joins the lines that pcs, a terminal or a mail program has wrapped."""
     rows = text.split("\n")
-    bare = [row.rstrip("\r").lstrip(f" \t{_GAP}") for row in rows]
+    stripped = [row.rstrip("\r").lstrip(f" \t{_GAP}") for row in rows]
     lengths = [len(row.rstrip("\r")) for row in rows]
-    indents = [length - len(row) for length, row in zip(lengths, bare, strict=True)]
-    margin = min((indent for indent, row in zip(indents, bare, strict=True) if row), default=0)
-    widest, first = max(lengths), 0
+    indents = [length - len(row) for length, row in zip(lengths, stripped, strict=True)]
+    margin = min((indent for indent, row in zip(indents, stripped, strict=True) if row), default=0)
+    widest, line_start = max(lengths), 0
     result = [rows[0]]
     for n in range(1, len(rows)):
-        before, row = bare[n - 1], bare[n]
-        needed = lengths[n - 1] + 1 + len(row.partition(" ")[0])
-        hanging = indents[n] == indents[first] + _HANGING and needed > _NARROWEST
-        broken = indents[n] <= margin + 1 < indents[first] + 1 and needed > _MAIL_WIDTH
-        broken &= indents[n] < indents[first]
+        previous, row = stripped[n - 1], stripped[n]
+        needed_width = lengths[n - 1] + 1 + len(row.partition(" ")[0])
+        wrapped_by_pcs = indents[n] == indents[line_start] + _HANGING and needed_width > _NARROWEST
+        wrapped_by_others = (
+            indents[n] <= margin + 1 < indents[line_start] + 1 and needed_width > _MAIL_WIDTH
+        )
+        wrapped_by_others &= indents[n] < indents[line_start]
         if (
-            not (before and row and (hanging or broken))
+            not (previous and row and (wrapped_by_pcs or wrapped_by_others))
             or re.match(_BEGINS, row)
             or (
-                bare[first][0] == "#"
-                or (broken and indents[n] > margin and lengths[n - 1] < widest)
+                stripped[line_start][0] == "#"
+                or (wrapped_by_others and indents[n] > margin and lengths[n - 1] < widest)
             )
         ):
-            first = n
+            line_start = n
             result += ["\n", rows[n]]
             continue
-        full = lengths[n - 1] == widest and (hanging or (widest >= _TERMINAL and not indents[n]))
-        glued = _is_one_word(before.rpartition(" ")[2], row.partition(" ")[0], full, hanging)
+        is_full = lengths[n - 1] == widest and (
+            wrapped_by_pcs or (widest >= _TERMINAL and not indents[n])
+        )
+        splits_word = _is_one_word(
+            previous.rpartition(" ")[2], row.partition(" ")[0], is_full, wrapped_by_pcs
+        )
         if result[-1].endswith("\r"):
             result[-1] = result[-1][:-1] + _GAP
-        blank = "" if glued or before.endswith(" ") else " "
+        blank = "" if splits_word or previous.endswith(" ") else " "
         result += [blank.ljust(indents[n] + 1, _GAP), rows[n][indents[n] :]]
     return "".join(result)
 
 
-def _is_one_word(end: str, start: str, full: bool, by_pcs: bool) -> bool:
-    """pcs breaks after a hyphen, and within a word that is longer than a line. A terminal breaks
-    wherever the line is full."""
-    if by_pcs and re.search(r"\w-\Z", end[-2:]):
+def _is_one_word(last_word: str, next_word: str, is_full: bool, by_pcs: bool) -> bool:
+    """Returns whether a line break has split one word into `last_word` and `next_word`.
+
+    pcs breaks after a hyphen, and within a word that is longer than a line. A terminal breaks wherever the
+    line is full."""
+    if by_pcs and re.search(r"\w-\Z", last_word[-2:]):
         return True
-    complete = "=" in end or end.endswith(")")
-    if not full or (complete and re.match(r"\(|[\w-]+=.", start)):
+    complete = "=" in last_word or last_word.endswith(")")
+    if not is_full or (complete and re.match(r"\(|[\w-]+=.", next_word)):
         return False
-    return not by_pcs or len(end) + len(start) > _NARROWEST
+    return not by_pcs or len(last_word) + len(next_word) > _NARROWEST

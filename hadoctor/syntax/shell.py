@@ -1,8 +1,7 @@
-"""The syntax of a POSIX shell, in scripts and in pasted sessions. Every text parses, in linear time.
+"""Parses POSIX shell syntax, in scripts and in pasted sessions. Every text parses, in linear time.
 
-It has no grammar, because the tokens depend on what was parsed: a here-document on its command, the
-end of `$(…)` on the commands in it, and a prompt on the beginning of a line.
-"""
+There is no Lark grammar, because the tokens depend on the context: a here-document depends on its command,
+the end of `$(…)` on the commands in it, and a prompt on the beginning of a line."""
 
 from __future__ import annotations
 
@@ -11,13 +10,15 @@ from collections.abc import Collection, Sequence
 from enum import Enum, auto
 from typing import NamedTuple
 
-# The syntax tree of shell text. Places are offsets in that text.
+# The syntax tree. `start` and `end` are offsets in the shell text.
 
 
 class Kind(Enum):
+    """The kind of a part of a word."""
+
     TEXT = auto()
     MARK = auto()
-    """A quote, or a backslash with its line end: the program does not get it."""
+    """A quote, or a backslash with its line end. The shell removes it from the argument."""
     STRAY = auto()
     """A quote that is not closed."""
     ESCAPE = auto()
@@ -27,7 +28,7 @@ class Kind(Enum):
 
 
 class Bit(NamedTuple):
-    """A part of a word. `steps`: the commands in `$(…)`."""
+    """A part of a word. `steps` has the commands in `$(…)`."""
 
     kind: Kind
     start: int
@@ -48,7 +49,8 @@ class Line(NamedTuple):
 
 
 class Document(NamedTuple):
-    """A here-document. `literal`: its marker is quoted. `indented`: it begins with `<<-`."""
+    """A here-document. `literal` is True if its marker is quoted, and `indented` if it begins with
+    `<<-`."""
 
     marker: str
     literal: bool
@@ -57,7 +59,7 @@ class Document(NamedTuple):
 
 
 class SimpleCommand:
-    """A simple command. `lead`: where it begins with its prompt and words such as `if`."""
+    """A simple command. `lead` is its start including the prompt and keywords such as `if`."""
 
     def __init__(self, lead: int, start: int, end: int) -> None:
         self.lead, self.start, self.end = lead, start, end
@@ -68,14 +70,15 @@ class SimpleCommand:
 
 
 class Compound(NamedTuple):
-    """The bodies of `if`, `case` and loops come in pairs: a condition, and what depends on it."""
+    """A compound command or a function definition. The bodies of `if`, `case` and loops come in pairs: a
+    condition, and the commands that depend on it."""
 
     keyword: str
     start: int
     end: int
     bodies: list[list[Step]]
     name: str = ""
-    """Of a function, or of the variable of `for`."""
+    """The name of a function, or of the variable of `for`."""
     words: Sequence[Word] = ()
 
 
@@ -83,9 +86,11 @@ Node = SimpleCommand | Compound | Line
 
 
 class Step(NamedTuple):
+    """An item in a list of commands."""
+
     node: Node
     after: str
-    """The operator before it, such as `&&` or `|`."""
+    """The operator before the node, such as `&&` or `|`."""
 
 
 DEEPEST = 24
@@ -144,7 +149,9 @@ _PATTERN = re.compile(r"(?:\s|#[^\n]*\n)*(?!esac\b)\(?[^()\n#]{1,300}\)")
 
 
 class Parser:
-    """`session`: the text may have prose and output in it. `root`: `#` may be a prompt. `verbatim`
+    """Parses the part of `text` between the offsets in `block`.
+
+    With `session`, the text may contain prose and output. With `root`, `#` may be a prompt. `verbatim`
     matches the beginning of the lines that are in another language."""
 
     def __init__(
@@ -162,27 +169,30 @@ class Parser:
         self.fresh = True
         """Whether nothing of the current line has been read."""
         self.lead: int | None = None
-        """Where the current line begins, until its first command takes that."""
+        """The start of the current line; None after its first command was read."""
         self.waiting: list[Document] = []
+        """The here-documents whose text begins after the current line."""
         self.closers: list[Collection[str]] = []
+        """For each open construct, the keywords that close it."""
 
     def _peek(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
         return pattern.match(self.text, self.at, self.end)
 
     def _take(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
-        if found := self._peek(pattern):
-            self.at = found.end()
-        return found
+        """Consumes and returns a match at the current position, if there is one."""
+        if match := self._peek(pattern):
+            self.at = match.end()
+        return match
 
     def steps(self, *closers: str) -> list[Step]:
-        """The commands up to a word that closes this construct or one around it."""
-        found: list[Step] = []
-        before = ""
+        """Parses commands up to a keyword that closes this construct or an enclosing one."""
+        steps: list[Step] = []
+        last_operator = ""
         self.closers.append(closers)
         self.depth += 1
         while self._take(_BLANKS) and self.at < self.end:
             if self.fresh and (line := self._begin_line()):
-                found.append(Step(line, ""))
+                steps.append(Step(line, ""))
             elif (word := self._peek(_KEYWORD)) and any(
                 word[0] in closer for closer in self.closers
             ):
@@ -193,24 +203,25 @@ class Parser:
                 if operator[0] in "\r\n":
                     self._documents()
                 else:
-                    before = operator[0]
+                    last_operator = operator[0]
             elif self.text.startswith("#", self.at):
-                found.append(Step(self._comment(), ""))
+                steps.append(Step(self._comment(), ""))
             elif node := self._node():
-                found.append(Step(node, before))
-                before = ""
+                steps.append(Step(node, last_operator))
+                last_operator = ""
         self.depth -= 1
         self.closers.pop()
-        return found
+        return steps
 
     def _ends_line(self) -> bool:
         return self.text.startswith("\n", self.at)
 
     def _begin_line(self) -> Line | None:
+        """Skips the prompt at the start of a line. Returns the whole line if it is in another language."""
         self.fresh, self.lead = False, self.at
-        if found := self._peek(self.verbatim):
+        if match := self._peek(self.verbatim):
             self._take(_LOGICAL)
-            return Line(found.lastgroup or "", found.start(), self.at)
+            return Line(match.lastgroup or "", match.start(), self.at)
         if not self._take(PROMPT) and self.root:
             self._take(ROOT_PROMPT)
         return None
@@ -221,7 +232,7 @@ class Parser:
         return Line("comment", start, self.at)
 
     def _documents(self) -> None:
-        """At a line end: the here-documents of that line."""
+        """Reads the here-documents of the line that has just ended."""
         self.fresh = True
         for document in self.waiting:
             prompted = self.session and self.text.startswith("> ", self.at)
@@ -238,9 +249,9 @@ class Parser:
     def _document_line(self, start: int, *, literal: bool) -> list[Bit]:
         if literal or self.depth > DEEPEST:
             return [Bit(Kind.TEXT, start, self.at, quoted=True)]
-        line = Parser(self.text, (start, self.at), self.verbatim)
-        line.depth, line.fresh = self.depth + 1, False
-        return line.quoted("")
+        line_parser = Parser(self.text, (start, self.at), self.verbatim)
+        line_parser.depth, line_parser.fresh = self.depth + 1, False
+        return line_parser.quoted("")
 
     def _node(self) -> Node | None:
         start = self.at
@@ -257,16 +268,19 @@ class Parser:
         return self._command()
 
     def _closed_by(self, *words: str) -> str:
-        found = self._peek(_KEYWORD)
-        if found is None or found[0] not in words:
+        """Consumes and returns the next keyword if it is one of `words`; otherwise returns an empty
+        text."""
+        match = self._peek(_KEYWORD)
+        if match is None or match[0] not in words:
             return ""
-        self.at = found.end()
-        return found[0]
+        self.at = match.end()
+        return match[0]
 
     def _body(self, *closers: str) -> list[Step]:
-        found = self.steps(*closers)
+        """Parses commands up to one of `closers`, and consumes that keyword."""
+        steps = self.steps(*closers)
         self._closed_by(*closers)
-        return found
+        return steps
 
     def _compound(self, keyword: str, start: int) -> Compound | None:
         name, words, bodies = "", [], []
@@ -298,7 +312,8 @@ class Parser:
         return Compound(keyword, start, self.at, bodies, name, words)
 
     def _continues(self) -> bool:
-        """Returns whether a line that begins with "if" or "for" is not a sentence."""
+        """Returns whether `then` or `do` follows, so that a line that begins with `if` or `for` is not
+        prose."""
         ahead = self.text[self.at : min(self.at + 400, self.end)]
         return bool(re.match(r".*(?:;|\n>?)\s*(?:then|do)\s", ahead))
 
@@ -316,9 +331,9 @@ class Parser:
                 command.words.append(word)
             elif self.text.startswith("(", self.at) and self.at > start:
                 # pcs's rules have parentheses, and guides do not always quote them.
-                found = self._take(re.compile(r"\((?:[^()\n]|\([^()\n]{0,300}\)){0,300}\)|\("))
-                assert found is not None
-                command.words.append([Bit(Kind.TEXT, *found.span())])
+                match = self._take(re.compile(r"\((?:[^()\n]|\([^()\n]{0,300}\)){0,300}\)|\("))
+                assert match is not None
+                command.words.append([Bit(Kind.TEXT, *match.span())])
             else:
                 break
             end = self.at
@@ -335,21 +350,23 @@ class Parser:
             command.redirections.append((operator.lstrip("1"), target))
 
     def _word(self) -> Word:
-        bits: Word = []
-        while found := self._take(_UNQUOTED):
-            if found.lastgroup == "quote":
-                bits += self._quotation(found.start())
+        parts: Word = []
+        while match := self._take(_UNQUOTED):
+            if match.lastgroup == "quote":
+                parts += self._quotation(match.start())
             else:
-                bits.append(self._bit(found, quoted=False))
-        return bits
+                parts.append(self._bit(match, quoted=False))
+        return parts
 
-    def _bit(self, found: re.Match[str], *, quoted: bool) -> Bit:
-        if kind := _KINDS.get(found.lastgroup or ""):
-            return Bit(kind, *found.span(), quoted)
+    def _bit(self, match: re.Match[str], *, quoted: bool) -> Bit:
+        """Returns the part of a word for a match, and parses the commands of a substitution."""
+        if kind := _KINDS.get(match.lastgroup or ""):
+            return Bit(kind, *match.span(), quoted)
         steps = self._body(")") if self.depth <= DEEPEST else []
-        return Bit(Kind.UNKNOWN, found.start(), self.at, quoted, steps)
+        return Bit(Kind.UNKNOWN, match.start(), self.at, quoted, steps)
 
     def _quotation(self, start: int) -> list[Bit]:
+        """Parses the quoted text that begins at `start`, including its quotes."""
         quote = self.text[start]
         closed = _CLOSED[quote].match(self.text, start, self.end)
         if closed is None or self._runs_on(closed):
@@ -364,8 +381,8 @@ class Parser:
         return [Bit(Kind.MARK, start, start + 1), *inside, Bit(Kind.MARK, end, self.at)]
 
     def _runs_on(self, closed: re.Match[str]) -> bool:
-        """Returns whether a quote is an apostrophe or was not closed, and only finds one on a later
-        line."""
+        """Returns whether a quoted text spans lines only by accident: its opening quote is an apostrophe or
+        was not closed, and an unrelated quote on a later line matches it."""
         if not re.search(r"[^\\\s][ \t]*\r?\n", closed[0]):
             return False
         start, end = closed.span()
@@ -375,13 +392,13 @@ class Parser:
         return before == "=" and after.isalnum() and closed[0][-2] == "="
 
     def quoted(self, closer: str) -> list[Bit]:
-        """The inside of double quotes; without `closer`, a line of a here-document."""
-        bits = []
+        """Parses the inside of double quotes; without `closer`, a line of a here-document."""
+        parts = []
         while not (closer and self.text.startswith(closer, self.at)):
-            if (found := self._take(_QUOTED)) is None:
+            if (match := self._take(_QUOTED)) is None:
                 break
-            if not closer and found[0] == '\\"':
-                bits.append(Bit(Kind.TEXT, *found.span(), quoted=True))
+            if not closer and match[0] == '\\"':
+                parts.append(Bit(Kind.TEXT, *match.span(), quoted=True))
             else:
-                bits.append(self._bit(found, quoted=True))
-        return bits
+                parts.append(self._bit(match, quoted=True))
+        return parts

@@ -25,7 +25,7 @@ class Pair(NamedTuple):
 
     @property
     def key(self) -> str:
-        """The key as the daemon reads it (Latin-1, see `Source.text`)."""
+        """Returns the key as corosync reads it (Latin-1, see `Source.text`)."""
         return self.source.text[self.key_start : self.key_end]
 
     @property
@@ -38,17 +38,17 @@ class Pair(NamedTuple):
 
     @property
     def value_span(self) -> Span:
-        """The value, or for an empty value the place where it belongs."""
+        """Returns the span of the value; for an empty value, the place where it belongs."""
         return Span(self.source, self.value_start, self.value_end)
 
     @property
     def span(self) -> Span:
-        """From key to value, without surrounding blanks and line end."""
+        """Returns the span from key to value, without surrounding blanks and line end."""
         return Span(self.source, self.key_start, max(self.key_end, self.value_end))
 
     @property
     def line_span(self) -> Span:
-        """The whole line including its line end, to delete the pair."""
+        """Returns the span of the whole line including its line end, for deleting the pair."""
         return Span(self.source, self.start, self.end)
 
 
@@ -79,11 +79,11 @@ class Junk(NamedTuple):
 
     @property
     def span(self) -> Span:
-        """The text of the line without surrounding blanks."""
+        """Returns the span of the line without surrounding blanks."""
         raw = self.source.text[self.start : self.end]
-        lead = len(raw) - len(raw.lstrip(" \t"))
-        stop = max(lead, len(raw.rstrip(" \t\r\n")))
-        return Span(self.source, self.start + lead, self.start + stop)
+        indent = len(raw) - len(raw.lstrip(" \t"))
+        stop = max(indent, len(raw.rstrip(" \t\r\n")))
+        return Span(self.source, self.start + indent, self.start + stop)
 
     @property
     def line_span(self) -> Span:
@@ -117,7 +117,7 @@ class Section:
         self.source = source
         self.name = name
         self.start = start
-        """Offsets of the opening line, including its line end."""
+        """`start` and `end` are the offsets of the opening line, including its line end."""
         self.end = end
         self.name_start = name_start
         self.name_end = name_end
@@ -139,7 +139,7 @@ class Section:
 
     @property
     def head_span(self) -> Span:
-        """The opening line from the name to its last visible character."""
+        """Returns the span of the opening line, from the name to its last visible character."""
         stop = len(self.source.text[self.start : self.end].rstrip(" \t\r\n"))
         return Span(self.source, self.name_start, max(self.name_start, self.start + stop))
 
@@ -152,7 +152,7 @@ Node = Pair | Comment | Junk | Section
 
 
 class Kind(Enum):
-    """What can be wrong with a line or with the nesting."""
+    """The kind of a syntax error in a line or in the nesting."""
 
     LINE_TOO_LONG = "line too long"
     NUL = "NUL byte inside a line"
@@ -166,9 +166,10 @@ class Kind(Enum):
 
 
 class Problem(NamedTuple):
-    """A syntax error. `refused`: this release of the daemon rejects the file because of it;
-    otherwise it silently drops what it cannot use. `other` is a second place that explains the
-    error."""
+    """A syntax error.
+
+    `refused` is True if this release of corosync rejects the file because of it; otherwise corosync
+    silently drops the text that it cannot use. `other` is a second place that explains the error."""
 
     kind: Kind
     at: Span
@@ -184,5 +185,5 @@ class Document(NamedTuple):
     root: Section
     problems: tuple[Problem, ...]
     nesting_sure: bool
-    """False if braces are missing or surplus. Sections were then closed by indentation, which is
-    good enough for hints, but not to report that a section lacks something."""
+    """False if braces are missing or surplus. Sections were then closed by indentation, which is good
+    enough for hints, but not for reporting that a section lacks something."""

@@ -22,8 +22,10 @@ MAX_DEPTH = 257
 """The maximum depth of libxml2 (without an option that Pacemaker does not set)."""
 MAX_ELEMENTS = 400_000
 MAX_ATTRIBUTES = 1_000_000
-"""Comments count as attributes. These limits are for the output of programs."""
+"""The maximum numbers of elements and attributes in the output of a program. Comments count as
+attributes."""
 MAX_TEXTS = 100
+"""The maximum number of problems that are reported for text between elements."""
 
 BLANK = " \t\r\n"
 _HISTORY = frozenset(("lrm_resource", "lrm_rsc_op"))
@@ -34,10 +36,9 @@ _ATTRIBUTE = re.compile(rb"""\s+([^\s=]+)\s*=\s*(?:"([^"]*)"|'([^']*)')""")
 class XmlProblem(NamedTuple):
     """A problem in the text.
 
-    `fatal`: the text is not well-formed, and reading ended there. Otherwise it is text between
-    elements. Pacemaker and the shell drop plain text before looking at anything; a CDATA section is
-    `refused` by Pacemaker, as its schemas allow no text (the shell drops it, too).
-    """
+    `fatal` is True if the text is not well-formed, and reading ended there. Otherwise the problem is text
+    between elements. Pacemaker and the crm shell drop plain text before they look at anything. A CDATA
+    section is `refused` by Pacemaker, as its schemas allow no text; the crm shell drops that too."""
 
     message: str
     at: Span
@@ -46,7 +47,8 @@ class XmlProblem(NamedTuple):
 
 
 class XmlDocument(NamedTuple):
-    """`root` is None if there is no start tag. It contains what was read before any fatal problem."""
+    """A parsed XML text. `root` contains the elements before any fatal problem, and is None if there is no
+    start tag."""
 
     source: Source
     root: Element | None
@@ -54,26 +56,24 @@ class XmlDocument(NamedTuple):
 
     @property
     def complete(self) -> bool:
-        """False if reading ended early, so that elements may be missing."""
+        """Returns False if reading ended early, so that elements may be missing."""
         return not any(problem.fatal for problem in self.problems)
 
 
 def parse(source: Source, budget: Budget | None = None) -> XmlDocument:
-    """Parse the bytes of a file, in the encoding that they declare.
+    """Parses the bytes of a file, in the encoding that they declare.
 
-    A `budget` replaces the general limits. The results of operations in the status section are then
-    left out, as they can be far larger than the rest of a CIB.
-    """
+    A `budget` replaces the general limits. The results of operations in the status section are then left
+    out, as they can be far larger than the rest of a CIB."""
     builder = _Builder(source, source.data, None, None)
     builder.budget = budget
     return builder.run()
 
 
 def parse_text(text: str, source: Source, offset_of: Callable[[int], int]) -> XmlDocument:
-    """Parse XML that is part of another text.
+    """Parses XML that is part of another text.
 
-    `offset_of` maps an index in `text` (including its length) to the byte offset in `source`.
-    """
+    `offset_of` maps an index in `text` (including its length) to the byte offset in `source`."""
     data = text.encode("utf-8", "surrogatepass")
     place = offset_of
     if len(data) != len(text):
@@ -95,6 +95,9 @@ class _StopError(Exception):
 
 
 class _Builder:
+    """Builds elements from expat's events. `place` maps an offset in `data` to the offset in `source`; it
+    is None if they are the same."""
+
     def __init__(
         self,
         source: Source,
@@ -116,6 +119,7 @@ class _Builder:
         self.elements = 0
         self.attributes = 0
         self.texts = 0
+        """The number of texts between elements that were reported."""
         self.in_text = False
         self.in_cdata = False
         self.budget: Budget | None = None
@@ -152,6 +156,7 @@ class _Builder:
         return XmlDocument(self.source, self.root, tuple(self.problems))
 
     def offset(self, byte: int) -> int:
+        """Returns the offset in the source for an offset in the parsed data."""
         return byte if self.place is None else self.place(byte)
 
     def span(self, start: int, end: int) -> Span:
@@ -164,13 +169,15 @@ class _Builder:
         self.problems.append(XmlProblem(message, self.span(start, end)))
 
     def fault(self, code: int, at: int) -> None:
-        """The error that expat found at `at`, in our words."""
-        inside = self.stack[-1] if self.stack else None
-        found = fault(code, self.data, at, inside.tag if inside else "", self.root is not None)
-        if found.unclosed and inside is not None:
-            self.problems.append(XmlProblem(found.message, inside.span))
+        """Records a problem for the error that expat found at `at`."""
+        innermost = self.stack[-1] if self.stack else None
+        explanation = fault(
+            code, self.data, at, innermost.tag if innermost else "", self.root is not None
+        )
+        if explanation.unclosed and innermost is not None:
+            self.problems.append(XmlProblem(explanation.message, innermost.span))
         else:
-            self.problem(found.message, found.start, found.end)
+            self.problem(explanation.message, explanation.start, explanation.end)
 
     def start(self, tag: str, attributes: list[str]) -> None:
         at = self.parser.CurrentByteIndex
@@ -197,6 +204,7 @@ class _Builder:
         return len(self.stack) > 1 and self.stack[1].tag == "status"
 
     def count(self, tag: str, attributes: int, at: int) -> None:
+        """Counts an element or comment against the size limits, and stops parsing if they are exceeded."""
         if self.budget:
             self.budget.spend(tag, attributes)
             return
@@ -207,16 +215,17 @@ class _Builder:
             raise _StopError
 
     def element(self, tag: str, attributes: list[str], at: int) -> Element:
-        """An element of a text whose bytes differ from those of the source."""
+        """Returns an element of a text that is in UTF-16, or whose bytes differ from those of the
+        source."""
         if self.wide:
             element = Element(tag, self.source, at, at + 1)
             for i in range(0, len(attributes), 2):
                 element.attributes[attributes[i]] = Value(attributes[i + 1])
             return element
-        found = _element(tag, attributes, at, self.source, self.data)
+        unmapped = _element(tag, attributes, at, self.source, self.data)
         offset = self.offset
-        element = Element(tag, self.source, offset(found.start), offset(found.head_end))
-        for name, value in found.attributes.items():
+        element = Element(tag, self.source, offset(unmapped.start), offset(unmapped.head_end))
+        for name, value in unmapped.attributes.items():
             start, end = offset(value.start), offset(value.end)
             element.attributes[name] = Value(value.text, start, end, offset(value.name_start))
         return element
@@ -236,6 +245,7 @@ class _Builder:
             element.end = max(at, element.head_end)
 
     def text(self, text: str) -> None:
+        """Reports text between elements."""
         if not text.strip(BLANK) or self.in_text:
             return
         self.in_text = True
@@ -248,10 +258,10 @@ class _Builder:
         raw = self.data[at : stop if stop >= 0 else len(self.data)]
         start = at + len(raw) - len(raw.lstrip())
         end = max(at + len(raw.rstrip()), start)
-        what = "a CDATA section" if self.in_cdata else "text"
-        message = f"{what} inside <{self.stack[-1].tag}>, which can contain only elements"
-        at_text = self.span(start, end)
-        self.problems.append(XmlProblem(message, at_text, False, refused=self.in_cdata))
+        description = "a CDATA section" if self.in_cdata else "text"
+        message = f"{description} inside <{self.stack[-1].tag}>, which can contain only elements"
+        text_span = self.span(start, end)
+        self.problems.append(XmlProblem(message, text_span, False, refused=self.in_cdata))
 
     def cdata(self, *, begins: bool) -> None:
         self.in_cdata = begins
@@ -277,22 +287,22 @@ class _Builder:
 def _element(
     tag: str, attributes: list[str], at: int, source: Source, data: bytes | None = None
 ) -> Element:
-    """The element whose start tag begins at `at`. Expat has already checked it; this only finds the
-    positions."""
+    """Returns the element whose start tag begins at `at`. Expat has already checked the tag, so this only
+    finds the positions."""
     raw = source.data if data is None else data
     name = _XML_NAME.match(raw, at)
     end = at if name is None else name.end()
     element = Element(tag, source, at, end)
-    written = element.attributes
-    match = _ATTRIBUTE.match
+    values = element.attributes
+    match_attribute = _ATTRIBUTE.match
     for i in range(0, len(attributes), 2):
-        found = match(raw, end)
-        if found is None:
-            written[attributes[i]] = Value(attributes[i + 1])
+        attribute = match_attribute(raw, end)
+        if attribute is None:
+            values[attributes[i]] = Value(attributes[i + 1])
             continue
-        end = found.end()
-        start, stop = found.span(2) if found.lastindex == 2 else found.span(3)
-        written[attributes[i]] = Value(attributes[i + 1], start, stop, found.start(1))
+        end = attribute.end()
+        start, stop = attribute.span(2) if attribute.lastindex == 2 else attribute.span(3)
+        values[attributes[i]] = Value(attributes[i + 1], start, stop, attribute.start(1))
     close = raw.find(b">", end)
     element.end = element.head_end = len(raw) if close < 0 else close + 1
     return element
@@ -342,7 +352,8 @@ LOOK_BACK = 2_000
 
 
 class Fault(NamedTuple):
-    """`start` and `end` are byte offsets. `unclosed`: the innermost open element is at fault."""
+    """An explained XML error. `start` and `end` are byte offsets. `unclosed` is True if the cause is the
+    innermost open element."""
 
     message: str
     start: int
@@ -350,34 +361,34 @@ class Fault(NamedTuple):
     unclosed: bool = False
 
 
-def fault(code: int, data: bytes, at: int, inside: str, begun: bool) -> Fault:
-    """Explain expat's error `code` at byte `at`.
+def fault(code: int, data: bytes, at: int, open_tag: str, has_root: bool) -> Fault:
+    """Explains expat's error `code` at the byte `at`.
 
-    `inside` is the innermost open element; `begun` is False before the root element.
-    """
+    `open_tag` is the innermost open element; `has_root` is False before the root element."""
     end = min(at + 1, len(data))
-    if code == NO_ELEMENTS and inside:
-        return Fault(f"no end tag for <{inside}>", at, end, unclosed=True)
+    if code == NO_ELEMENTS and open_tag:
+        return Fault(f"no end tag for <{open_tag}>", at, end, unclosed=True)
     if code == TAG_MISMATCH:
-        return _mismatch(data, at, inside)
+        return _mismatch(data, at, open_tag)
     if code == DUPLICATE_ATTRIBUTE:
-        found = _XML_FAULTS_NAME.match(data, at)
-        name = found.group().decode("utf-8", "replace") if found else ""
-        return Fault(f"duplicate attribute '{name}'", at, at + len(found[0] if found else b""))
+        match = _XML_FAULTS_NAME.match(data, at)
+        name = match.group().decode("utf-8", "replace") if match else ""
+        return Fault(f"duplicate attribute '{name}'", at, at + len(match[0] if match else b""))
     if code == UNDEFINED_ENTITY:
-        found = _REFERENCE.match(data, at)
-        word = found.group() if found else b"&"
+        match = _REFERENCE.match(data, at)
+        word = match.group() if match else b"&"
         shown = word.decode("utf-8", "replace")
         return Fault(f"unknown entity '{shown}'", at, at + len(word))
     if code in (SYNTAX, INVALID_TOKEN):
-        if not begun and (before := _before_root(data, at)) is not None:
-            return before
-        return Fault(_invalid(data, at, inside), at, end)
+        if not has_root and (leading_text := _before_root(data, at)) is not None:
+            return leading_text
+        return Fault(_invalid(data, at, open_tag), at, end)
     return Fault(MESSAGES.get(code, f"invalid XML (expat error {code})"), at, end)
 
 
 def _before_root(data: bytes, at: int) -> Fault | None:
-    """Text where the first tag should be, e.g. in a file that is not XML at all."""
+    """Returns the error for text where the first tag should be, as in a file that is not XML at all;
+    otherwise None."""
     if not b" " <= data[at : at + 1] < b"\x80":
         return None
     head = data[: min(at + 1, 200)].removeprefix(b"\xef\xbb\xbf")
@@ -389,15 +400,16 @@ def _before_root(data: bytes, at: int) -> Fault | None:
     return Fault("text before the root element", start, max(at, end, start + 1))
 
 
-def _mismatch(data: bytes, at: int, inside: str) -> Fault:
+def _mismatch(data: bytes, at: int, open_tag: str) -> Fault:
     start = max(data.rfind(b"</", 0, at + 2), 0)
-    found = _END_TAG.match(data, start)
-    name = found.group(1).decode("utf-8", "replace") if found else ""
-    end = found.end() if found else at + 1
-    return Fault(f"</{name}> instead of </{inside}>", start, end)
+    match = _END_TAG.match(data, start)
+    name = match.group(1).decode("utf-8", "replace") if match else ""
+    end = match.end() if match else at + 1
+    return Fault(f"</{name}> instead of </{open_tag}>", start, end)
 
 
-def _invalid(data: bytes, at: int, inside: str) -> str:
+def _invalid(data: bytes, at: int, open_tag: str) -> str:
+    """Returns a message for the invalid token at `at`."""
     byte = data[at : at + 1]
     if not byte:
         return "the text ends too early"
@@ -420,18 +432,19 @@ def _invalid(data: bytes, at: int, inside: str) -> str:
     tag = before[before.rfind(b"<") :]
     if before.rfind(b"<") >= 0 and b">" not in tag and (fault := _in_tag(byte, tag)):
         return fault
-    where = f" inside <{inside}>" if inside else ""
+    where = f" inside <{open_tag}>" if open_tag else ""
     shown = "space" if byte.isspace() else f"'{byte.decode('ascii')}'"
     return f"unexpected {shown}{where}"
 
 
 def _in_tag(byte: bytes, before: bytes) -> str:
-    """What is wrong at `byte` after the beginning of a tag, if it is a common mistake."""
+    """Returns a message for a common mistake at `byte` inside a tag; otherwise an empty text. `before` is
+    the tag up to that byte."""
     if before.rstrip().endswith(b"="):
         return "value without quotes"
     if before.endswith((b'"', b"'")) and byte not in b"/>":
         return "no space between two attributes"
-    bare = _BARE_NAME.search(before)
-    if bare is not None:
-        return f"attribute '{bare[1].decode('utf-8', 'replace')}' has no value"
+    bare_name = _BARE_NAME.search(before)
+    if bare_name is not None:
+        return f"attribute '{bare_name[1].decode('utf-8', 'replace')}' has no value"
     return ""

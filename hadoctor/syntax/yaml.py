@@ -1,7 +1,7 @@
-"""YAML as a tree with places. Nothing is constructed: every value is text, and tags mean nothing.
+"""Parses YAML into a tree with positions. No Python objects are constructed: every value is text, and tags
+are ignored.
 
-Import this module on first use, as it imports PyYAML.
-"""
+Import this module on first use, as it imports PyYAML."""
 
 from __future__ import annotations
 
@@ -16,16 +16,18 @@ from hadoctor.syntax.derived import Piece, copy
 
 DEEPEST = 64
 MOST_NODES = 500_000
-"""With all aliases expanded, so that it is safe to walk through a tree."""
+"""The maximum number of nodes with all aliases expanded, so that it is safe to walk through a tree."""
 
-# PyYAML counts characters and rejects some. With a letter in place of these bytes, it counts bytes.
+# PyYAML counts characters rather than bytes, and rejects some characters. This table replaces every byte
+# that is not printable ASCII with `x`, so that its positions are byte offsets.
 _ASCII = bytes(byte if 32 <= byte < 127 or byte in b"\t\r\n" else ord("x") for byte in range(256))
 _WORDS = {
     '"': r"\\[\sntr]|(\\(?:x..|u.{4}|U.{8}|.))|([^ \t\r\n\\]+)",
     "'": r"('')|([^ \t\r\n']+)",
     "": r"()([^ \t\r\n]+)",
 }
-"""For each kind of quotes: an escaped character, or literal text."""
+"""For each kind of quotes, a pattern that matches an escaped character (group 1) or literal text (group
+2)."""
 
 
 class YamlError(Exception):
@@ -36,43 +38,43 @@ class YamlError(Exception):
 
 class Scalar(NamedTuple):
     at: Span
-    """With its quotes, anchor and tag."""
+    """The span including quotes, anchor and tag."""
     parsed: str
-    """What PyYAML made of it, without the characters outside ASCII. Use `text`."""
+    """The value from PyYAML, with `x` for each byte outside ASCII. Use `text` for the real value."""
     style: str
-    """The quote, `|` or `>`; empty if it is plain."""
+    """The quote character, `|` or `>`; empty for a plain scalar."""
 
     @property
     def text(self) -> str:
-        """The value, with one character per byte."""
+        """Returns the value, with one character per byte."""
         if "x" not in self.parsed and self.parsed.isascii():
             return self.parsed
         return "".join(piece.text for piece in self.pieces)
 
     @property
     def pieces(self) -> list[Piece]:
-        """The value, for a `Derived` text."""
+        """Returns the value as pieces for a derived text, each with its place in the source."""
         source, start, end = self.at
         raw = copy(source, start, end).text
         opening = {"|": r"[^\n]*", ">": r"[^\n]*"}.get(self.style, self.style)
         head = re.match(rf"(?:[&!]\S*\s*)*{opening}", raw)
-        first = head.end() if head else 0
+        content_start = head.end() if head else 0
         quote = self.style if self.style in _WORDS else ""
-        found: list[Piece] = []
-        done, last = 0, start + first
-        for word in re.compile(_WORDS[quote]).finditer(raw, first, len(raw) - len(quote)):
+        pieces: list[Piece] = []
+        consumed, last_end = 0, start + content_start
+        for word in re.compile(_WORDS[quote]).finditer(raw, content_start, len(raw) - len(quote)):
             if word.lastindex is None:
                 continue
-            begins, ends = start + word.start(), start + word.end()
-            blank = _blanks(self.parsed, done)
-            done += len(blank)
-            text = _bytes(self.parsed[done : done + 1]) if word[1] else word[2]
-            found += Piece(blank, last, begins), Piece(text, begins, ends)
-            done, last = done + (1 if word[1] else len(text)), ends
-        rest = self.parsed[done:]
-        if rest.strip() or done > len(self.parsed):  # a blank was written as a number
+            word_start, word_end = start + word.start(), start + word.end()
+            blank = _blanks(self.parsed, consumed)
+            consumed += len(blank)
+            text = _bytes(self.parsed[consumed : consumed + 1]) if word[1] else word[2]
+            pieces += Piece(blank, last_end, word_start), Piece(text, word_start, word_end)
+            consumed, last_end = consumed + (1 if word[1] else len(text)), word_end
+        trailing = self.parsed[consumed:]
+        if trailing.strip() or consumed > len(self.parsed):  # a blank was written as a number
             return [Piece(_bytes(self.parsed), start, end)]
-        return [piece for piece in (*found, Piece(rest, last, last)) if piece.text]
+        return [piece for piece in (*pieces, Piece(trailing, last_end, last_end)) if piece.text]
 
 
 class Sequence(NamedTuple):
@@ -83,7 +85,8 @@ class Sequence(NamedTuple):
 class Mapping(NamedTuple):
     at: Span
     entries: dict[str, tuple[Scalar, Node]]
-    """Each key and its value, also those that `<<` has merged in. The last of equal keys wins."""
+    """The key and the value of each entry, including the entries that `<<` has merged in. If a key is
+    repeated, its last value applies."""
 
     def get(self, key: str) -> Node | None:
         return self.entries[key][1] if key in self.entries else None
@@ -93,7 +96,7 @@ Node = Scalar | Sequence | Mapping
 
 
 def documents(source: Source) -> list[Node]:
-    """The root of each document in a text. An alias is the same object as its anchor."""
+    """Returns the root of each document in a text. An alias is the same object as its anchor."""
     text = re.sub(rb"\A\xef\xbb\xbf", b"\n\n\n", source.data).translate(_ASCII).decode()
     try:
         return _tree(source, yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader)))
@@ -104,16 +107,16 @@ def documents(source: Source) -> list[Node]:
 
 def _tree(source: Source, events: Iterator[Any]) -> list[Node]:
     items: list[Node] = []
-    around: list[tuple[Any, int, list[Node]]] = []
+    stack: list[tuple[Any, int, list[Node]]] = []
     anchors: dict[str, tuple[Node, int]] = {}
     count = 0
     for event in events:
-        at, before = source.span(event.start_mark.index, event.end_mark.index), count
+        at, count_before = source.span(event.start_mark.index, event.end_mark.index), count
         node: Node
-        if count > MOST_NODES or len(around) > DEEPEST:
+        if count > MOST_NODES or len(stack) > DEEPEST:
             raise YamlError("the YAML is too large or too deeply nested", at)
         if isinstance(event, yaml.CollectionStartEvent):
-            around.append((event, count, items))
+            stack.append((event, count, items))
             items = []
             continue
         if isinstance(event, yaml.AliasEvent):
@@ -127,20 +130,21 @@ def _tree(source: Source, events: Iterator[Any]) -> list[Node]:
             node = Scalar(at, event.value, event.style or "")
             count += len(event.value) // 64  # an alias repeats the work on a long text
         elif isinstance(event, yaml.CollectionEndEvent):
-            inner, is_list = items, isinstance(event, yaml.SequenceEndEvent)
-            event, before, items = around.pop()
+            children, is_list = items, isinstance(event, yaml.SequenceEndEvent)
+            event, count_before, items = stack.pop()
             at = source.span(event.start_mark.index, at.end)
-            node = Sequence(at, tuple(inner)) if is_list else _mapping(at, inner)
+            node = Sequence(at, tuple(children)) if is_list else _mapping(at, children)
         else:
             continue
         items.append(node)
         count += 1
         if event.anchor:
-            anchors[event.anchor] = node, count - before
+            anchors[event.anchor] = node, count - count_before
     return items
 
 
 def _mapping(at: Span, nodes: list[Node]) -> Mapping:
+    """Returns the mapping for alternating keys and values, with `<<` merged in."""
     pairs = zip(nodes[::2], nodes[1::2], strict=True)
     entries = {key.text: (key, value) for key, value in pairs if isinstance(key, Scalar)}
     _, merged = entries.pop("<<", (None, None))
@@ -151,9 +155,11 @@ def _mapping(at: Span, nodes: list[Node]) -> Mapping:
 
 
 def _blanks(text: str, start: int) -> str:
-    found = re.compile(r"[ \t\r\n]*").match(text, start)
-    return found[0] if found else ""
+    """Returns the whitespace at the index `start`."""
+    match = re.compile(r"[ \t\r\n]*").match(text, start)
+    return match[0] if match else ""
 
 
 def _bytes(text: str) -> str:
+    """Returns the UTF-8 bytes of a text, with one character per byte."""
     return text.encode("utf-8", "replace").decode("latin-1")
