@@ -1,4 +1,11 @@
-"""The command line. Each command has its own module, which is imported when the command is called."""
+"""The command line. Each command has a module of its name, which is imported when the command is called.
+
+The commands are `check`, `convert`, `diagnose`, `drill`, `explain`, `generate`, `history`, `lsp`, `plan`,
+`rule`, `show`, `undo` and `why`.
+
+All of them share `options`, `help`, `output`, `terminal` and `exit`. The other modules are parts of
+commands: `apply_fixes` of `check`; `observe`, `repair`, `repair_planner` and `repair_job` of `diagnose`;
+`generate_folder` of `generate`; `cluster_input` of `why` and `plan`."""
 
 from __future__ import annotations
 
@@ -34,14 +41,15 @@ COMMANDS = {
 UNWRITTEN = frozenset((errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO))
 """The errors of a write to a full or broken disk."""
 _STOP_UNSEEN = frozenset(("--ask", "--fix", "--watch", "drill", "lsp", "undo"))
-"""These must not continue when nobody reads their output. All others finish, and keep their exit code."""
+"""The commands and options that must stop when nobody reads their output. All others finish, and keep their
+exit code."""
 COMPLETE = "_HADOCTOR_COMPLETE"
 """The variable by which a shell asks for completions."""
 
 
 def main(argv: list[str] | None = None) -> None:
-    """The program. Ends with an exit code, never with a traceback."""
-    # Nothing that is imported is ever garbage: looking for it costs a tenth of the start.
+    """Runs hadoctor. It ends with an exit code, never with a traceback."""
+    # The imports create no garbage, and searching them for it would cost a tenth of the start-up time.
     gc.disable()
     arguments = sys.argv[1:] if argv is None else argv
     _open_streams()
@@ -65,15 +73,16 @@ def main(argv: list[str] | None = None) -> None:
 
 
 def _is_plugin(arguments: list[str]) -> bool:
-    """Also if the other options cannot be parsed. With --fix, the exit codes are hadoctor's own."""
+    """Returns whether hadoctor runs as a Nagios plugin, even if the other options cannot be parsed. With
+    --fix, the exit codes are hadoctor's own."""
     words = f" {' '.join(arguments)} ".replace(" --format=", " --format ")
     return " --format nagios " in words and "--fix" not in arguments
 
 
 def _guarded(arguments: list[str]) -> None:
-    """Turns every error into a message and an exit code."""
+    """Runs the command, and turns every error into a message and an exit code."""
     try:
-        # Without free memory, Python cannot even report that it has none.
+        # Without free memory, Python cannot even report that it has none, so some is set aside.
         reserve = bytes(1024 * 1024)
         try:
             _run(arguments)
@@ -96,7 +105,8 @@ def _guarded(arguments: list[str]) -> None:
 
 
 def _last_words(message: str, code: int) -> NoReturn:
-    """Standard error may be on the same full disk."""
+    """Prints an error and exits. A write error is ignored, as standard error may be on the same full
+    disk."""
     with suppress(OSError):
         print(f"hadoctor: {message}", file=sys.stderr)
     raise Failed(code)
@@ -127,29 +137,31 @@ def _run(arguments: list[str]) -> None:
     if os.environ.get(COMPLETE) == "complete_bash":
         _complete_for_bash()
     if arguments and arguments[0] in COMMANDS and COMPLETE not in os.environ:
-        name, *rest = arguments
+        name, *command_arguments = arguments
         app = _app(add_completion=False)
         _add(app, name)
-        app(rest, prog_name=f"hadoctor {name}")
+        app(command_arguments, prog_name=f"hadoctor {name}")
     else:
         _whole()(arguments, prog_name="hadoctor")
 
 
 def _complete_for_bash() -> NoReturn:
+    """Prints the completions for bash, without the part of the word that bash keeps on the command line."""
     import os
     from contextlib import redirect_stdout
     from io import StringIO
 
     from hadoctor.cli.options import whole_words
 
-    kept = whole_words(os.environ)
-    with redirect_stdout(StringIO()) as said, suppress(SystemExit):
+    prefix = whole_words(os.environ)
+    with redirect_stdout(StringIO()) as captured, suppress(SystemExit):
         _whole()([], prog_name="hadoctor")
-    print(*(line.removeprefix(kept) for line in said.getvalue().splitlines()), sep="\n")
+    print(*(line.removeprefix(prefix) for line in captured.getvalue().splitlines()), sep="\n")
     sys.exit(Exit.CLEAN)
 
 
 def _add(app: typer.Typer, name: str) -> None:
+    """Imports the module of a command, and adds its function to `app`."""
     from hadoctor.cli.help import Command
 
     function = getattr(import_module(f"hadoctor.cli.{name}"), name)
@@ -170,7 +182,7 @@ def _app(**options: Any) -> typer.Typer:
 
 
 def _whole() -> typer.Typer:
-    """The application with all commands, for the help and for completion."""
+    """Returns the application with all commands, for the help and for completion."""
     import typer
 
     from hadoctor import __version__

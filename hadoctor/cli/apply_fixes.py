@@ -27,7 +27,7 @@ from hadoctor.util.files import STOPS, ChangedError, replace, undisturbed
 
 
 class Wanted(NamedTuple):
-    """What the user asked for."""
+    """The options --unsafe-fixes, --diff and --ask."""
 
     unsafe: bool
     diff: bool
@@ -35,12 +35,13 @@ class Wanted(NamedTuple):
 
 
 Write = Callable[[str, bytes, bytes, str], bool]
-"""Takes a path, the text that was read, the new one and its language. Returns whether it was written."""
+"""A function that stores a fixed text. It takes the path, the old text, the new text and its language, and
+returns whether it has written the text."""
 
 
 def _too_early(path: str, targets: Targets) -> bool:
-    """Returns whether it is this machine's own corosync.conf, and its corosync may be older than the
-    target."""
+    """Returns whether `path` is this machine's own corosync.conf, and the installed corosync may be older
+    than the target."""
     if not targets.distribution or not is_own_conf(path):
         return False
     installed = with_installed(DEFAULTS).corosync
@@ -48,7 +49,8 @@ def _too_early(path: str, targets: Targets) -> bool:
 
 
 class _StoppedError(BaseException):
-    """A signal came; no rule that catches its own errors can catch this one."""
+    """Raised by a signal that stops the run. It is not an `Exception`, so a rule that catches its own
+    errors cannot catch it."""
 
     def __init__(self, number: int) -> None:
         super().__init__(number)
@@ -56,15 +58,15 @@ class _StoppedError(BaseException):
 
 
 class Fixer:
-    """Fixes subjects as they pass, and remembers what it did."""
+    """Applies fixes to the subjects that pass through it, and records what it has done."""
 
     def __init__(
-        self, rules: RuleSet, targets: Targets, settings: Settings, wanted: Wanted
+        self, rules: RuleSet, targets: Targets, settings: Settings, options: Wanted
     ) -> None:
         self.rules = rules
         self.targets = targets
         self.settings = settings
-        self.wanted = wanted
+        self.options = options
         self.changed: list[str] = []
         """The language of each text that was changed, or would be with --diff."""
         self.failed: list[str] = []
@@ -72,21 +74,25 @@ class Fixer:
         self.output: bytes | None = None
         """The text from standard input, fixed or as it was."""
 
-    def files(self, subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]:
-        """Each subject as it is after the fixes, which are written to its file."""
+    def fix_files(self, subjects: Iterable[Subject | Input]) -> Iterator[Subject | Input]:
+        """Fixes the subjects, writes the fixes to their files, and yields each subject as it is
+        afterwards."""
         for subject in subjects:
             yield self._fixed(subject, self._write)
 
-    def text(self, subjects: Iterable[Subject | Input], data: bytes) -> Iterator[Subject | Input]:
-        """The same for the text of standard input, which is kept for standard output."""
+    def fix_stdin(
+        self, subjects: Iterable[Subject | Input], data: bytes
+    ) -> Iterator[Subject | Input]:
+        """Fixes the subjects from standard input and yields them. The fixed text is kept for standard
+        output."""
         self.output = data
         for subject in subjects:
-            yield self._fixed(subject, self._keep)
+            yield self._fixed(subject, self._keep_for_stdout)
 
     def print_text(self) -> bool:
         """Prints the text of standard input, including the part that was too large to read. Returns False if
         there is none."""
-        if self.output is None or self.wanted.diff:
+        if self.output is None or self.options.diff:
             return False
         sys.stdout.buffer.write(self.output)
         shutil.copyfileobj(sys.stdin.buffer, sys.stdout.buffer)
@@ -95,46 +101,47 @@ class Fixer:
 
     def say_what_was_fixed(self) -> None:
         for line in self.lines:
-            print(line, file=sys.stdout if self.wanted.diff else sys.stderr)
+            print(line, file=sys.stdout if self.options.diff else sys.stderr)
         for line in self.failed:
             say(line)
-        if self.changed and not self.wanted.diff:
+        if self.changed and not self.options.diff:
             copy = "; copy the new corosync.conf to every node" if CONF in self.changed else ""
             copy += " during the upgrade" if copy and self.targets.distribution else ""
-            print(self.done() + copy, file=sys.stderr)
+            print(self.summary() + copy, file=sys.stderr)
 
-    def done(self) -> str:
-        """What was written, in a line. The number of fixes would not match that of the findings, as a fix can
-        make others necessary."""
+    def summary(self) -> str:
+        """Returns a line with the number of changed files. It does not count fixes: their number would not
+        match that of the findings, as a fix can make others necessary."""
         return f"changed {plural(len(self.changed), 'file')}"
 
     @contextmanager
     def until_stopped(self) -> Iterator[None]:
-        """Whatever ends the block early: the text of standard input is printed, and a signal tells how
-        far the fixes came."""
+        """Prints the text of standard input if the block ends early. After a signal, it also reports how
+        many files were changed, and exits."""
 
         def stop(number: int, _frame: FrameType | None) -> NoReturn:
             raise _StoppedError(number)
 
-        heard = [
-            stop for stop in STOPS if signal.getsignal(stop) is not signal.SIG_IGN
-        ]  # nohup ignores one
-        before = {number: signal.signal(number, stop) for number in heard}
+        # nohup ignores SIGHUP, and that must stay so.
+        signals = [number for number in STOPS if signal.getsignal(number) is not signal.SIG_IGN]
+        handlers = {number: signal.signal(number, stop) for number in signals}
         try:
             yield
         except _StoppedError as stopped:
             self.print_text()
-            if not self.wanted.diff:
-                say(f"stopped; {self.done()}, the rest is as it was")
+            if not self.options.diff:
+                say(f"stopped; {self.summary()}, the rest is as it was")
             sys.exit(128 + stopped.number)
         except Exception:
             self.print_text()
             raise
         finally:
-            for number, handler in before.items():
+            for number, handler in handlers.items():
                 signal.signal(number, handler)
 
     def _fixed(self, subject: Subject | Input, write: Write) -> Subject | Input:
+        """Applies the fixes to one subject, stores them with `write`, and returns the subject as it is
+        afterwards."""
         if isinstance(subject, Input) or subject.source is None or subject.saved:
             return subject
         if not any(counted([subject], [])):
@@ -158,28 +165,29 @@ class Fixer:
             subject.uncounted,
             subject.guesses,
         )
-        classes = {Applicability.SAFE} | ({Applicability.UNSAFE} if self.wanted.unsafe else set())
-        choose = self._choose if self.wanted.ask else None
-        fixed = fix(data, check, frozenset(classes), choose)
+        allowed = {Applicability.SAFE} | ({Applicability.UNSAFE} if self.options.unsafe else set())
+        choose = self._confirm_fix if self.options.ask else None
+        fixed = fix(data, check, frozenset(allowed), choose)
         # Unsafe, as another release or platform may need the suppression.
-        if self.wanted.unsafe and not (self.wanted.ask or self.settings.fixable or subject.allows):
+        if self.options.unsafe and not (
+            self.options.ask or self.settings.fixable or subject.allows
+        ):
             fixed = without_unused_suppressions(fixed, check)
-        for one in fixed.dropped:
+        for dropped in fixed.dropped:
+            title = dropped.finding.fix and dropped.finding.fix.title
+            why = f"'{title}' would not help, or cause a new error"
+            self.lines.append(printable(f"{path}: {dropped.code}: not fixed: {why}"))
+        unfixed = {reported.code for reported in usable(fixed.report, frozenset(allowed))}
+        if not self.options.ask and (
+            unfixed := unfixed.difference(dropped.code for dropped in fixed.dropped)
+        ):
             self.lines.append(
-                printable(
-                    f"{path}: {one.code}: not fixed: '{one.finding.fix and one.finding.fix.title}'"
-                    " would not help, or cause a new error"
-                )
-            )
-        left = {one.code for one in usable(fixed.report, frozenset(classes))}
-        if not self.wanted.ask and (left := left.difference(one.code for one in fixed.dropped)):
-            self.lines.append(
-                f"{printable(path)}: {', '.join(sorted(left))}: not fixed: no lines are removed"
+                f"{printable(path)}: {', '.join(sorted(unfixed))}: not fixed: no lines are removed"
                 " until corosync can read all others"
             )
         if fixed.data == data:
             return subject
-        if self.wanted.diff:
+        if self.options.diff:
             self.lines += difference(data, fixed.data, path, path)
             self.changed.append(kind)
             return subject
@@ -210,24 +218,26 @@ class Fixer:
             self.failed.append(f"{printable(path)}: cannot be replaced: {error.strerror or error}")
             return False
         if links:
-            names = "name" if links == 1 else "names"
+            noun = "name" if links == 1 else "names"
             self.lines.append(
-                f"{printable(path)}: the file has {links} other {names}, with the old text"
+                f"{printable(path)}: the file has {links} other {noun}, with the old text"
             )
         return True
 
-    def _keep(self, _path: str, _before: bytes, after: bytes, kind: str) -> bool:
+    def _keep_for_stdout(self, _path: str, _before: bytes, after: bytes, kind: str) -> bool:
         self.output = after
         self.changed.append(kind)
         return True
 
-    def _choose(self, one: Reported, before: bytes, after: bytes) -> bool:
-        """Asks on the terminal; a `d` shows the change first, anything but yes is no."""
-        assert one.finding.fix is not None
-        place = f"{printable(one.finding.at.source.name)}:{one.finding.at.line}"
-        print(f"{place}: {one.code} {printable(one.finding.message)}", file=sys.stderr)
-        kind = one.finding.fix.applicability.value
-        question = f"  {printable(one.finding.fix.title)} ({kind} fix; d shows the change)? [y/n/d]"
+    def _confirm_fix(self, reported: Reported, before: bytes, after: bytes) -> bool:
+        """Asks whether to apply a fix. The answer `d` shows the change first; anything but yes is no."""
+        assert reported.finding.fix is not None
+        place = f"{printable(reported.finding.at.source.name)}:{reported.finding.at.line}"
+        print(f"{place}: {reported.code} {printable(reported.finding.message)}", file=sys.stderr)
+        kind = reported.finding.fix.applicability.value
+        question = (
+            f"  {printable(reported.finding.fix.title)} ({kind} fix; d shows the change)? [y/n/d]"
+        )
         while True:
             answer = read_answer(question, sys.stderr).lower()
             if answer != "d":

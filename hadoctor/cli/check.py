@@ -1,4 +1,5 @@
-"""`hadoctor check`: checks configuration files, and applies fixes to them."""
+"""`hadoctor check`: checks configuration files and applies fixes. Other commands also use its functions
+that load the settings, validate the options and choose the exit code."""
 
 from __future__ import annotations
 
@@ -67,7 +68,7 @@ if TYPE_CHECKING:
     from hadoctor.facts.node.cluster import Failure
 
 WITH_VERDICT = ("human", "html", "json", "json-lines")
-"""The formats that have a place for the answer to `--verdict`."""
+"""The formats that can show the result of `--verdict`."""
 
 
 def check(
@@ -213,12 +214,12 @@ def run_check(options: Options) -> NoReturn:
     if options.pre_commit and options.paths is DEFAULT_PATHS:
         options = options._replace(paths=(".",))
     try:
-        also = outputs(options)
-        _refuse_clashes(options, also)
+        destinations = outputs(options)
+        _refuse_clashes(options, destinations)
         config, rules = rule_set(options)
         targets = for_files(options.target, config.targets)
         baseline = _baseline(options, config)
-        _refuse_overwriting(options, also)
+        _refuse_overwriting(options, destinations)
     except SystemExit:
         if options.fix and not options.diff and "-" in options.paths and not sys.stdin.isatty():
             # The next program in the pipe, or the file that it writes, must not get an empty text.
@@ -228,8 +229,8 @@ def run_check(options: Options) -> NoReturn:
         raise
     if not options.ask:
         outlast_reader()
-    # All objects so far are needed to the end. How many more there will be depends on the input.
-    # Almost nothing that a run builds holds itself in a circle: rarely is often enough.
+    # All objects so far are needed until the end, and the number of new ones depends on the input. A run
+    # creates almost no reference cycles, so it is enough to collect garbage rarely.
     gc.freeze()
     gc.set_threshold(1_000_000, 20, 20)
     gc.enable()
@@ -241,32 +242,33 @@ def run_check(options: Options) -> NoReturn:
     if options.fix or options.diff:
         from hadoctor.cli.apply_fixes import Fixer, Wanted
 
-        wanted = Wanted(options.unsafe_fixes, options.diff, options.ask)
-        fixer = Fixer(rules, targets, settings, wanted)
+        fix_options = Wanted(options.unsafe_fixes, options.diff, options.ask)
+        fixer = Fixer(rules, targets, settings, fix_options)
     subjects = _subjects(options, config, targets, unread, fixer)
-    judged: list[Subject] = []
-    aside: list[Subject] = []
-    subjects = noted(counted(subjects, aside), judged)
-    # A baseline needs all findings to recognize renamed files, and a fixer may print the text.
+    checked: list[Subject] = []
+    uncounted: list[Subject] = []
+    subjects = noted(counted(subjects, uncounted), checked)
+    # Findings are not streamed with a baseline, which needs all of them to recognize renamed files, or with
+    # a fixer, which may print the text.
     streamed = None if baseline or fixer or targets.distribution else streaming(options)
     with fixer.until_stopped() if fixer else nullcontext(), _working("checking", options):
         report = run(subjects, rules, targets, settings, early=streamed.early if streamed else None)
-        if aside:
+        if uncounted:
             from hadoctor.engine.run import with_uncounted
 
-            report = with_uncounted(report, aside, rules, targets, settings)
+            report = with_uncounted(report, uncounted, rules, targets, settings)
     searched = any(map(os.path.isdir, options.paths))
-    report = report._replace(unread=tuple(unread), subjects=tuple(judged), searched=searched)
-    if any(one.input.kind == "cib" for one in judged):
-        report = report._replace(failed_actions=tuple(failed_actions(judged)))
+    report = report._replace(unread=tuple(unread), subjects=tuple(checked), searched=searched)
+    if any(subject.input.kind == "cib" for subject in checked):
+        report = report._replace(failed_actions=tuple(failed_actions(checked)))
     if options.verdict:
         from hadoctor.scheduler.verdict.survive import verdicts
 
         with _working("simulating the loss of each node", options):
-            report = report._replace(verdicts=verdicts(judged))
+            report = report._replace(verdicts=verdicts(checked))
     if baseline:
-        report = baseline.applied(report, options.names)
-    if any(one.saved for one in judged):
+        report = baseline.apply(report, options.names)
+    if any(subject.saved for subject in checked):
         from hadoctor.diagnosis.run import with_causes
 
         report = with_causes(report)
@@ -283,47 +285,48 @@ def run_check(options: Options) -> NoReturn:
     else:
         write(report, options, stream)
     say_the_rest(report, options)
-    write_outputs(report, options, also)
+    write_outputs(report, options, destinations)
     sys.exit(exit_code(report, options, fixer))
 
 
-def _working(what: str, options: Options) -> AbstractContextManager[None]:
-    """Not while the user may be typing: a command before the pipe can ask for a password. Nor
-    between streamed lines."""
+def _working(activity: str, options: Options) -> AbstractContextManager[None]:
+    """Shows progress, except between streamed lines and while the user may be typing: a command before the
+    pipe can ask for a password."""
     busy = options.ask or "-" in options.paths or options.format == "json-lines"
     if busy or not sys.stderr.isatty():
         return nullcontext()
     from hadoctor.cli.terminal import working
 
-    return working(what)
+    return working(activity)
 
 
 def _baseline(options: Options, config: Config) -> BaselineFile | None:
-    wanted = "" if options.no_baseline else options.baseline or config.baseline
-    if not (path := options.write_baseline or wanted):
+    configured = "" if options.no_baseline else options.baseline or config.baseline
+    if not (path := options.write_baseline or configured):
         return None
 
     return BaselineFile(path, rewrite=bool(options.write_baseline))
 
 
-def _refuse_overwriting(options: Options, also: list[Destination]) -> None:
-    """What is known before the run, so that --fix has not changed anything yet."""
-    for one in also:
-        if one.existing:
-            one.existing.refuse_if_read(options.paths)
-        new = options.write_baseline
-        if new and os.path.realpath(one.file) == os.path.realpath(new):
-            fail(f"--output would overwrite the input {one.file}", Exit.USAGE)
+def _refuse_overwriting(options: Options, destinations: list[Destination]) -> None:
+    """Ends the program if an output would overwrite an input or the new baseline. This is checked before
+    the run, so that --fix has not changed anything yet."""
+    for output in destinations:
+        if output.existing:
+            output.existing.refuse_if_read(options.paths)
+        new_baseline = options.write_baseline
+        if new_baseline and os.path.realpath(output.file) == os.path.realpath(new_baseline):
+            fail(f"--output would overwrite the input {output.file}", Exit.USAGE)
 
 
-def _refuse_clashes(options: Options, also: list[Destination]) -> None:
+def _refuse_clashes(options: Options, destinations: list[Destination]) -> None:
     """Ends the program if options contradict each other, and names those without effect."""
     if options.ask and not (options.fix or options.diff):
         fail("--ask asks for each fix: it needs --fix or --diff", Exit.USAGE)
     if options.ask and "-" in options.paths:
         fail("--ask reads the answers from standard input, so '-' cannot be a file", Exit.USAGE)
-    named = options.stdin_name != PARSED_DEFAULTS.stdin_name
-    formats = {options.format, *(one.format for one in also)}
+    has_stdin_name = options.stdin_name != PARSED_DEFAULTS.stdin_name
+    formats = {options.format, *(output.format for output in destinations)}
     name_ineffective(
         {
             "--unsafe-fixes without --fix or --diff": options.unsafe_fixes
@@ -333,7 +336,7 @@ def _refuse_clashes(options: Options, also: list[Destination]) -> None:
             "--baseline with --no-baseline": bool(options.baseline) and options.no_baseline,
             "--fail-on with --pedantic": options.fail_on == "error" and options.pedantic,
             "--fix with --show-files": options.fix and options.show_files,
-            "--stdin-name without - as a file": named and "-" not in options.paths,
+            "--stdin-name without - as a file": has_stdin_name and "-" not in options.paths,
             "--fail-on with --exit-zero": options.fail_on == "error" and options.exit_zero,
             f"--verdict with --format {options.format}": options.verdict
             and formats.isdisjoint(WITH_VERDICT),
@@ -342,7 +345,7 @@ def _refuse_clashes(options: Options, also: list[Destination]) -> None:
 
 
 def rule_set(options: Options) -> tuple[Config, RuleSet]:
-    """The settings and the rules of a run; ends the program where they make no sense."""
+    """Returns the settings and the rules of a run. Ends the program if they are invalid."""
     from hadoctor.engine.config import ConfigError
     from hadoctor.engine.registry import UnknownCodeError, chosen
 
@@ -360,28 +363,29 @@ def rule_set(options: Options) -> tuple[Config, RuleSet]:
 
 
 def outputs(options: Options, formats: tuple[str, ...] = ()) -> list[Destination]:
-    """The further outputs; ends the program on options that make no sense. `formats`: those of
-    a command that has its own."""
+    """Validates the options for the report, and returns the destinations of --output. Ends the program if
+    an option is invalid. `formats` replaces the formats of `check`."""
     from hadoctor.report import FORMATS
 
     formats = formats or tuple(FORMATS)
-    found = []
+    destinations = []
     for text in options.output:
         name, _, file = text.partition("=")
         if not file:
             fail(f"--output takes FORMAT=FILE, not {text!r}", Exit.USAGE)
-        found.append(destination(name, file))
-    for name in [options.format, *(one.format for one in found)]:
+        destinations.append(destination(name, file))
+    for name in [options.format, *(output.format for output in destinations)]:
         if name not in formats:
             fail(f"unknown format {name!r}; choose {', '.join(formats)}", Exit.USAGE)
     if options.fail_on not in FAIL_ON_CHOICES:
         fail(f"--fail-on takes {', '.join(FAIL_ON_CHOICES)}, not {options.fail_on!r}", Exit.USAGE)
     if options.color not in COLOR_CHOICES:
         fail(f"--color takes {', '.join(COLOR_CHOICES)}, not {options.color!r}", Exit.USAGE)
-    return found
+    return destinations
 
 
 def _config(options: Options) -> Config:
+    """Returns the settings from the settings file, overridden by the command line."""
     from hadoctor.engine.config import (
         ABOVE_INPUT,
         counted_of,
@@ -415,6 +419,8 @@ def _config(options: Options) -> Config:
 def _subjects(
     options: Options, config: Config, targets: Targets, unread: list[Unread], fixer: Fixer | None
 ) -> Iterator[Subject | Input]:
+    """Yields the subjects of all paths, after their fixes if there is a fixer. Files that are not read are
+    appended to `unread`."""
     from hadoctor.collect.inputs.files import is_companion, subjects
     from hadoctor.collect.inputs.folders import Search
     from hadoctor.facts.subject import once_each
@@ -426,9 +432,9 @@ def _subjects(
         if is_companion(path, options.paths):
             continue
         if path != "-":
-            found = once_each(subjects([path], targets, unread, search), seen)
-            found = (_unmixed(one, targets) for one in found)
-            yield from fixer.files(found) if fixer else found
+            inputs = once_each(subjects([path], targets, unread, search), seen)
+            inputs = (_unmixed(subject, targets) for subject in inputs)
+            yield from fixer.fix_files(inputs) if fixer else inputs
         elif path not in options.paths[:number]:
             yield from _standard_input(options.stdin_name, targets, fixer)
 
@@ -439,27 +445,29 @@ def _standard_input(name: str, targets: Targets, fixer: Fixer | None) -> Iterato
 
     data = read_stdin()
     too_large = len(data) > SIZE_MAX
-    found = (
+    inputs = (
         iter((Input(name, "unknown", too_many_bytes(data)),))
         if too_large
         else given(name, data, targets)
     )
     if not too_large:
-        found = (_unmixed(one, targets, data) for one in found)
-    yield from fixer.text(found, data) if fixer else found
+        inputs = (_unmixed(subject, targets, data) for subject in inputs)
+    yield from fixer.fix_stdin(inputs, data) if fixer else inputs
 
 
-def _unmixed(one: Subject | Input, targets: Targets, stdin: bytes | None = None) -> Subject | Input:
-    """Of a pasted text, only its configurations."""
+def _unmixed(
+    subject: Subject | Input, targets: Targets, stdin: bytes | None = None
+) -> Subject | Input:
+    """Returns only the configurations in a subject that is pasted text, and any other subject unchanged."""
     from hadoctor.collect.inputs.files import maybe_pasted
 
-    if text := maybe_pasted(one, stdin):
+    if text := maybe_pasted(subject, stdin):
         from hadoctor.collect.pasted.excerpts import checked
 
-        one, note = checked(one, text.data, text.name if stdin is None else "-", targets)
+        subject, note = checked(subject, text.data, text.name if stdin is None else "-", targets)
         if note:
             say(note)
-    return one
+    return subject
 
 
 def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> int:
@@ -478,17 +486,19 @@ def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> i
         return Exit.INPUT
     lowest = Severity.INFO if options.pedantic else Severity[options.fail_on.upper()]
     # A baseline or a suppression may hide the listed findings, but says nothing about the rest.
-    cut_off = not options.exit_zero and any((one.cut_off or 0) >= lowest for one in report.cut_off)
+    cut_off = not options.exit_zero and any(
+        (entry.cut_off or 0) >= lowest for entry in report.cut_off
+    )
     clean = Exit.INPUT if cut_off else Exit.CLEAN
     if fixer is not None and options.diff:
-        # Without a difference a file is not clean yet: some errors have no fix.
+        # An empty diff does not mean that a file is clean: some errors have no fix.
         errors = (
             reported
             for reported in report.findings
             if reported.severity is Severity.ERROR or reported.finding.blocks
         )
-        left = not options.exit_zero and any(errors)
-        return Exit.FINDINGS if fixer.changed or left else clean
+        has_errors = not options.exit_zero and any(errors)
+        return Exit.FINDINGS if fixer.changed or has_errors else clean
     if not options.exit_zero and any(reported.severity >= lowest for reported in report.findings):
         return Exit.FINDINGS
     # A node with an unknown state is not clean, unless only selected rules were asked for.
@@ -502,7 +512,8 @@ def exit_code(report: Report, options: Options, fixer: Fixer | None = None) -> i
 
 
 class BaselineFile:
-    """Read before the run, so that a wrong name ends it before --fix has changed anything."""
+    """The baseline of a run. It is read first, so that a wrong name ends the run before --fix has changed
+    anything."""
 
     def __init__(self, path: str, *, rewrite: bool) -> None:
         self.path = path
@@ -515,12 +526,14 @@ class BaselineFile:
                 fail(f"{error}; it was not overwritten" if rewrite else str(error), Exit.USAGE)
             self.known = []
 
-    def applied(self, report: Report, given: Iterable[str]) -> Report:
+    def apply(self, report: Report, paths: Iterable[str]) -> Report:
+        """Returns the report without the known findings. With --write-baseline, it records the findings
+        first."""
         if self.rewrite and (report.unreadable or report.broken):
             self._say("not written, as not everything could be checked")
         elif self.rewrite:
             self._write(report)
-        return without_known(report, self.known, self.path, given)
+        return without_known(report, self.known, self.path, paths)
 
     def _write(self, report: Report) -> None:
         from hadoctor.util.files import put
@@ -542,11 +555,14 @@ class BaselineFile:
 
 
 def failed_actions(subjects: Iterable[Subject]) -> Iterator[tuple[str, Failure]]:
-    """With the path of each CIB. For saved nodes, rules report them."""
+    """Yields each failed action with the path of its CIB. Saved nodes are skipped, as rules report their
+    failures."""
     for subject in subjects:
         # Pacemaker records each failure in an operation with such an ID.
         if not subject.saved and subject.source and b"_last_failure_" in subject.source.data:
-            yield from ((subject.input.path, one) for one in _of(subject, subject.source.data))
+            yield from (
+                (subject.input.path, failure) for failure in _of(subject, subject.source.data)
+            )
 
 
 def _of(subject: Subject, text: bytes) -> tuple[Failure, ...]:
@@ -566,7 +582,10 @@ def _of(subject: Subject, text: bytes) -> tuple[Failure, ...]:
     state = Status(cib, model).cluster(0)
     # A probe that finds no agent is harmless if the resource runs on another node.
     running = {resource.id for resource in state.resources if resource.active}
-    return (*state.failures, *(one for one in state.unfit if one.resource not in running))
+    return (
+        *state.failures,
+        *(failure for failure in state.unfit if failure.resource not in running),
+    )
 
 
 # `hadoctor show config` and `check --show-files`: what a run uses, and where it comes from.
@@ -577,17 +596,17 @@ def schema_text() -> str:
 
 
 def config_lines(
-    config: Config, rules: RuleSet, targets: Targets, given: Mapping[str, Any]
+    config: Config, rules: RuleSet, targets: Targets, overrides: Mapping[str, Any]
 ) -> Iterator[str]:
-    """All settings as TOML. `given`: the values from the command line."""
+    """Yields all settings as lines of TOML. `overrides` has the values from the command line."""
     yield f"# {_source(config)}"
-    for key, described in json.loads(schema_text())["properties"].items():
-        value = config.written.get(key, described.get("default"))
+    for key, schema in json.loads(schema_text())["properties"].items():
+        value = config.written.get(key, schema.get("default"))
         origin = "settings file" if key in config.written else "default"
-        if given.get(key) and value and key == "ignore":
-            value, origin = [*value, *given[key]], "settings file and command line"
-        elif given.get(key):
-            value, origin = given[key], "command line"
+        if overrides.get(key) and value and key == "ignore":
+            value, origin = [*value, *overrides[key]], "settings file and command line"
+        elif overrides.get(key):
+            value, origin = overrides[key], "command line"
         if key == "target":
             yield from _releases(targets, config.targets)
         elif value is None:
@@ -595,15 +614,17 @@ def config_lines(
         else:
             yield f"{key} = {_toml(value)}  # {origin}"
     yield f"# {plural(sum(len(rules.names(scope)) for scope in SCOPES), 'rule')} selected"
-    yield from (f"# {code}: {one.path}" for code, one in rules.site.items())
-    yield from (f"# {one.path}: {one.error}" for one in rules.unloaded)
+    yield from (f"# {code}: {site_rule.path}" for code, site_rule in rules.site.items())
+    yield from (f"# {unloaded.path}: {unloaded.error}" for unloaded in rules.unloaded)
 
 
-def _releases(targets: Targets, written: Targets) -> Iterator[str]:
+def _releases(targets: Targets, configured: Targets) -> Iterator[str]:
+    """Yields a line for the release of each program. `configured` has the releases from the settings
+    file."""
     for program, target in targets._asdict().items():
         line = f"target.{program} = {_toml(target.words)}"
         if target.origin == "chosen":
-            same = target == getattr(written, program)
+            same = target == getattr(configured, program)
             yield f"{line}  # {'settings file' if same else 'command line'}"
         else:
             yield f"# {line}  # {target.origin}, unless the input names its release"
@@ -611,7 +632,9 @@ def _releases(targets: Targets, written: Targets) -> Iterator[str]:
 
 def _toml(value: object) -> str:
     if isinstance(value, dict) and value:
-        return "{ " + ", ".join(f"{_toml(k)} = {_toml(v)}" for k, v in value.items()) + " }"
+        return (
+            "{ " + ", ".join(f"{_toml(key)} = {_toml(item)}" for key, item in value.items()) + " }"
+        )
     return json.dumps(value, ensure_ascii=False)
 
 
@@ -622,13 +645,16 @@ def _source(config: Config) -> str:
 def show_files(
     config: Config, subjects: Iterable[Subject | Input], unread: Sequence[Unread]
 ) -> NoReturn:
-    """Only paths go to standard output, so that another program can read them."""
-    given = list(subjects)
-    paths = (one.saved or one.input.path for one in given if isinstance(one, Subject))
+    """Lists the files that would be checked, and exits. Only paths go to standard output, so that another
+    program can read them."""
+    inputs = list(subjects)
+    paths = (
+        subject.saved or subject.input.path for subject in inputs if isinstance(subject, Subject)
+    )
     for path in dict.fromkeys(paths):
         print(printable(path), flush=True)
-    failed = [(one.path, one.error) for one in given if isinstance(one, Input)]
-    for path, why in (*failed, *((one.path, one.why) for one in unread)):
+    failed = [(entry.path, entry.error) for entry in inputs if isinstance(entry, Input)]
+    for path, why in (*failed, *((skipped.path, skipped.why) for skipped in unread)):
         say(f"{path}: not read: {why}")
     say(_source(config))
     sys.exit(Exit.INPUT if failed else Exit.CLEAN)

@@ -1,4 +1,5 @@
-"""The Pacemaker configuration that `why` and `plan` ask about, from any source of `diagnose`."""
+"""Reads the Pacemaker configuration that `why` and `plan` work on, from any source that `diagnose`
+accepts."""
 
 from __future__ import annotations
 
@@ -28,21 +29,25 @@ if TYPE_CHECKING:
 
 
 class Cluster(NamedTuple):
+    """The Pacemaker configuration of a cluster, and where it comes from."""
+
     pacemaker: Pacemaker
     file: PacemakerFile
     facts: Facts
-    """All that is known about its node; of a live one only the configurations and `Identity`."""
+    """All that is known about the node that it comes from. For a live node, these are only the
+    configurations and `Identity`."""
     live: bool = False
     taken: float = 0.0
-    """When a bundle or saved facts were made."""
+    """The time at which the bundle or the saved facts were collected."""
     route: Route | None = None
-    """To the node that it is from, with --all or --on."""
+    """The route to the node that it comes from, with --all or --on."""
     only_file: bool = False
     """Whether the input has nothing but the configuration."""
 
     @property
     def shell(self) -> Shell:
-        """That of the node; for a file, the one that it is written for, or the one installed here."""
+        """Returns the cluster shell of the node. For a file, it returns the shell that the file is written
+        for, or the one that is installed here."""
         identity = self.facts.get(Identity)
         if isinstance(identity, Identity):
             return shell_of(identity)
@@ -60,21 +65,22 @@ class Cluster(NamedTuple):
 def read_cluster(
     inputs: Sequence[str], on: Sequence[str] | None = None, target: Sequence[str] = ()
 ) -> Cluster | Unknown:
-    """`on`: the values of --on, empty for --all. Without it and without inputs: this node.
-    Unknown if the input can be read, but has no Pacemaker configuration."""
+    """Reads the cluster from `inputs`, from other nodes, or else from this node. `on` has the values of
+    --on, and is empty for --all. Returns `Unknown` if the input has no Pacemaker configuration."""
     if inputs and on is not None:
         fail("--all and --on ask live nodes, and cannot be combined with files", Exit.USAGE)
-    found = list(_from_files(inputs, target) if inputs else _live(on, target))
-    clusters = [one for one in found if isinstance(one, Cluster)]
+    results = list(_from_files(inputs, target) if inputs else _live(on, target))
+    clusters = [result for result in results if isinstance(result, Cluster)]
     if not clusters:
-        return next(one for one in found if isinstance(one, Unknown))
+        return next(result for result in results if isinstance(result, Unknown))
     return max(clusters, key=_authority)
 
 
-def _authority(one: Cluster) -> tuple[bool, ...]:
-    """A node without quorum does not know what the others do."""
-    quorate = one.file.cib is not None and one.file.cib.get("have-quorum") in ("1", "true")
-    return has_status(one.file), quorate, one.pacemaker.whole
+def _authority(cluster: Cluster) -> tuple[bool, ...]:
+    """Returns a sort key that is highest for the most reliable view of the cluster. A node without quorum
+    does not know what the others do."""
+    quorate = cluster.file.cib is not None and cluster.file.cib.get("have-quorum") in ("1", "true")
+    return has_status(cluster.file), quorate, cluster.pacemaker.whole
 
 
 def _cluster(facts: Facts, taken: float = 0.0) -> Cluster | Unknown:
@@ -100,18 +106,18 @@ def _live(on: Sequence[str] | None, target: Sequence[str]) -> Iterator[Cluster |
     else:
         from hadoctor.cli.terminal import ask_all
 
-        nodes = [(visit.node, visit.route) for visit in ask_all(on, look=configurations).visits]
+        nodes = [(result.node, result.route) for result in ask_all(on, poll=configurations).visits]
     for node, route in nodes:
-        *_, whole = subjects(node, parse(target, installed(node)))
-        assert isinstance(whole, Subject)
-        one = _cluster(whole.facts)
-        yield one._replace(live=True, route=route) if isinstance(one, Cluster) else one
+        *_, node_subject = subjects(node, parse(target, installed(node)))
+        assert isinstance(node_subject, Subject)
+        cluster = _cluster(node_subject.facts)
+        yield cluster._replace(live=True, route=route) if isinstance(cluster, Cluster) else cluster
 
 
 def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster | Unknown]:
-    if alone := not paths[1:] and os.path.isfile(paths[0]) and _configuration(paths[0], target):
-        one = _cluster(alone.facts)
-        yield one._replace(only_file=True) if isinstance(one, Cluster) else one
+    if subject := not paths[1:] and os.path.isfile(paths[0]) and _configuration(paths[0], target):
+        cluster = _cluster(subject.facts)
+        yield cluster._replace(only_file=True) if isinstance(cluster, Cluster) else cluster
         return
     import time
 
@@ -120,37 +126,40 @@ def _from_files(paths: Sequence[str], target: Sequence[str]) -> Iterator[Cluster
 
     if "-" in paths and sys.stdin.isatty():
         say("paste, then Ctrl-D")
-    typed = language.read_stdin() if "-" in paths else b""
+    stdin = language.read_stdin() if "-" in paths else b""
     targets = partial(parse, target)
     with working("reading the input"):
-        given = read(list(dict.fromkeys(paths)), typed)
-        if given.captures:
+        inputs = read(list(dict.fromkeys(paths)), stdin)
+        if inputs.captures:
             try:
-                found = snapshots(given.captures, given.unreadable, targets)
+                bundled = snapshots(inputs.captures, inputs.unreadable, targets)
             except UnrelatedError as error:
                 fail(str(error), Exit.USAGE)
-            taken = {origin.node: origin.taken for origin in found.origins if origin.used}
+            taken = {origin.node: origin.taken for origin in bundled.origins if origin.used}
             yield from (
-                _cluster(member.facts, taken.get(member.name, 0)) for member in found.members
+                _cluster(member.facts, taken.get(member.name, 0)) for member in bundled.members
             )
-        elif given.parts:
+        elif inputs.parts:
             yield Unknown("the input has no CIB; add the output of 'cibadmin --query'")
-            yield from (_cluster(one.facts) for one in members(given.parts, targets, time.time()))
+            yield from (
+                _cluster(member.facts) for member in members(inputs.parts, targets, time.time())
+            )
         else:
-            yield Unknown("; ".join(f"{one.path}: {one.error}" for one in given.unreadable))
+            yield Unknown("; ".join(f"{entry.path}: {entry.error}" for entry in inputs.unreadable))
 
 
 def _configuration(path: str, target: Sequence[str]) -> Subject | None:
-    """A file that is nothing but a Pacemaker configuration needs none of the readers of pasted text."""
-    found = language.read(path)
+    """Returns the subject of a file that has nothing but a Pacemaker configuration, or else None. Such a
+    file needs none of the readers for pasted text."""
+    content = language.read(path)
     if (
-        isinstance(found, str)
-        or found[1] not in NOTATIONS
-        or "pacemaker" not in NOTATIONS[found[1]].programs
+        isinstance(content, str)
+        or content[1] not in NOTATIONS
+        or "pacemaker" not in NOTATIONS[content[1]].programs
     ):
         return None
-    one = pacemaker.subject(found[0], found[1], for_files(target))
-    if isinstance(one, Input) or one.language != PACEMAKER:
+    subject = pacemaker.subject(content[0], content[1], for_files(target))
+    if isinstance(subject, Input) or subject.language != PACEMAKER:
         return None
-    file = one.facts.get(PacemakerFile)
-    return one if isinstance(file, PacemakerFile) and file.session is None else None
+    file = subject.facts.get(PacemakerFile)
+    return subject if isinstance(file, PacemakerFile) and file.session is None else None

@@ -1,4 +1,5 @@
-"""`hadoctor convert FILE --to cmap|cib|crm|pcs|json|tree`: a file as the real program reads it."""
+"""`hadoctor convert FILE --to cmap|cib|crm|pcs|json|tree`: prints a file in another form, as corosync or
+the crm shell reads it."""
 
 from __future__ import annotations
 
@@ -37,30 +38,30 @@ def convert(
     from hadoctor.source import TooLargeError
     from hadoctor.syntax.derived import origin
 
-    named = stdin_name != PARSED_DEFAULTS.stdin_name
-    name_ineffective({"--stdin-name without - as the file": named and file != "-"})
+    has_stdin_name = stdin_name != PARSED_DEFAULTS.stdin_name
+    name_ineffective({"--stdin-name without - as the file": has_stdin_name and file != "-"})
     if to not in ALL_FORMS:
         fail(f"--to takes {', '.join(ALL_FORMS)}, not {to!r}", Exit.USAGE)
     targets = for_files(target or [])
-    found = read(file, stdin_name)
-    if isinstance(found, str):
-        fail(f"{file}: {found}", Exit.INPUT)
-    source, kind, undone = found
+    content = read(file, stdin_name)
+    if isinstance(content, str):
+        fail(f"{file}: {content}", Exit.INPUT)
+    source, kind, damage = content
     try:
         with working("converting"):
-            inside = list(configurations(source, kind, targets))
-            converted = convert(inside, to)
+            configs = list(configurations(source, kind, targets))
+            converted = convert(configs, to)
     except TooLargeError as error:
         fail(f"{file}: {error}", Exit.INPUT)
     if converted is None:
-        known = [form for form in ALL_FORMS if any(form in one.forms for one in inside)]
-        fail(f"cannot convert {file} to {to}; choose {', '.join(known)}", Exit.USAGE)
+        possible = [form for form in ALL_FORMS if any(form in config.forms for config in configs)]
+        fail(f"cannot convert {file} to {to}; choose {', '.join(possible)}", Exit.USAGE)
     text = converted.text
     if to == "tree":
         text = "\n".join(map(printable, text.split("\n")))
     sys.stdout.buffer.write(text.encode("utf-8", "backslashreplace"))
     sys.stdout.flush()
-    refusals = (*((source.span(0, 0), cause) for cause in undone), *converted.refusals)
+    refusals = (*((source.span(0, 0), cause) for cause in damage), *converted.refusals)
     for at, why in (*converted.notes, *refusals):
         line, column = origin(at).first
         print(printable(f"{source.name}:{line}:{column}: {why}"), file=sys.stderr)

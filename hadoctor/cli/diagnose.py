@@ -43,7 +43,11 @@ from hadoctor.repair.step import Disruption
 from hadoctor.report.gaps import by_node
 from hadoctor.report.text import printable
 
-ALLOWED = {one.word: one for one in Disruption if Disruption.NONE < one < Disruption.FENCE_RISK}
+ALLOWED = {
+    disruption.word: disruption
+    for disruption in Disruption
+    if Disruption.NONE < disruption < Disruption.FENCE_RISK
+}
 
 
 def diagnose(
@@ -224,59 +228,65 @@ State = Mapping[object, str]
 
 
 def run_watch(options: Options, on: Sequence[str] | None, interval: float) -> NoReturn:
-    """Ends with the exit code of the last diagnosis."""
-    looker = Looker(options, on)
-    also = outputs(options)
+    """Diagnoses every `interval` seconds until Ctrl-C, and ends with the exit code of the last
+    diagnosis."""
+    collector = Looker(options, on)
+    destinations = outputs(options)
     human = options.format == "human"
-    screen = human and sys.stdout.isatty()
+    redraw = human and sys.stdout.isatty()
     history: deque[str] = deque(maxlen=HISTORY)
-    before: State | None = None
+    previous: State | None = None
     code = Exit.INPUT
     gc.enable()  # a short run does without, but this one can take hours
     with suppress(KeyboardInterrupt):
         while True:
             try:
-                found = looker.look(progress=True)
+                diagnosis = collector.poll(progress=True)
             except SystemExit as ended:
                 # No node answers, and the reasons were printed. It may just be rebooting.
-                if before is None or ended.code != Exit.INPUT:
+                if previous is None or ended.code != Exit.INPUT:
                     raise
                 code = Exit.INPUT
                 time.sleep(interval)
                 continue
-            report = found.report
+            report = diagnosis.report
             code, clock = exit_code(report, options), time.strftime("%H:%M:%S")
-            now = _state(report, infos=options.verbose or not human)
-            changes = [] if before is None else [f"{clock} {c}" for c in _changes(before, now)]
+            current = _state(report, infos=options.verbose or not human)
+            changes = (
+                []
+                if previous is None
+                else [f"{clock} {change}" for change in _changes(previous, current)]
+            )
             history += changes
-            if screen:
+            if redraw:
                 print(CLEAR, end="")
-                write(found, options, sys.stdout)
+                write(diagnosis, options, sys.stdout)
                 print("", *history, f"{clock} next check in {interval:g} s; Ctrl-C ends", sep="\n")
-            elif before is None or changes:
+            elif previous is None or changes:
                 if human and changes:
                     print("", *changes, sep="\n")
-                write(found, options, sys.stdout)
+                write(diagnosis, options, sys.stdout)
             sys.stdout.flush()
-            write_outputs(found, options, also)
-            before = now
+            write_outputs(diagnosis, options, destinations)
+            previous = current
             time.sleep(interval)
     sys.exit(code)
 
 
 def _state(report: Report, *, infos: bool) -> State:
-    """Findings by what they are about, as their messages contain counters and times."""
+    """Returns the text of each finding, keyed by what it is about. The message is not part of the key, as
+    it contains counters and times."""
     state: dict[object, str] = {
         (reported.code, reported.severity, reported.on, reported.finding.about): str(reported)
         for reported in report.findings
         if infos or reported.severity > Severity.INFO
     }
     if report.unseen:
-        parts = frozenset((one.node, one.part) for one in report.unseen)
+        parts = frozenset((gap.node, gap.part) for gap in report.unseen)
         state[parts] = "; ".join(by_node(report.unseen))
     return state
 
 
-def _changes(before: State, now: State) -> Iterator[str]:
-    yield from (f"gone: {printable(text)}" for key, text in before.items() if key not in now)
-    yield from (f"new:  {printable(text)}" for key, text in now.items() if key not in before)
+def _changes(previous: State, current: State) -> Iterator[str]:
+    yield from (f"gone: {printable(text)}" for key, text in previous.items() if key not in current)
+    yield from (f"new:  {printable(text)}" for key, text in current.items() if key not in previous)

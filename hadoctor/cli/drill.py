@@ -64,6 +64,8 @@ def drill(
 
 
 class _Session(Console):
+    """One run of `hadoctor drill`: it predicts, asks, runs the drill and prints the outcome."""
+
     def __init__(self, options: Options, limit: float, *, allow_down: bool) -> None:
         from hadoctor.collect.probe.machine import Machine
 
@@ -73,54 +75,54 @@ class _Session(Console):
         self.allow_down = allow_down
         self.world = Machine()
 
-    def run(self, wanted: str | None, *, dry_run: bool, yes: bool) -> NoReturn:
+    def run(self, node: str | None, *, dry_run: bool, yes: bool) -> NoReturn:
         from hadoctor.cli.observe import Looker
         from hadoctor.cli.terminal import yes_or_no
         from hadoctor.facts import Unknown
         from hadoctor.repair.status import pacemaker_status
         from hadoctor.report.drill import preview_lines
 
-        looked = Looker(self.options).look(progress=True)
-        seen = pacemaker_status(self.world)
-        if isinstance(seen, Unknown):
-            fail(f"no running cluster found: {seen.why}", Exit.INPUT)
-        plan = self._plan(looked, seen, wanted)
-        refusals, down = self._refusals(looked, seen, plan)
-        self.show(preview_lines(plan.node, plan.expected, plan.addresses, _notes(plan, looked)))
+        diagnosis = Looker(self.options).poll(progress=True)
+        status = pacemaker_status(self.world)
+        if isinstance(status, Unknown):
+            fail(f"no running cluster found: {status.why}", Exit.INPUT)
+        plan = self._plan(diagnosis, status, node)
+        refusals, down = self._refusals(diagnosis, status, plan)
+        self.show(preview_lines(plan.node, plan.expected, plan.addresses, _notes(plan, diagnosis)))
         if not dry_run and os.geteuid() != 0:
             refusals.append("a drill needs root")
         if refusals or down or dry_run:
-            self._stop(plan, refusals, down)
+            self._stop_early(plan, refusals, down)
         if not yes and not (sys.stdin.isatty() and sys.stdout.isatty() and self.human):
             fail(
                 "nothing was changed: there is no terminal to ask (--yes starts the drill)",
                 Exit.USAGE,
             )
         if not yes and not yes_or_no(f"put '{printable(plan.node)}' on standby for this test?"):
-            self._stop(plan, ["not confirmed"], [])
+            self._stop_early(plan, ["not confirmed"], [])
         outcome = self._drilled(plan)
-        self._told(plan, outcome)
+        self._print_outcome(plan, outcome)
         sys.exit(_exit(outcome))
 
-    def _plan(self, looked: Diagnosis, seen: PacemakerStatus, wanted: str | None) -> Plan:
+    def _plan(self, diagnosis: Diagnosis, status: PacemakerStatus, requested: str | None) -> Plan:
         from hadoctor.collect.probe.pacemaker import live_cib
         from hadoctor.facts import Unknown
         from hadoctor.model.pacemaker.pacemaker import Pacemaker
         from hadoctor.repair.drill import Plan, floating, holders, own_name, standby_preview
         from hadoctor.scheduler.simulate import SchedulerError
 
-        pacemaker, own = looked.facts.get(Pacemaker), own_name(self.world)
+        pacemaker, local_node = diagnosis.facts.get(Pacemaker), own_name(self.world)
         cib = live_cib(self.world)
-        for fact in (pacemaker, own, cib):
+        for fact in (pacemaker, local_node, cib):
             if isinstance(fact, Unknown):
                 fail(f"cannot check the cluster: {printable(fact.why)}", Exit.INPUT)
         assert isinstance(pacemaker, Pacemaker)
-        assert isinstance(own, str)
+        assert isinstance(local_node, str)
         assert isinstance(cib, bytes)
         addresses = floating(pacemaker)
-        held = holders(addresses, seen.cluster)
-        node = wanted or _holder(held)
-        members = [node.name for node in seen.cluster.nodes if node.type == "member"]
+        held = holders(addresses, status.cluster)
+        node = requested or _holder(held)
+        members = [node.name for node in status.cluster.nodes if node.type == "member"]
         if node not in members:
             fail(
                 f"unknown node '{printable(node)}'; the cluster has {', '.join(members)}",
@@ -133,16 +135,16 @@ class _Session(Console):
         measured = tuple(address for address in addresses if address.resource in held)
         return Plan(
             node,
-            own,
+            local_node,
             pacemaker,
             expected,
             measured,
             self.limit,
-            looked.snapshots.members[0].targets,
+            diagnosis.snapshots.members[0].targets,
         )
 
     def _refusals(
-        self, looked: Diagnosis, seen: PacemakerStatus, plan: Plan
+        self, diagnosis: Diagnosis, status: PacemakerStatus, plan: Plan
     ) -> tuple[list[str], list[str]]:
         """Returns why the drill is refused, and which resources would be down without permission."""
         from hadoctor.facts.node.fencing import FenceHistory
@@ -151,22 +153,22 @@ class _Session(Console):
         from hadoctor.repair.drill import replica_risks
 
         refusals = [
-            *guard.state_objections(seen, plan.node),
-            *guard.quorum_objections(looked.facts.get(QuorumState)),
-            *guard.fencing_objections(looked.facts.get(FenceHistory)),
+            *guard.state_objections(status, plan.node),
+            *guard.quorum_objections(diagnosis.facts.get(QuorumState)),
+            *guard.fencing_objections(diagnosis.facts.get(FenceHistory)),
             *guard.preview_objections(plan.expected),
-            *guard.blocking_errors(looked.report.findings),
+            *guard.blocking_errors(diagnosis.report.findings),
         ]
         objections, stay_down = replica_risks(plan)
         refusals += objections if not refusals else ()
         down = plan.expected.down if not self.allow_down else ()
         return refusals, [
-            f"'{one.resource}' would be down during the test (override with --allow-down)"
-            for one in down
+            f"'{outage.resource}' would be down during the test (override with --allow-down)"
+            for outage in down
         ] + [f"{why} (override with --allow-down)" for why in stay_down if not self.allow_down]
 
-    def _stop(self, plan: Plan, refusals: list[str], down: list[str]) -> NoReturn:
-        """Ends before anything is changed."""
+    def _stop_early(self, plan: Plan, refusals: list[str], down: list[str]) -> NoReturn:
+        """Prints the refusals and exits, before anything is changed."""
         if self.human:
             for why in (*refusals, *down):
                 print(f"refused: {printable(why)}")
@@ -188,13 +190,13 @@ class _Session(Console):
             fail(f"nothing was changed: {printable(str(error))}", Exit.INPUT)
         with session:
             for entry in session.recovered:
-                done = "rolled back" if entry.state is State.UNDONE else "rollback failed"
-                self._say(f"interrupted earlier, {done}: {entry.title}")
+                result = "rolled back" if entry.state is State.UNDONE else "rollback failed"
+                self._say(f"interrupted earlier, {result}: {entry.title}")
             if session.recovered:
                 fail("nothing was changed: try again when the cluster has settled", Exit.INPUT)
             return carry_out(self.world, session, plan, self._say)
 
-    def _told(self, plan: Plan, outcome: Outcome) -> None:
+    def _print_outcome(self, plan: Plan, outcome: Outcome) -> None:
         from hadoctor.report.drill import outcome_lines, outcome_object
 
         if self.human:
@@ -202,11 +204,11 @@ class _Session(Console):
         else:
             self._json(plan, outcome_object(outcome))
 
-    def _json(self, plan: Plan, more: dict[str, Any]) -> None:
+    def _json(self, plan: Plan, fields: dict[str, Any]) -> None:
         from hadoctor.report.drill import preview_object
 
-        found = {"node": plan.node, "from": plan.own, "expected": preview_object(plan.expected)}
-        print_json({**found, **more})
+        preview = {"node": plan.node, "from": plan.own, "expected": preview_object(plan.expected)}
+        print_json({**preview, **fields})
 
     def _say(self, text: str) -> None:
         # The terminal may be gone; the drill continues to its end.
@@ -215,28 +217,30 @@ class _Session(Console):
 
 
 def _holder(held: dict[str, str]) -> str:
-    """The node with the floating IPs."""
+    """Returns the node that has the floating IPs. Ends the program unless there is exactly one such
+    node."""
     nodes = sorted(set(held.values()))
     if len(nodes) == 1:
         return nodes[0]
-    where = (
+    problem = (
         f"there are floating IPs on {', '.join(nodes)}" if nodes else "no floating IP is running"
     )
-    return fail(f"{where}; name the node to test", Exit.USAGE)
+    return fail(f"{problem}; name the node to test", Exit.USAGE)
 
 
-def _notes(plan: Plan, looked: Diagnosis) -> Iterator[str]:
+def _notes(plan: Plan, diagnosis: Diagnosis) -> Iterator[str]:
+    """Yields the notes on quorum and risks that the preview shows."""
     from hadoctor.facts.node.cluster import ClusterState
     from hadoctor.facts.node.running import QuorumState
 
-    quorum = looked.facts.get(QuorumState)
+    quorum = diagnosis.facts.get(QuorumState)
     if isinstance(quorum, QuorumState):
         votes = f"{quorum.total} of {quorum.expected} votes, {quorum.quorum} needed"
         yield f"a node on standby keeps its vote: {votes}"
-    cluster = looked.facts.get(ClusterState)
+    cluster = diagnosis.facts.get(ClusterState)
     if isinstance(cluster, ClusterState):
-        then = "its node is fenced" if cluster.fencing else "it is blocked and stays down"
-        yield f"if a resource doesn't stop in time, {then}"
+        consequence = "its node is fenced" if cluster.fencing else "it is blocked and stays down"
+        yield f"if a resource doesn't stop in time, {consequence}"
     if plan.own != plan.node:
         yield (
             f"if '{plan.own}' fails during the test, '{plan.node}' stays on standby until you end that;"

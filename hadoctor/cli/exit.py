@@ -1,4 +1,4 @@
-"""How a command ends."""
+"""The exit codes, the error messages and notices on standard error, and the exit as a Nagios plugin."""
 
 from __future__ import annotations
 
@@ -26,7 +26,8 @@ class Failed(SystemExit):
 
 
 def say(message: str | list[str]) -> None:
-    """Prints an error or a notice. A path in it can hold anything, so only a list gives several lines."""
+    """Prints an error or a notice. Line breaks in a string are escaped, as a path can contain any
+    character: pass a list for several lines."""
     from hadoctor.report.text import printable
 
     lines = [message] if isinstance(message, str) else message
@@ -34,20 +35,20 @@ def say(message: str | list[str]) -> None:
 
 
 def fail(message: str | list[str], code: int) -> NoReturn:
-    """Says why and ends."""
+    """Prints the message, and ends the program with the exit code."""
     say(message)
     sys.exit(code)
 
 
-# Options that do nothing in a combination: hadoctor says so, and continues. Scripts may pass them.
-
-
 def name_ineffective(cases: Mapping[str, bool]) -> None:
-    """Takes combinations, such as `--yes with --list`, and whether they were given."""
-    for case, given in cases.items():
-        if given:
-            option, _, other = case.partition(" ")
-            print(f"hadoctor: {option} has no effect {other}", file=sys.stderr)
+    """Warns about options that have no effect in a combination. They are not errors, as scripts may pass
+    them.
+
+    `cases` maps each combination, such as `--yes with --list`, to whether it was given."""
+    for case, applies in cases.items():
+        if applies:
+            option, _, condition = case.partition(" ")
+            print(f"hadoctor: {option} has no effect {condition}", file=sys.stderr)
 
 
 # With `--format nagios`, a run that ends without a report still answers as a monitoring plugin.
@@ -72,14 +73,15 @@ class _Overheard:
 
 
 def as_plugin(run: Callable[[], None]) -> None:
-    """A wrong option must not page anybody: exit code 2 means CRITICAL."""
-    out, errors = _Overheard(sys.stdout), _Overheard(sys.stderr)
+    """Calls `run`, and exits with the state UNKNOWN if it fails without a report. A wrong option must not
+    page anybody, but its exit code 2 means CRITICAL to Nagios."""
+    stdout, stderr = _Overheard(sys.stdout), _Overheard(sys.stderr)
     try:
-        with redirect_stdout(cast(TextIO, out)), redirect_stderr(cast(TextIO, errors)):
+        with redirect_stdout(cast(TextIO, stdout)), redirect_stderr(cast(TextIO, stderr)):
             run()
     except SystemExit as end:
-        if not end.code or (out.last and not isinstance(end, Failed)):
+        if not end.code or (stdout.last and not isinstance(end, Failed)):
             raise
-        if not out.last:
-            print(line(State.UNKNOWN, errors.last.rpartition("\n")[2]))
+        if not stdout.last:
+            print(line(State.UNKNOWN, stderr.last.rpartition("\n")[2]))
         sys.exit(State.UNKNOWN)

@@ -27,14 +27,15 @@ def explain(
     from hadoctor.phrase import did_you_mean
     from hadoctor.report.explain import explain_text, near
 
-    shown = explain_text(word)
-    if not shown:
+    page = explain_text(word)
+    if not page:
         fail(f"unknown option or agent {word!r}{did_you_mean(near(word))}", Exit.USAGE)
-    write_terminal(map(_hanging, shown.splitlines()), sys.stdout)
+    write_terminal(map(_hanging, page.splitlines()), sys.stdout)
 
 
 def _hanging(line: str) -> list[Piece]:
-    """A line of a page; if it is too long for the terminal, the rest goes below its last column."""
+    """Returns a line of a page with a hanging indent: if it is too long for the terminal, it continues
+    below its last column."""
     text = line.lstrip(" ")
-    last = (text.partition("  ")[2] or text).lstrip(" ")
-    return [("plain", line.removesuffix(last)), HANG, ("plain", last)]
+    last_column = (text.partition("  ")[2] or text).lstrip(" ")
+    return [("plain", line.removesuffix(last_column)), HANG, ("plain", last_column)]

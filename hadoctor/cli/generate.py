@@ -1,4 +1,4 @@
-"""`hadoctor generate`: a description of a cluster becomes its files."""
+"""`hadoctor generate`: generates the files of a cluster from its description."""
 
 from __future__ import annotations
 
@@ -137,7 +137,7 @@ def generate(
 ) -> None:
     from hadoctor.generate.write_toml import Said
 
-    said = Said(
+    cluster_options = Said(
         name,
         node or (),
         address or (),
@@ -149,20 +149,20 @@ def generate(
         firewall,
         distribution,
     )
-    wish = Wish(into, tuple(allow or ()), diff, authkey=authkey, describe=describe)
-    only = "--describe" if describe else "--diff"
+    options = Wish(into, tuple(allow or ()), diff, authkey=authkey, describe=describe)
+    read_only_option = "--describe" if describe else "--diff"
     name_ineffective(
         {
-            f"--into with {only}": into is not None and (describe or diff is not None),
-            f"--authkey with {only}": authkey and (describe or diff is not None),
+            f"--into with {read_only_option}": into is not None and (describe or diff is not None),
+            f"--authkey with {read_only_option}": authkey and (describe or diff is not None),
             "--diff with --describe": describe and diff is not None,
             "--allow with --describe": describe and bool(allow),
         }
     )
-    if description is None and start is None and said == Said() and sys.stdin.isatty():
-        _asked(wish)
+    if description is None and start is None and cluster_options == Said() and sys.stdin.isatty():
+        _asked(options)
     else:
-        _generate(told(description, start, said), wish)
+        _generate(told(description, start, cluster_options), options)
 
 
 class Wish(NamedTuple):
@@ -175,42 +175,50 @@ class Wish(NamedTuple):
     describe: bool
 
 
-def _asked(wish: Wish) -> None:
+def _asked(options: Wish) -> None:
+    """Asks for the description on the terminal, and generates the files."""
     from hadoctor.cli.generate_folder import Kept, described, path
 
-    kept = Kept(path())
-    with kept.until_done():
-        _generate(Told(described(kept)), wish, kept)
-    kept.forget()
+    answers = Kept(path())
+    with answers.until_done():
+        _generate(Told(described(answers)), options, answers)
+    answers.delete_file()
 
 
-def _generate(found: Told, wish: Wish, kept: Kept | None = None) -> None:
-    """`kept`: the answers, where somebody sits at a terminal and can be asked for more."""
+def _generate(description: Told, options: Wish, answers: Kept | None = None) -> None:
+    """Generates the files, and prints, compares or writes them. `answers` is set if a user sits at a
+    terminal and can be asked for more."""
     from hadoctor.report.text import printable
 
-    if wish.describe:
-        _describe(found)
-    for lost in found.lost:
+    if options.describe:
+        _describe(description)
+    for lost in description.lost:
         print(printable(f"not kept: {lost}"), file=sys.stderr)
-    cluster = _read_generate(found)
-    made = _made(cluster, wish.allow, ask=kept is not None)
-    if wish.authkey and not cluster.encrypted:
+    cluster = _read_generate(description)
+    generated = _made(cluster, options.allow, ask=answers is not None)
+    if options.authkey and not cluster.encrypted:
         fail("--authkey: this cluster has no encryption, so it needs no key", Exit.USAGE)
-    if wish.diff is not None:
-        _differences(made.files, wish.diff)
-    files = {**made.files, DESCRIPTION: found.text.encode()}
-    for one in made.chosen:
-        print(f"chosen: {one.code} {one.finding.message}")
-    _put(partial(_write, files, cluster, found, wish.authkey), wish.into, kept, sorted(files))
+    if options.diff is not None:
+        _differences(generated.files, options.diff)
+    files = {**generated.files, DESCRIPTION: description.text.encode()}
+    for reported in generated.chosen:
+        print(f"chosen: {reported.code} {reported.finding.message}")
+    _put(
+        partial(_write, files, cluster, description, options.authkey),
+        options.into,
+        answers,
+        sorted(files),
+    )
 
 
 def _put(
-    write: Callable[[str], None], into: str | None, kept: Kept | None, names: list[str]
+    write: Callable[[str], None], into: str | None, answers: Kept | None, names: list[str]
 ) -> None:
-    """Into the folder that was given, or that is asked for."""
+    """Writes the files to the folder `into`, or asks for a folder. If neither is possible, it only lists
+    their names."""
     from hadoctor.cli.generate_folder import FolderError
 
-    if into is None and kept is None:
+    if into is None and answers is None:
         print("\n".join(names))
         print("Dry run, nothing was written. To write these files: -o FOLDER")
         return
@@ -219,40 +227,45 @@ def _put(
             write(into)
             return
     except FolderError as error:
-        if kept is None:
+        if answers is None:
             fail(str(error), error.code)
         say(str(error))
-    if kept is not None:
+    if answers is not None:
         from hadoctor.cli.generate_folder import into_folder
 
-        into_folder(kept["name"], write)
+        into_folder(answers["name"], write)
 
 
-def _describe(found: Told) -> NoReturn:
-    """Prints the description without secrets. If something is missing, hadoctor says so when it reads it."""
+def _describe(description: Told) -> NoReturn:
+    """Prints the description without secrets, and exits. It may be incomplete: hadoctor reports that when
+    it reads it."""
     from hadoctor.generate.write_toml import without_secrets
     from hadoctor.report.text import printable
 
-    if found.path is not None:
+    if description.path is not None:
         fail("--describe: a description is already given", Exit.USAGE)
-    for lost in found.lost:
+    for lost in description.lost:
         print(printable(f"# not kept: {lost}"))
-    print(without_secrets(found.text), end="")
+    print(without_secrets(description.text), end="")
     sys.exit(Exit.CLEAN)
 
 
-def _read_generate(found: Told) -> Description:
+def _read_generate(description: Told) -> Description:
     from hadoctor.generate.read import read
     from hadoctor.generate.values import DescriptionError
     from hadoctor.report.text import printable
 
     try:
-        return read(found.text)
+        return read(description.text)
     except DescriptionError as error:
         for problem in error.problems:
-            place = f"{found.path}:{problem.line}:{problem.column}" if found.path else "hadoctor"
+            place = (
+                f"{description.path}:{problem.line}:{problem.column}"
+                if description.path
+                else "hadoctor"
+            )
             print(printable(f"{place}: error: {problem.message}"), file=sys.stderr)
-        if found.path is None:
+        if description.path is None:
             print(
                 "hadoctor: --describe prints the description, for you to complete", file=sys.stderr
             )
@@ -260,20 +273,22 @@ def _read_generate(found: Told) -> Description:
 
 
 def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated:
+    """Returns the generated files. Ends the program if rules object to them, unless the user allows
+    that."""
     from hadoctor.generate.files import generate as make
     from hadoctor.report.text import printable
 
     allowed = [code for text in allow for code in text.upper().split(",")]
     with working("generating and checking the files"):
-        made = make(cluster, allowed)
-    for broken in made.broken:
+        generated = make(cluster, allowed)
+    for broken in generated.broken:
         say(broken)
-    if made.broken:
+    if generated.broken:
         sys.exit(Exit.INTERNAL)
-    for one in made.refused:
-        why = f" ({one.finding.why})" if one.finding.why else ""
-        print(printable(f"{one.code}: {one.finding.message}{why}"), file=sys.stderr)
-    codes = sorted({one.code for one in made.refused})
+    for reported in generated.refused:
+        why = f" ({reported.finding.why})" if reported.finding.why else ""
+        print(printable(f"{reported.code}: {reported.finding.message}{why}"), file=sys.stderr)
+    codes = sorted({reported.code for reported in generated.refused})
     if codes and ask:
         from hadoctor.cli.generate_folder import agreed
 
@@ -285,51 +300,54 @@ def _made(cluster: Description, allow: Iterable[str], *, ask: bool) -> Generated
             f"nothing was written, because of these rules; to write it anyway: {options}",
             Exit.FINDINGS,
         )
-    return made
+    return generated
 
 
 def _write(
-    files: Mapping[str, bytes], cluster: Description, found: Told, authkey: bool, into: str
+    files: Mapping[str, bytes], cluster: Description, description: Told, authkey: bool, into: str
 ) -> None:
     from hadoctor.cli.generate_folder import write_folder
     from hadoctor.generate.configuration import primitives
     from hadoctor.generate.values import is_secret
 
-    here = os.path.join(into, DESCRIPTION)
+    copy_path = os.path.join(into, DESCRIPTION)
     try:
-        own = found.path is not None and os.path.samefile(found.path, here)
+        is_input = description.path is not None and os.path.samefile(description.path, copy_path)
     except OSError:
-        own = False
-    hides = any(is_secret(key) for one in primitives(cluster) for key in one.parameters)
-    secret = frozenset((DESCRIPTION, "cluster.crm", "cluster.pcs.sh") if hides else ())
+        is_input = False
+    has_secrets = any(
+        is_secret(key) for primitive in primitives(cluster) for key in primitive.parameters
+    )
+    secret = frozenset((DESCRIPTION, "cluster.crm", "cluster.pcs.sh") if has_secrets else ())
     for line in write_folder(
-        files, into, secret=secret, own=DESCRIPTION if own else None, key=authkey
+        files, into, secret=secret, input_name=DESCRIPTION if is_input else None, key=authkey
     ):
         print(line)
     print(f"{len(files)} files written to {into}; next steps: README.md there")
 
 
 def _differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
-    """Against a folder as this command writes it, or the root of a node."""
+    """Prints how the files differ from those in `folder`, and exits. The folder is one that this command
+    has written, or the root directory of a node."""
     from hadoctor.generate.files import after, place
     from hadoctor.report.text import difference
 
     if not os.path.isdir(folder):
         fail(f"{folder}: no such folder", Exit.INPUT)
-    root = os.path.isdir(os.path.join(folder, "etc", "corosync"))
+    is_root = os.path.isdir(os.path.join(folder, "etc", "corosync"))
 
     def read(path: str) -> str | None:
-        whole = os.path.join(folder, path)
-        return _bytes(whole).decode("latin-1") if os.path.isfile(whole) else None
+        full_path = os.path.join(folder, path)
+        return _bytes(full_path).decode("latin-1") if os.path.isfile(full_path) else None
 
     differs = False
     for name, data in sorted(files.items()):
-        there = place(name, read) if root else name
-        if there is None:
+        relative_path = place(name, read) if is_root else name
+        if relative_path is None:
             continue
-        path = os.path.join(folder, there)
+        path = os.path.join(folder, relative_path)
         before = _bytes(path)
-        wanted = after(name, data, before) if root else data
+        wanted = after(name, data, before) if is_root else data
         for line in difference(before, wanted, path, name):
             print(line)
             differs = True
@@ -337,51 +355,54 @@ def _differences(files: Mapping[str, bytes], folder: str) -> NoReturn:
 
 
 def _bytes(path: str) -> bytes:
-    """The content of a file; nothing if it does not exist."""
+    """Returns the content of a file, which is empty if the file does not exist."""
     from hadoctor.collect.inputs.language import read_bytes
 
-    found = read_bytes(path) if os.path.lexists(path) else b""
-    if not isinstance(found, bytes):
-        fail(f"{path}: {found.error}", Exit.INPUT)
-    return found
+    content = read_bytes(path) if os.path.lexists(path) else b""
+    if not isinstance(content, bytes):
+        fail(f"{path}: {content.error}", Exit.INPUT)
+    return content
 
 
 # The input of `hadoctor generate`: a description file, an existing cluster, or options.
 
 LARGEST = 1 << 20
 NODE = "node"
-"""`--from node`: this one."""
+"""The value of `--from` that means this node."""
 
 
 class Told(NamedTuple):
+    """The description of a cluster, before it is parsed."""
+
     text: str
-    """TOML."""
+    """The description as TOML."""
     path: str | None = None
-    """The file that it comes from: places in it mean something to the user."""
+    """The file that the text comes from. Only then do line numbers mean something to the user."""
     lost: tuple[str, ...] = ()
     """Parts of the existing cluster that are not kept."""
 
 
-def told(path: str | None, start: str | None, said: Said) -> Told:
-    """Ends the program if there is nothing to generate."""
+def told(path: str | None, start: str | None, cluster_options: Said) -> Told:
+    """Returns the description from the file `path`, or from the existing cluster `start` and the options.
+    Ends the program if there is nothing to generate."""
     from hadoctor.generate.write_toml import Said, toml, with_options
 
     if path is not None:
-        if start is not None or said != Said():
+        if start is not None or cluster_options != Said():
             fail("pass either a description, or --from and options, not both", Exit.USAGE)
         return Told(_read_generate_input(path), "<stdin>" if path == "-" else path)
     data: dict[str, Any] = {}
     lost: tuple[str, ...] = ()
     if start is not None:
         data, lost = _started(start)
-    elif said == Said():
+    elif cluster_options == Said():
         fail(
             "nothing to generate: pass a description file, --from, or --name and --node", Exit.USAGE
         )
-    found = with_options(data, said)
-    if isinstance(found, str):
-        fail(found, Exit.USAGE)
-    return Told(toml(found), None, lost)
+    merged = with_options(data, cluster_options)
+    if isinstance(merged, str):
+        fail(merged, Exit.USAGE)
+    return Told(toml(merged), None, lost)
 
 
 def _read_generate_input(path: str) -> str:
@@ -402,27 +423,30 @@ def _read_generate_input(path: str) -> str:
 
 
 def _started(start: str) -> tuple[dict[str, Any], tuple[str, ...]]:
+    """Returns the description of an existing cluster as data, and the parts of the cluster that it leaves
+    out."""
     from hadoctor.generate.start_from import start_from
     from hadoctor.target import DEFAULTS
 
     unreadable: list[str] = []
     with working("reading the existing cluster"):
-        found_there, targets = _subjects(start)
-        found = start_from(_noting_unreadable(found_there, unreadable), targets.corosync)
-    if isinstance(found, str):
+        subjects, targets = _subjects(start)
+        existing = start_from(_noting_unreadable(subjects, unreadable), targets.corosync)
+    if isinstance(existing, str):
         # A file that could not be read may be the one that is missing.
-        fail(list(dict.fromkeys(unreadable)) or f"{start}: {found}", Exit.INPUT)
+        fail(list(dict.fromkeys(unreadable)) or f"{start}: {existing}", Exit.INPUT)
     versions = {
         program: getattr(targets, program).name
         for program in ("corosync", "pacemaker", "crmsh")
         if getattr(targets, program).name != getattr(DEFAULTS, program).name
     }
-    return {**found.data, **({"versions": versions} if versions else {})}, found.lost
+    return {**existing.data, **({"versions": versions} if versions else {})}, existing.lost
 
 
 def _noting_unreadable(
     subjects: Iterator[Subject | Input], unreadable: list[str]
 ) -> Iterator[Subject | Input]:
+    """Yields the subjects, and appends a message to `unreadable` for each one that could not be read."""
     from hadoctor.facts import Missing, Unknown
     from hadoctor.facts.subject import Input
     from hadoctor.model.corosync import Corosync
@@ -439,7 +463,7 @@ def _noting_unreadable(
 
 
 def _subjects(start: str) -> tuple[Iterator[Subject | Input], Targets]:
-    """The existing configuration, and the installed releases."""
+    """Returns the subjects of the existing configuration, and the installed releases."""
     if start == NODE:
         from hadoctor.collect.inputs.snapshot import installed
         from hadoctor.collect.inputs.snapshot import subjects as of_node

@@ -1,4 +1,5 @@
-"""The files that `hadoctor generate` writes: its folder, and the answers to its questions."""
+"""The output folder of `hadoctor generate`, its questions on a terminal, and the file that saves the
+answers."""
 
 from __future__ import annotations
 
@@ -31,7 +32,7 @@ IGNORE = ".gitignore"
 
 
 class FolderError(Exception):
-    """The folder cannot be written. Files of others in it are unchanged."""
+    """The folder cannot be written. The files in it that hadoctor has not written are unchanged."""
 
     def __init__(self, message: str, code: int) -> None:
         super().__init__(message)
@@ -39,45 +40,57 @@ class FolderError(Exception):
 
 
 def write_folder(
-    files: Mapping[str, bytes], folder: str, *, secret: frozenset[str], own: str | None, key: bool
+    files: Mapping[str, bytes],
+    folder: str,
+    *,
+    secret: frozenset[str],
+    input_name: str | None,
+    key: bool,
 ) -> list[str]:
-    """`secret`: the files that only their owner may read; `own`: the file in the folder that is the
-    description itself, which does not change; `key`: also create the key. Returns messages for the user."""
-    kept = {name: data for name, data in files.items() if name != own}
-    kept[IGNORE] = "".join(f"{name}\n" for name in sorted({KEY, *secret})).encode()
+    """Writes the files to the folder, and returns messages for the user.
+
+    `secret` names the files that only their owner may read. `input_name` names the file in the folder that
+    is the description itself, and is left alone. With `key`, the authkey is created too."""
+    wanted = {name: data for name, data in files.items() if name != input_name}
+    wanted[IGNORE] = "".join(f"{name}\n" for name in sorted({KEY, *secret})).encode()
     try:
         os.makedirs(folder, exist_ok=True)
-        with _opened(folder) as place:
-            there = {name: data for name, data in _there(place).items() if name != own}
-            before = there.pop(NAME, b"") or b""
-            if there and not before:
+        with _opened(folder) as folder_fd:
+            existing = {
+                name: data for name, data in _there(folder_fd).items() if name != input_name
+            }
+            old_manifest = existing.pop(NAME, b"") or b""
+            if existing and not old_manifest:
                 raise FolderError(f"{folder}: already has other files", Exit.USAGE)
-            if why := FOLDER.refusal_of_text(before.decode("latin-1")):
+            if why := FOLDER.refusal_of_text(old_manifest.decode("latin-1")):
                 raise FolderError(f"{folder}: {why}", Exit.USAGE)
-            if earlier := there.get(CONF):
-                kept[CONF] = raised(kept[CONF], earlier)
-            todo = change(there, kept, before)
-            if todo.foreign:
-                names = ", ".join(sorted(todo.foreign))
+            if old_conf := existing.get(CONF):
+                wanted[CONF] = raised(wanted[CONF], old_conf)
+            changes = change(existing, wanted, old_manifest)
+            if changes.foreign:
+                names = ", ".join(sorted(changes.foreign))
                 raise FolderError(
                     f"{folder}: {names}: changed since hadoctor wrote it; nothing was written. --diff"
                     f" {folder} shows the differences; remove it there, or choose another folder",
                     Exit.USAGE,
                 )
-            if not there:
-                # First: should the disk be full, the next run knows the files as its own.
-                _put(place, NAME, manifest(kept), 0o644)
-            for name in todo.put:
-                _put(place, name, kept[name], 0o600 if name in secret else 0o644)
-            for name in todo.remove:
-                os.unlink(name, dir_fd=place)
-            _put(place, NAME, manifest(kept), 0o644)
-            said = [f"{name}: no longer needed, but changed since: kept" for name in todo.left]
-            if key and KEY not in there:
-                _put(place, KEY, os.urandom(256), 0o400)
+            if not existing:
+                # The manifest comes first: if the disk fills up, the next run still recognizes the files as
+                # its own.
+                _put(folder_fd, NAME, manifest(wanted), 0o644)
+            for name in changes.put:
+                _put(folder_fd, name, wanted[name], 0o600 if name in secret else 0o644)
+            for name in changes.remove:
+                os.unlink(name, dir_fd=folder_fd)
+            _put(folder_fd, NAME, manifest(wanted), 0o644)
+            messages = [
+                f"{name}: no longer needed, but changed since: kept" for name in changes.left
+            ]
+            if key and KEY not in existing:
+                _put(folder_fd, KEY, os.urandom(256), 0o400)
             elif key:
-                said.append(f"{KEY}: already exists, kept")
-            return said
+                messages.append(f"{KEY}: already exists, kept")
+            return messages
     except OSError as error:
         why = (error.strerror or str(error)).lower()
         raise FolderError(f"{folder}: {why}", Exit.INPUT) from error
@@ -86,32 +99,33 @@ def write_folder(
 @contextmanager
 def _opened(folder: str) -> Iterator[int]:
     """Keeps the folder open, so that it stays the same one even if it is moved."""
-    place = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    folder_fd = os.open(folder, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
-        yield place
+        yield folder_fd
     finally:
-        os.close(place)
+        os.close(folder_fd)
 
 
-def _there(place: int) -> dict[str, bytes | None]:
-    """The files of the folder by name; None for large files and for anything but a plain file."""
-    found: dict[str, bytes | None] = {}
-    for name in os.listdir(place):
-        found[name] = None
+def _there(folder_fd: int) -> dict[str, bytes | None]:
+    """Returns the content of each file in the folder by name. It is None for a large file, and for anything
+    but a regular file."""
+    contents: dict[str, bytes | None] = {}
+    for name in os.listdir(folder_fd):
+        contents[name] = None
         try:
-            handle = os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=place)
+            handle = os.open(name, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK, dir_fd=folder_fd)
         except OSError:
             continue
         with os.fdopen(handle, "rb") as stream:
-            state = os.fstat(handle)
-            if stat.S_ISREG(state.st_mode) and state.st_size < 1 << 20:
-                found[name] = stream.read()
-    return found
+            status = os.fstat(handle)
+            if stat.S_ISREG(status.st_mode) and status.st_size < 1 << 20:
+                contents[name] = stream.read()
+    return contents
 
 
-def _put(place: int, name: str, data: bytes, mode: int) -> None:
-    """Whole, or not at all; a secret is never readable for others, not for a moment."""
-    draft = Draft(place, name, f".{name}.hadoctor-{os.getpid()}")
+def _put(folder_fd: int, name: str, data: bytes, mode: int) -> None:
+    """Writes a file atomically. A secret is never readable for others, not even for a moment."""
+    draft = Draft(folder_fd, name, f".{name}.hadoctor-{os.getpid()}")
     try:
         draft.write(data, Making(mode, os.geteuid(), os.getegid()))
         draft.put()
@@ -119,44 +133,48 @@ def _put(place: int, name: str, data: bytes, mode: int) -> None:
         draft.drop()
 
 
-# The questions of `hadoctor generate` on a terminal. Every answer is kept in a file at once, until the files
-# of the cluster are written: neither Ctrl-C nor a full disk loses them.
+# The questions of `hadoctor generate` on a terminal. Every answer is saved at once, and stays until the
+# files of the cluster are written: neither Ctrl-C nor a full disk loses the answers.
 
 LARGEST = 1 << 16
 
 
 class Kept(UserDict[str, str]):
-    """The answers by question, in a file that only the user can read, as it can contain passwords."""
+    """The answers by question. They are saved in a file that only the user can read, as they can contain
+    passwords."""
 
     def __init__(self, path: str) -> None:
         super().__init__()
         self.data = _read(path)
         self._path = path
         self._lost = ""
-        """Why the file does not have all of them."""
+        """Why the answers could not be saved; empty if they were."""
 
     def __setitem__(self, key: str, answer: str) -> None:
         self.data[key] = answer
-        before, self._lost = self._lost, _write(self._path, toml(self.data, ANSWERS).encode())
-        if self._lost and not before:
+        previous_error, self._lost = (
+            self._lost,
+            _write(self._path, toml(self.data, ANSWERS).encode()),
+        )
+        if self._lost and not previous_error:
             _say(f"note: the answers cannot be kept in {self._path}: {self._lost}")
 
-    def forget(self) -> None:
+    def delete_file(self) -> None:
         with suppress(OSError):
             os.unlink(self._path)
 
     @contextmanager
     def until_done(self) -> Iterator[None]:
-        """Says where the answers are if it ends before the files are written."""
+        """Tells the user where the answers are if the block is interrupted or exits."""
         try:
             yield
         except (KeyboardInterrupt, SystemExit):
             if self.data:
                 print(file=sys.stderr)
-                self._tell()
+                self._say_how_to_continue()
             raise
 
-    def _tell(self) -> None:
+    def _say_how_to_continue(self) -> None:
         if self._lost:
             shown = {key: text for key, text in self.data.items() if not key.startswith(DEVICE)}
             _say("Your answers, without the parameters of fence devices:")
@@ -171,13 +189,14 @@ def path() -> str:
     return os.path.join(state, "hadoctor", "generate-answers.toml")
 
 
-def described(kept: Kept) -> str:
-    """A description without mistakes: what does not fit together is asked again."""
-    if kept:
+def described(answers: Kept) -> str:
+    """Asks all questions, and returns a valid description. If the answers do not fit together, it asks
+    again."""
+    if answers:
         _say("Continuing with your earlier answers: Enter takes the one in brackets.")
-    here = known(Machine())
+    defaults = known(Machine())
     while True:
-        text = toml(ask_all(ask, here, kept))
+        text = toml(ask_all(ask, defaults, answers))
         try:
             read(text)
         except DescriptionError as error:
@@ -189,10 +208,11 @@ def described(kept: Kept) -> str:
 
 
 def ask(question: str, default: str) -> str:
-    """On standard error: the output may go into a file."""
+    """Asks until the answer is valid UTF-8, and returns it or the default. The question goes to standard
+    error, as the output may be redirected to a file."""
     while True:
-        shown = f" [{default}]" if default else ""
-        show_prompt(printable(f"{question}{shown}:"), sys.stderr)
+        suffix = f" [{default}]" if default else ""
+        show_prompt(printable(f"{question}{suffix}:"), sys.stderr)
         line = sys.stdin.buffer.readline()
         if not line:
             fail("no answer", Exit.USAGE)
@@ -222,20 +242,20 @@ def _say(text: str) -> None:
 
 
 def _read(path: str) -> dict[str, str]:
-    """Nothing where the file is damaged: it is only a help."""
+    """Returns the saved answers. A damaged file gives none, as the answers are only a convenience."""
     try:
         with open(path, "rb") as stream:
             text = stream.read(LARGEST).decode()
         if why := ANSWERS.refusal_of_text(text):
             fail(f"{path}: {why}, or delete these answers", Exit.USAGE)
-        found = parsed(text)
+        answers = parsed(text)
     except (OSError, ValueError):
         return {}
-    return {key: answer for key, answer in found.items() if isinstance(answer, str)}
+    return {key: answer for key, answer in answers.items() if isinstance(answer, str)}
 
 
 def _write(path: str, data: bytes) -> str:
-    """Whole, or as before; why it cannot be written."""
+    """Replaces the file atomically. Returns why that failed, or an empty string."""
     folder = os.path.dirname(path)
     draft = f"{path}.{os.getpid()}"
     try:

@@ -14,18 +14,18 @@ from hadoctor.cli.exit import Exit
 # A command as a page of plain data, for `--help`, the man page and the packages' completion.
 
 UNGROUPED = "Help"
-"""The heading of the options that no guide names. That should only be --help."""
+"""The heading of the options that are in no group of `GUIDES`. That should only be --help."""
 _COLUMN = 26
-"""Where the descriptions begin, unless all terms of a page are shorter."""
+"""The column where the descriptions begin, unless all terms of a page are shorter."""
 
 
 class Entry(NamedTuple):
     """An option, an argument or a command."""
 
     names: tuple[str, ...]
-    """Empty for an argument."""
+    """The names of the option or command; empty for an argument."""
     value: str
-    """Its placeholder; empty for a switch."""
+    """The placeholder for the value; empty for a switch."""
     help: str
 
     @property
@@ -34,6 +34,8 @@ class Entry(NamedTuple):
 
 
 class Page(NamedTuple):
+    """The help of one command."""
+
     usage: str
     help: str
     sections: dict[str, list[Entry]]
@@ -41,7 +43,7 @@ class Page(NamedTuple):
 
 
 def entry_of(parameter: Any) -> Entry:
-    """`parameter` is typer's."""
+    """Returns the entry for one of typer's options or arguments."""
     text = parameter.help or ""
     if parameter.param_type_name != "option":
         return Entry((), parameter.metavar, text)
@@ -55,18 +57,19 @@ def entry_of(parameter: Any) -> Entry:
 
 
 def page_of(name: str, command: Any, context: Any) -> Page:
-    """`command` and `context` are typer's. `name` is empty for hadoctor itself."""
+    """Returns the page for a typer command and its context. `name` is empty for hadoctor itself."""
     guide = GUIDES[name]
-    entries = [entry_of(one) for one in command.get_params(context)]
+    entries = [entry_of(parameter) for parameter in command.get_params(context)]
     entries += [
-        Entry((word,), "", one.help) for word, one in getattr(command, "commands", {}).items()
+        Entry((word,), "", subcommand.help)
+        for word, subcommand in getattr(command, "commands", {}).items()
     ]
     arguments = [entry for entry in entries if not entry.names]
-    left = {entry.names[-1]: entry for entry in entries if entry.names}
+    ungrouped = {entry.names[-1]: entry for entry in entries if entry.names}
     sections = {"Arguments": arguments}
     for heading, names in guide.groups.items():
-        sections[heading] = [left.pop(word) for word in names.split()]
-    sections[UNGROUPED] = list(left.values())
+        sections[heading] = [ungrouped.pop(word) for word in names.split()]
+    sections[UNGROUPED] = list(ungrouped.values())
     words = (
         [name, "[OPTIONS]", *(argument.value for argument in arguments)]
         if name
@@ -75,7 +78,7 @@ def page_of(name: str, command: Any, context: Any) -> Page:
     return Page(
         " ".join(["hadoctor", *words]),
         command.help,
-        {heading: found for heading, found in sections.items() if found},
+        {heading: members for heading, members in sections.items() if members},
         guide.examples,
     )
 
@@ -89,8 +92,8 @@ def lines(page: Page, width: int) -> Iterator[str]:
         for entry in entries:
             term, text = f"  {entry.term}  ", _wrapped(entry.help, column, width)
             if len(term) > column:
-                first, *more = re.findall(rf".{{1,{width - 6}}}(?:\||$)|.+", entry.term)
-                yield from (f"  {first}", *(f"      {choices}" for choices in more), *text)
+                head, *tail = re.findall(rf".{{1,{width - 6}}}(?:\||$)|.+", entry.term)
+                yield from (f"  {head}", *(f"      {choices}" for choices in tail), *text)
             else:
                 yield from (term + text[0][len(term) :], *text[1:])
     yield from ("", "Examples:")
@@ -99,7 +102,7 @@ def lines(page: Page, width: int) -> Iterator[str]:
 
 
 def _wrapped(text: str, indent: int, width: int) -> list[str]:
-    """Keeps options and the names of agents in one piece."""
+    """Wraps and indents a text, without splitting options or the names of agents."""
     pieces = wrap(text, width - indent, break_on_hyphens=False, break_long_words=False)
     return [" " * indent + piece for piece in pieces]
 
@@ -108,10 +111,13 @@ def _wrapped(text: str, indent: int, width: int) -> list[str]:
 
 
 class Guide(NamedTuple):
+    """The groups of options and the examples of one command."""
+
     groups: dict[str, str]
-    """A heading, and the long names of its options; for hadoctor itself, also of its commands."""
+    """The long names of the options by heading, separated by blanks. For hadoctor itself, these include the
+    commands."""
     examples: dict[str, str]
-    """A purpose, and the command line for it."""
+    """The command lines by their purpose."""
 
 
 EXITS = {
@@ -293,10 +299,10 @@ GUIDES = {
     ),
     "lsp": Guide({"Options": "--stdio"}, {"The command to enter in your editor": "hadoctor lsp"}),
 }
-"""By command; the one without a name is hadoctor itself."""
+"""The guide of each command. The empty name stands for hadoctor itself."""
 
 
-# Makes typer print our pages. They are only imported when someone asks for help.
+# These classes make typer print the pages above instead of its own help.
 
 
 class Command(TyperCommand):

@@ -82,8 +82,6 @@ def history(
     run_history(options, on or ([] if all_ else None), since, until, incident or 0)
 
 
-# Reads the logs, finds their incidents, and shows them.
-
 _OF_A_NODE = ("/etc/corosync", "/usr/sbin/corosync", "/var/log/pacemaker")
 
 
@@ -94,14 +92,15 @@ def run_history(
     until: str | None = None,
     incident: int = 0,
 ) -> NoReturn:
-    """`on`: the values of --on, empty for --all."""
+    """Reads the logs, prints their incidents, and exits. `on` has the values of --on, and is empty for
+    --all."""
     from hadoctor.cli.check import outputs
     from hadoctor.cli.output import colored, save
 
     inputs, verbose = options.paths, options.verbose
     if inputs and on is not None:
         fail("--all and --on ask live nodes, and cannot be combined with files", Exit.USAGE)
-    also = outputs(options, FORMATS)
+    destinations = outputs(options, FORMATS)
     period = period_of(since, until, live=not inputs)
     if not (inputs or on is not None or any(map(os.path.exists, _OF_A_NODE))):
         fail("this computer is not a cluster node: name log files, or use --on NODE", Exit.INPUT)
@@ -118,13 +117,19 @@ def run_history(
         from hadoctor.cli.output import open_page
 
         open_page(lambda page: render_history("html", account, page))
-    read = [*inputs, *logs.files]
-    save(also, lambda name, to: render_history(name, account, to, verbose=verbose), read, inputs)
+    read_paths = [*inputs, *logs.files]
+    save(
+        destinations,
+        lambda name, stream: render_history(name, account, stream, verbose=verbose),
+        read_paths,
+        inputs,
+    )
     sys.exit(Exit.FINDINGS if count else Exit.INPUT if logs.incomplete else Exit.CLEAN)
 
 
 def _account(logs: Logs, period: Period) -> Account:
-    """Ends the program if there is no log for the period."""
+    """Returns the incidents of the period, with notes on gaps in the logs. Ends the program if there is no
+    log for the period."""
     from hadoctor.diagnosis.history.run import OutsideError, selected
     from hadoctor.report.history.words import moment
 
@@ -132,27 +137,29 @@ def _account(logs: Logs, period: Period) -> Account:
         fail(list(logs.gaps) or "found no log line in this period", Exit.INPUT)
     try:
         with working("looking for incidents"):
-            found = selected(logs, period, time.time())
+            timeline = selected(logs, period, time.time())
     except OutsideError as error:
-        first, last = (moment(one, error.whole) for one in (error.whole.first, error.whole.last))
+        first, last = (
+            moment(timestamp, error.whole) for timestamp in (error.whole.first, error.whole.last)
+        )
         why = f"found no log line in this period, but some from {first} to {last}"
         fail([why, *logs.gaps], Exit.INPUT)
     gaps = list(logs.gaps)
-    if skipped := [one for some in logs.skipped.values() for one in some]:
-        first = moment(min(one.first for one in skipped), found)
-        last = moment(max(one.last for one in skipped), found)
+    if skipped := [span for spans in logs.skipped.values() for span in spans]:
+        first = moment(min(span.first for span in skipped), timeline)
+        last = moment(max(span.last for span in skipped), timeline)
         gaps.append(
             f"the logs have too many events, so incidents between {first} and {last} may be missing;"
             " choose a shorter period, with full dates for --since and --until"
         )
-    return Account(found, logs.nodes, gaps)
+    return Account(timeline, logs.nodes, gaps)
 
 
 # Reads the logs that a command line names, with progress on the terminal.
 
 
 def period_of(since: str | None, until: str | None, *, live: bool) -> Period:
-    """Ends the program if the options make no sense."""
+    """Returns the period of --since and --until. Ends the program if they are invalid."""
     now = time.time()
     for option, text in (("--since", since), ("--until", until)):
         try:
@@ -167,7 +174,8 @@ def period_of(since: str | None, until: str | None, *, live: bool) -> Period:
 
 
 def read_logs(inputs: Sequence[str], on: Sequence[str] | None, period: Period) -> Logs:
-    """`on`: the values of --on, empty for --all. Without it and without inputs, this node is read."""
+    """Reads the logs from `inputs`, from other nodes, or else from this node. `on` has the values of --on,
+    and is empty for --all."""
     return _of_files(inputs, period) if inputs else _of_nodes(on, period)
 
 
@@ -175,13 +183,13 @@ def _of_files(inputs: Sequence[str], period: Period) -> Logs:
     if "-" in inputs and sys.stdin.isatty():
         say("paste, then Ctrl-D")
         return in_files(inputs, period)
-    done = 0
+    bytes_read = 0
 
     def count(size: int) -> None:
-        nonlocal done
-        done += size
+        nonlocal bytes_read
+        bytes_read += size
 
-    with working(lambda: f"reading the logs: {done // 10**6:,} MB"):
+    with working(lambda: f"reading the logs: {bytes_read // 10**6:,} MB"):
         return in_files(inputs, period, count)
 
 
@@ -196,8 +204,10 @@ def _of_nodes(on: Sequence[str] | None, period: Period) -> Logs:
             return of_nodes({node.name: node})
     from hadoctor.cli.terminal import ask_all
 
-    found = ask_all(on, look=partial(asked, period))
+    survey = ask_all(on, poll=partial(asked, period))
     with working("reading the logs"):
-        logs = of_nodes({visit.name: visit.node for visit in found.visits})
-    missing = [f"{one.name}: not read: {one.why}" for one in found.unreachable]
+        logs = of_nodes({result.name: result.node for result in survey.visits})
+    missing = [
+        f"{unreachable.name}: not read: {unreachable.why}" for unreachable in survey.unreachable
+    ]
     return logs._replace(gaps=[*missing, *logs.gaps], incomplete=logs.incomplete or bool(missing))

@@ -31,8 +31,10 @@ if TYPE_CHECKING:
 
 
 class Looker:
-    """Diagnoses repeatedly, always with the same rules. `on`: the values of --on, empty for --all.
-    Without it and without bundles, it looks at this node."""
+    """Collects snapshots and diagnoses them, as often as needed and always with the same rules.
+
+    `on` has the values of --on, and is empty for --all. Without `on` and `bundles`, it collects from this
+    node."""
 
     def __init__(
         self, options: Options, on: Sequence[str] | None = None, bundles: Sequence[str] = ()
@@ -41,30 +43,32 @@ class Looker:
         config, self.rules = rule_set(options)
         self.settings = config.settings()
 
-    def look(self, *, progress: bool = False, thorough: bool = False) -> Diagnosis:
-        """`progress`: show on the terminal how many probes of this node have ended. `thorough`:
-        with the inventory of each node."""
+    def poll(self, *, progress: bool = False, thorough: bool = False) -> Diagnosis:
+        """Collects new snapshots, and returns their diagnosis. With `progress`, the terminal shows how many
+        probes of this node have ended. With `thorough`, the inventory of each node is collected too."""
         if self.bundles:
-            found = self._from_files()
+            diagnosis = self._from_files()
         elif self.on is None:
-            found = self._diagnosed(self._this_node(progress, thorough))
+            diagnosis = self._diagnosed(self._snapshot_this_node(progress, thorough))
         else:
-            found = self._diagnosed(self._all_nodes(self.on, thorough))
-        return self._with_upgrade(found)
+            diagnosis = self._diagnosed(self._snapshot_all_nodes(self.on, thorough))
+        return self._with_upgrade(diagnosis)
 
-    def _with_upgrade(self, found: Diagnosis) -> Diagnosis:
+    def _with_upgrade(self, diagnosis: Diagnosis) -> Diagnosis:
         targets = parse(self.options.target)
         if not targets.distribution:
-            return found
+            return diagnosis
         from hadoctor.engine.upgrade import with_upgrade
 
-        absent = [f"{name} is in no bundle" for name in found.snapshots.absent]
-        report = with_upgrade(found.report, targets, self.rules, self.settings, absent)
-        return found._replace(report=report)
+        absent = [f"{name} is in no bundle" for name in diagnosis.snapshots.absent]
+        report = with_upgrade(diagnosis.report, targets, self.rules, self.settings, absent)
+        return diagnosis._replace(report=report)
 
-    def again(self, earlier: Diagnosis) -> Diagnosis:
-        """All nodes, by the routes that have worked."""
-        return self.diagnose(self._all_nodes(self.on or (), False, earlier.snapshots.visits))
+    def poll_again(self, earlier: Diagnosis) -> Diagnosis:
+        """Diagnoses all nodes again, by the routes that worked for the `earlier` diagnosis."""
+        return self.diagnose(
+            self._snapshot_all_nodes(self.on or (), False, earlier.snapshots.visits)
+        )
 
     def diagnose(self, snapshots: Snapshots) -> Diagnosis:
         return self._with_upgrade(self._diagnosed(snapshots))
@@ -75,50 +79,51 @@ class Looker:
 
             return diagnose(snapshots, self.rules, self.settings)
 
-    def _prepare(self) -> None:
-        """Loads what comes after the probes, while they wait."""
+    def _preload(self) -> None:
+        """Loads the rules and modules that are needed after the probes, while the probes are still
+        waiting."""
         self.rules.load(peers=self.on is not None)
         for module in ("diagnosis.run", "collect.inputs.snapshot", "report.diagnosis"):
             import_module(f"hadoctor.{module}")
 
-    def _this_node(self, progress: bool, thorough: bool) -> Snapshots:
+    def _snapshot_this_node(self, progress: bool, thorough: bool) -> Snapshots:
         from hadoctor.collect.probe.machine import Machine
         from hadoctor.collect.probe.node import ask
 
         world = Machine(one_look=True)
-        ask_here = partial(ask, world, sending=self.options.probe, meanwhile=self._prepare)
+        run_probes = partial(ask, world, sending=self.options.probe, meanwhile=self._preload)
         if progress:
             with counting_progress() as advance:
-                asked = ask_here(advance)
+                probed = run_probes(advance)
         else:
             with working("checking the node"):
-                asked = ask_here()
+                probed = run_probes()
         if thorough:
             from hadoctor.collect.probe.inventory import with_inventory
 
-            asked = asked._replace(node=with_inventory(world, asked.node))
+            probed = probed._replace(node=with_inventory(world, probed.node))
         from hadoctor.collect.inputs.snapshot import installed
         from hadoctor.collect.snapshots import this_node
 
-        targets = for_node(self.options.target, installed(asked.node))
-        return this_node(asked.node, targets, max(asked.seconds.values(), default=0.0))
+        targets = for_node(self.options.target, installed(probed.node))
+        return this_node(probed.node, targets, max(probed.seconds.values(), default=0.0))
 
-    def _all_nodes(
+    def _snapshot_all_nodes(
         self, on: Sequence[str], thorough: bool, earlier: Sequence[Visit] = ()
     ) -> Snapshots:
         from hadoctor.cli.terminal import ask_all
         from hadoctor.collect.remote.survey import all_probes
 
-        found = ask_all(on, self._prepare, partial(all_probes, thorough=thorough), earlier)
+        survey = ask_all(on, self._preload, partial(all_probes, thorough=thorough), earlier)
         from hadoctor.collect.inputs.snapshot import installed
         from hadoctor.collect.snapshots import Snapshots, member
 
         members = tuple(
-            member(visit.name, visit.node, for_node(self.options.target, installed(visit.node)))
-            for visit in found.visits
+            member(result.name, result.node, for_node(self.options.target, installed(result.node)))
+            for result in survey.visits
         )
-        origin = next((visit.name for visit in found.visits if not visit.route.destination), "")
-        return Snapshots(members, tuple(found.unreachable), origin, found.seconds, found.visits)
+        origin = next((result.name for result in survey.visits if not result.route.destination), "")
+        return Snapshots(members, tuple(survey.unreachable), origin, survey.seconds, survey.visits)
 
     def _from_files(self) -> Diagnosis:
         from hadoctor.collect.inputs.language import read_stdin
@@ -128,24 +133,24 @@ class Looker:
 
         if "-" in self.bundles and sys.stdin.isatty():
             say("paste, then Ctrl-D")
-        typed = read_stdin() if "-" in self.bundles else b""
+        stdin = read_stdin() if "-" in self.bundles else b""
         targets = partial(for_node, self.options.target)
         with working("reading the input"):
-            given = read(list(dict.fromkeys(self.bundles)), typed)
-        if not given.captures and not given.parts:
-            fail([f"{one.path}: {one.error}" for one in given.unreadable], Exit.INPUT)
-        if not given.captures:
+            inputs = read(list(dict.fromkeys(self.bundles)), stdin)
+        if not inputs.captures and not inputs.parts:
+            fail([f"{entry.path}: {entry.error}" for entry in inputs.unreadable], Exit.INPUT)
+        if not inputs.captures:
             from hadoctor.diagnosis.pasted import diagnose
 
             with working("applying the rules"):
-                return diagnose(given.parts, given.unreadable, targets, self.rules, self.settings)
+                return diagnose(inputs.parts, inputs.unreadable, targets, self.rules, self.settings)
         try:
             with working("reading the bundles"):
-                found = snapshots(given.captures, given.unreadable, targets)
-                history = in_bundles(found)
+                bundled = snapshots(inputs.captures, inputs.unreadable, targets)
+                history = in_bundles(bundled)
         except UnrelatedError as error:
             fail(str(error), Exit.USAGE)
-        return self._diagnosed(found)._replace(history=history)
+        return self._diagnosed(bundled)._replace(history=history)
 
 
 def run_diagnose(
@@ -154,56 +159,63 @@ def run_diagnose(
     bundles: Sequence[str] = (),
     compare: str | None = None,
 ) -> NoReturn:
-    also = outputs(options)
-    looker = Looker(options, on, bundles)
+    destinations = outputs(options)
+    collector = Looker(options, on, bundles)
     if compare is None:
-        found = looker.look(progress=True)
+        diagnosis = collector.poll(progress=True)
     else:
-        good = read_saved(compare)
-        found = with_comparisons(looker.look(progress=True, thorough=True), compare, good)
+        saved = read_saved(compare)
+        diagnosis = with_comparisons(collector.poll(progress=True, thorough=True), compare, saved)
     if not bundles:
-        found = found._replace(recent=_recent(found, on))
-    for_people = "human" in (options.format, *(one[0] for one in also))
-    plan = possible_repairs(found) if for_people and not bundles and found.snapshots.alone else None
-    write(found, options, sys.stdout, plan)
+        diagnosis = diagnosis._replace(recent=_recent(diagnosis, on))
+    for_people = "human" in (options.format, *(output[0] for output in destinations))
+    plan = (
+        possible_repairs(diagnosis)
+        if for_people and not bundles and diagnosis.snapshots.alone
+        else None
+    )
+    write(diagnosis, options, sys.stdout, plan)
     if bundles and options.format != "human":
         from hadoctor.report.cluster_board import caveats
 
-        for line in caveats(found):
+        for line in caveats(diagnosis):
             say(line)
-    say_unseen(found.report, options)
-    write_outputs(found, options, also, plan)
-    sys.exit(exit_code(_as_collected(found.report) if bundles else found.report, options))
+    say_unseen(diagnosis.report, options)
+    write_outputs(diagnosis, options, destinations, plan)
+    sys.exit(exit_code(_as_collected(diagnosis.report) if bundles else diagnosis.report, options))
 
 
-def _recent(found: Diagnosis, on: Sequence[str] | None) -> str:
-    """Empty if something is wrong now, as that comes first."""
+def _recent(diagnosis: Diagnosis, on: Sequence[str] | None) -> str:
+    """Returns a note on recent incidents, with the command that shows them. It is empty if something is
+    wrong now, as that comes first."""
     from hadoctor.command import sh
     from hadoctor.diagnosis.changes import recent
     from hadoctor.diagnosis.graph import current
 
-    if any(current(cause.findings) for cause in found.report.causes):
+    if any(current(cause.findings) for cause in diagnosis.report.causes):
         return ""
-    what = recent(found.snapshots.members)
+    incidents = recent(diagnosis.snapshots.members)
     nodes = ["--on", ",".join(on)] if on else [] if on is None else ["--all"]
-    return what and f"{what}: " + sh("hadoctor history {}", nodes).strip()
+    return incidents and f"{incidents}: " + sh("hadoctor history {}", nodes).strip()
 
 
 def _as_collected(report: Report) -> Report:
-    """Some tools never collect these parts, so their absence does not change the exit code."""
+    """Returns the report without the gaps that some bundle tools always leave, so that these do not change
+    the exit code."""
     from hadoctor.collect.bundle.tree import NOT_COLLECTED
     from hadoctor.facts.node.gaps import Part
 
     optional = Part.MEMBERSHIP, Part.QUORUM, Part.FENCING
-    unseen = (u for u in report.unseen if u.part not in optional or NOT_COLLECTED not in u)
+    unseen = (gap for gap in report.unseen if gap.part not in optional or NOT_COLLECTED not in gap)
     return report._replace(unseen=tuple(unseen))
 
 
-def possible_repairs(found: Diagnosis) -> Plan | None:
-    """What --fix could do on this node. Not for warnings about choices alone, as planning takes time."""
+def possible_repairs(diagnosis: Diagnosis) -> Plan | None:
+    """Returns what --fix could do on this node. Returns None if there are only warnings about deliberate
+    choices, as planning takes time."""
     from hadoctor.diagnosis.graph import deliberate
 
-    report = found.report
+    report = diagnosis.report
     problems = [reported for reported in report.findings if reported.severity > Severity.INFO]
     if all(map(deliberate, problems)) and report.count(Severity.ERROR) == 0:
         return None
@@ -211,19 +223,20 @@ def possible_repairs(found: Diagnosis) -> Plan | None:
     from hadoctor.repair.journal import Journal
     from hadoctor.repair.plan import by_urgency, plan_node, without_failed
 
-    (node,) = found.snapshots.members
+    (node,) = diagnosis.snapshots.members
     with working("looking for repairs"):
         planned = without_failed(plan_node(report, node.facts, Machine(), node.targets), Journal())
     return by_urgency(planned, report)
 
 
-# `diagnose --compare`: reads the facts of a good day, and adds the differences to a diagnosis.
+# `diagnose --compare`: reads facts that were saved while the cluster was healthy, and adds the differences
+# to a diagnosis.
 
 HOW = "--compare takes a file from 'hadoctor show facts', or a folder of such files"
 
 
 def read_saved(path: str) -> dict[str, NodeSnapshot]:
-    """By path. Ends the program if a file cannot be read."""
+    """Returns the saved facts in a file or folder, by path. Ends the program if a file cannot be read."""
     try:
         names = sorted(os.listdir(path)) if os.path.isdir(path) else None
     except OSError as error:
@@ -248,14 +261,18 @@ def _load(path: str) -> NodeSnapshot:
         fail([f"{path}: {error}", HOW], Exit.INPUT)
 
 
-def with_comparisons(found: Diagnosis, path: str, good: Mapping[str, NodeSnapshot]) -> Diagnosis:
-    snapshots = found.snapshots
+def with_comparisons(
+    diagnosis: Diagnosis, path: str, saved: Mapping[str, NodeSnapshot]
+) -> Diagnosis:
+    snapshots = diagnosis.snapshots
     nodes = (member.facts.get(NodeSnapshot) for member in snapshots.members)
     if not snapshots.live and not all(
         isinstance(node, NodeSnapshot) and node.written for node in nodes
     ):
         fail("--compare needs live nodes or saved facts, not bundles or pasted text", Exit.USAGE)
     try:
-        return found._replace(report=found.report._replace(comparisons=compare(found, good)))
+        return diagnosis._replace(
+            report=diagnosis.report._replace(comparisons=compare(diagnosis, saved))
+        )
     except MismatchError as error:
         fail(f"{path}: {error}", Exit.USAGE)

@@ -1,4 +1,5 @@
-"""Options that several commands have, as typer takes them."""
+"""The options that several commands share: their declarations for typer, their completion in a shell, and
+their parsed values."""
 
 from __future__ import annotations
 
@@ -20,8 +21,8 @@ _BREAKS = frozenset("=:")
 
 
 def whole_words(environ: MutableMapping[str, str]) -> str:
-    """Puts together the words that bash has split. Returns the beginning of the last one, which bash keeps on
-    the command line, so that completions must not repeat it."""
+    """Joins the words in COMP_WORDS that bash has split. Returns the beginning of the last word, which bash
+    keeps on the command line, so that completions must not repeat it."""
     words: list[str] = []
     split = False
     for word in environ["COMP_WORDS"].split("\n")[: int(environ["COMP_CWORD"]) + 1]:
@@ -33,11 +34,12 @@ def whole_words(environ: MutableMapping[str, str]) -> str:
         split = breaks
     environ["COMP_WORDS"], environ["COMP_CWORD"] = "\n".join(words), str(len(words) - 1)
     last = words[-1]
-    kept = last[: 1 + max(last.rfind(sign) for sign in _BREAKS)]
-    return kept.partition("=")[2] if kept.startswith("-") else kept
+    prefix = last[: 1 + max(last.rfind(sign) for sign in _BREAKS)]
+    return prefix.partition("=")[2] if prefix.startswith("-") else prefix
 
 
 def one_of(words: Iterable[str]) -> Completer:
+    """Returns a function that completes any of these words."""
     known = tuple(words)
 
     def complete(incomplete: str) -> list[str]:
@@ -47,30 +49,30 @@ def one_of(words: Iterable[str]) -> Completer:
 
 
 def codes(incomplete: str) -> list[str]:
-    """The codes of rules and groups; of several with commas the last one is completed."""
+    """Completes the codes of rules and groups. In a comma-separated list, it completes the last one."""
     from hadoctor.engine.registry import files
 
     before, comma, last = incomplete.rpartition(",")
     known = {code for file in files() for code in (file.code, file.group and file.group.code)}
-    found = (code for code in sorted(filter(None, known)) if code.startswith(last.upper()))
-    return [f"{before}{comma}{code}" for code in found]
+    matches = (code for code in sorted(filter(None, known)) if code.startswith(last.upper()))
+    return [f"{before}{comma}{code}" for code in matches]
 
 
 def releases(incomplete: str) -> list[str]:
-    """The values of `--target`."""
+    """Completes a value of `--target`."""
 
-    every = (f"{program}={name}" for program, known in PROGRAMS.items() for name in known)
-    return one_of((*every, *DISTRIBUTIONS))(incomplete)
+    values = (f"{program}={name}" for program, names in PROGRAMS.items() for name in names)
+    return one_of((*values, *DISTRIBUTIONS))(incomplete)
 
 
 def formats_of_files(incomplete: str) -> list[str]:
-    """The first half of a value of `--output`."""
+    """Completes the `FORMAT=` of a value of `--output`."""
 
     return one_of(f"{name}=" for name in FORMATS)(incomplete)
 
 
 def options(incomplete: str) -> list[str]:
-    """Options and agents that have a page."""
+    """Completes the options and agents that `hadoctor explain` has a page for."""
     from hadoctor.report.explain import known
 
     return sorted(set(one_of(known())(incomplete)))
@@ -86,7 +88,8 @@ def nodes(incomplete: str) -> list[str]:
 
 
 def _in_cib(pattern: str) -> list[str]:
-    """The copy on disk answers at once, even if the cluster hangs."""
+    """Returns the matches of `pattern` in the CIB file. Unlike Pacemaker, the file answers at once even if
+    the cluster hangs."""
     import re
 
     from hadoctor.collect.inputs.language import read_bytes
@@ -213,7 +216,8 @@ DEFAULT_PATHS = ("/etc/corosync/corosync.conf",)
 
 
 class Options(NamedTuple):
-    """The options of `hadoctor check`, with their defaults."""
+    """The parsed options of `hadoctor check`, with their defaults. Other commands set only those that they
+    have."""
 
     paths: tuple[str, ...] = DEFAULT_PATHS
     format: str = "human"
@@ -248,11 +252,11 @@ class Options(NamedTuple):
     pre_commit: bool = False
     counted: tuple[str, ...] = ()
     probe: bool = False
-    """Only `diagnose` has this one."""
+    """The value of --probe, which only `diagnose` has."""
 
     @property
     def names(self) -> list[str]:
-        """The paths, with its name for standard input."""
+        """Returns the paths, with the value of --stdin-name in place of `-`."""
         return [self.stdin_name if path == "-" else path for path in self.paths]
 
 
@@ -260,15 +264,17 @@ PARSED_DEFAULTS = Options()
 
 
 def for_diagnosis(options: Options, *, elsewhere: bool) -> Options:
-    """Settings next to this node's corosync.conf say nothing about a cluster `elsewhere`."""
+    """Returns the options with the paths at which `diagnose` looks for a settings file. If the cluster is
+    `elsewhere`, there are none: settings next to this node's corosync.conf do not apply to it."""
     return options._replace(paths=() if elsewhere else DEFAULT_PATHS)
 
 
-# `--target corosync=3.1` or `--target sles16`: which releases to judge for.
+# `--target corosync=3.1` or `--target sles16`: the releases to check for.
 
 
 def parse(texts: Iterable[str], default: Targets = DEFAULTS) -> Targets:
-    """The last value for each program wins. Ends hadoctor if a release is unknown."""
+    """Returns the releases that the values of --target choose. The last value for each program wins. Ends
+    the program if a release is unknown."""
     targets = default
     for text in texts:
         program, _, release = text.partition("=") if "=" in text else ("distribution", "", text)
@@ -285,10 +291,12 @@ def parse(texts: Iterable[str], default: Targets = DEFAULTS) -> Targets:
 
 
 def for_node(texts: Iterable[str], installed: Targets) -> Targets:
-    """The chosen releases, but not those of a distribution that the node is yet to get."""
+    """Returns the releases to check a node for: the chosen ones, except those of a distribution that the
+    node has not been upgraded to yet."""
     return parse(texts, installed).until_upgrade(installed)
 
 
 def for_files(texts: Iterable[str], settings: Targets = DEFAULTS) -> Targets:
-    """The chosen releases; for the other programs, those installed on this machine."""
+    """Returns the releases to check files for: the chosen ones, and for the other programs those installed
+    on this machine."""
     return with_installed(parse(texts, settings))

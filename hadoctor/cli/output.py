@@ -1,4 +1,5 @@
-"""Writes a report in the formats that the options ask for. Does not import typer."""
+"""Writes a report to standard output, to the files of --output and to the browser, in the formats that the
+options ask for."""
 
 from __future__ import annotations
 
@@ -18,10 +19,7 @@ from hadoctor.cli.exit import Exit, fail, say
 from hadoctor.collect.inputs.foreign import COMPANIONS
 from hadoctor.collect.inputs.language import SAVED
 from hadoctor.engine import Report
-from hadoctor.report.html import render
-from hadoctor.report.html.clusters import clusters_of
 from hadoctor.report.text import printable
-from hadoctor.scheduler.verdict.survive import verdicts
 
 if TYPE_CHECKING:
     from hadoctor.cli.options import Options
@@ -40,7 +38,8 @@ class Destination(NamedTuple):
 
 
 def destination(name: str, file: str) -> Destination:
-    """Call it before the run reads anything."""
+    """Returns the destination for a format and a file, and starts to watch the file if it exists. It must
+    be called before the run reads anything."""
     if not os.path.isfile(file):
         return Destination(name, file, None)
 
@@ -48,7 +47,7 @@ def destination(name: str, file: str) -> Destination:
 
 
 class _Pipe(io.FileIO):
-    """Discards what its reader no longer wants."""
+    """A pipe that discards the output once its reader has gone."""
 
     def write(self, data: Any) -> int:
         try:
@@ -58,19 +57,25 @@ class _Pipe(io.FileIO):
 
 
 def outlast_reader() -> None:
-    """`| head` must neither turn findings into exit code 0, nor prevent the other outputs."""
+    """Makes standard output and standard error ignore a closed pipe. `| head` must neither turn findings
+    into exit code 0, nor prevent the other outputs."""
     for name in ("stdout", "stderr"):
-        out = getattr(sys, f"__{name}__")
-        if out is getattr(sys, name) and stat.S_ISFIFO(os.fstat(out.fileno()).st_mode):
-            pipe = io.BufferedWriter(_Pipe(out.fileno(), "w", closefd=False))
-            lines = out.line_buffering or name == "stderr"
-            setattr(sys, name, io.TextIOWrapper(pipe, out.encoding, out.errors, None, lines))
+        stream = getattr(sys, f"__{name}__")
+        if stream is getattr(sys, name) and stat.S_ISFIFO(os.fstat(stream.fileno()).st_mode):
+            pipe = io.BufferedWriter(_Pipe(stream.fileno(), "w", closefd=False))
+            line_buffering = stream.line_buffering or name == "stderr"
+            setattr(
+                sys,
+                name,
+                io.TextIOWrapper(pipe, stream.encoding, stream.errors, None, line_buffering),
+            )
 
 
 def write(
     result: Report | Diagnosis, options: Options, stream: TextIO, plan: Plan | None = None
 ) -> None:
-    """`plan`: the repairs that a diagnosis for people can offer."""
+    """Writes a report or a diagnosis in the chosen format. `plan` has the repairs that a diagnosis in the
+    human format can offer."""
     from hadoctor.report import renderer
 
     report, diagnosis = _parts(result)
@@ -128,34 +133,41 @@ def _parts(result: Report | Diagnosis) -> tuple[Report, Diagnosis | None]:
 
 
 def write_outputs(
-    result: Report | Diagnosis, options: Options, also: list[Destination], plan: Plan | None = None
+    result: Report | Diagnosis,
+    options: Options,
+    destinations: list[Destination],
+    plan: Plan | None = None,
 ) -> None:
-    """The further outputs, to their files; an older one stays if the new one cannot be written."""
+    """Writes the files of --output, and opens the page for --open. An existing file stays if the new one
+    cannot be written."""
     report, diagnosis = _parts(result)
     if options.open:
         open_page(lambda page: write_page(report, diagnosis, page, selected=bool(options.select)))
-    if not also:
+    if not destinations:
         return
-    read = [one.path for one in report.inputs] + [one.path for one in report.unread]
-    read += (one.path for one in (report.uncounted.inputs if report.uncounted else ()))
+    read_paths = [entry.path for entry in report.inputs] + [
+        skipped.path for skipped in report.unread
+    ]
+    read_paths += (entry.path for entry in (report.uncounted.inputs if report.uncounted else ()))
 
     def render(name: str, stream: TextIO) -> None:
         write(result, options._replace(format=name, color="never"), stream, plan)
 
-    save(also, render, read, options.paths)
+    save(destinations, render, read_paths, options.paths)
 
 
 def save(
-    also: list[Destination],
+    destinations: list[Destination],
     render: Callable[[str, TextIO], None],
-    read: Sequence[str],
+    read_paths: Sequence[str],
     searched: Sequence[str],
 ) -> None:
-    """`render` is given the name of a format. `read` and `searched`: see `refuse_if_read`."""
-    for one in also:
-        if one.existing:
-            one.existing.refuse_if_read(read, searched)
-    for name, file, _ in also:
+    """Writes each destination with `render`, which takes the name of a format and a stream. Ends the
+    program if that would overwrite an input; see `refuse_if_read` for `read_paths` and `searched`."""
+    for output in destinations:
+        if output.existing:
+            output.existing.refuse_if_read(read_paths, searched)
+    for name, file, _ in destinations:
         from hadoctor.util.files import put
 
         text = io.StringIO()
@@ -166,9 +178,10 @@ def save(
             fail(f"cannot write {file}: {error.strerror}", Exit.USAGE)
 
 
-def colored(word: str) -> bool:
-    if word != "auto":
-        return word == "always"
+def colored(choice: str) -> bool:
+    """Returns whether to use colours for this value of --color."""
+    if choice != "auto":
+        return choice == "always"
     if os.environ.get("NO_COLOR"):
         return False
     if os.environ.get("FORCE_COLOR"):
@@ -177,8 +190,8 @@ def colored(word: str) -> bool:
 
 
 def say_unseen(report: Report, options: Options) -> None:
-    """Formats that have only findings cannot say why a node without any is not healthy, nor
-    whether it can be upgraded."""
+    """Prints the upgrade verdict and the unchecked parts of each node on standard error. Formats that have
+    only findings cannot say why a node without any is not healthy, or whether it can be upgraded."""
     if report.upgrade and options.format not in ("human", "json"):
         from hadoctor.report.human import verdict
 
@@ -191,6 +204,7 @@ def say_unseen(report: Report, options: Options) -> None:
 
 
 def streaming(options: Options) -> Writer | None:
+    """Returns a writer that prints findings as they are found, if the format allows that."""
     if options.format != "json-lines":
         return None
     from hadoctor.report.json import Writer
@@ -199,7 +213,7 @@ def streaming(options: Options) -> Writer | None:
 
 
 def say_the_rest(report: Report, options: Options) -> None:
-    """On standard error: what the format has no place for."""
+    """Prints on standard error what the chosen format has no place for."""
     if report.unread and options.format not in ("human", "json"):
         from hadoctor.report.gaps import unread as lines
 
@@ -225,11 +239,12 @@ def say_the_rest(report: Report, options: Options) -> None:
 # baselines, site rules, whatever a probe asks for. An audit hook sees all of them.
 
 _READ_WHOLE = ("service.d", "default", "sysconfig")
-"""Folders with further files of a corosync.conf."""
+"""The folders with files that are read together with a corosync.conf."""
 
 
 class Watched:
-    """An existing file that a report is about to replace."""
+    """An existing file that a report is about to replace. It notices when the run opens the file for
+    reading."""
 
     def __init__(self, path: str) -> None:
         self._path = path
@@ -243,14 +258,15 @@ class Watched:
                 self._opened |= os.path.samestat(os.stat(arguments[0]), self._state)
 
     def refuse_if_read(self, named: Iterable[str], searched: Iterable[str] | None = None) -> None:
-        """`named`: the inputs that are known by name. `searched`: the folders that have been searched
-        for inputs; None before the search."""
-        same = (os.path.isfile(one) and os.path.samefile(one, self._path) for one in named)
-        if any(same) or (self._opened and (searched is None or not self._passed_over(searched))):
+        """Ends the program if the file is an input of the run. `named` has the inputs that are known by
+        name. `searched` has the folders that were searched for inputs, and is None before the search."""
+        matches = (os.path.isfile(path) and os.path.samefile(path, self._path) for path in named)
+        if any(matches) or (self._opened and (searched is None or not self._passed_over(searched))):
             fail(f"--output would overwrite the input {self._path}", Exit.USAGE)
 
     def _passed_over(self, searched: Iterable[str]) -> bool:
-        """A search opens files to see what they are, also the report of the last run."""
+        """Returns whether the file was only opened by a search for inputs. A search opens files to see what
+        they are, including the report of the last run."""
         path = os.path.realpath(self._path)
         folder, name = os.path.split(path)
         if name in COMPANIONS or os.path.basename(folder) in _READ_WHOLE:
@@ -258,8 +274,8 @@ class Watched:
         if name.endswith(".json"):  # these are also searched for in the folder of a bundle
             with open(path, "rb") as stream:
                 return f'"{SAVED}-'.encode() not in stream.read(100)
-        inside = tuple(os.path.join(os.path.realpath(one), "") for one in searched)
-        return path.startswith(inside) and not name.endswith((".toml", ".py"))
+        prefixes = tuple(os.path.join(os.path.realpath(root), "") for root in searched)
+        return path.startswith(prefixes) and not name.endswith((".toml", ".py"))
 
 
 # `--format html` and `--open`: asks the scheduler for what the page needs, and opens the browser.
@@ -268,16 +284,21 @@ class Watched:
 def write_page(
     report: Report, diagnosis: Diagnosis | None, stream: TextIO, *, selected: bool
 ) -> None:
-    found = report.verdicts or ()
-    known = {one.path for one in found}
+    from hadoctor.report.html import render
+    from hadoctor.report.html.clusters import clusters_of
+    from hadoctor.scheduler.verdict.survive import verdicts
+
+    all_verdicts = report.verdicts or ()
+    known = {verdict.path for verdict in all_verdicts}
     for cluster in clusters_of(report.subjects):
         if cluster.path not in known:
-            found += verdicts(cluster.files)
-    render(report._replace(verdicts=found), stream, diagnosis, selected=selected)
+            all_verdicts += verdicts(cluster.files)
+    render(report._replace(verdicts=all_verdicts), stream, diagnosis, selected=selected)
 
 
 def open_page(write: Callable[[TextIO], None]) -> None:
-    """Only this user can read the file. It stays, as the browser may read it after we have ended."""
+    """Writes the HTML page to a file that only this user can read, and opens it in the browser. The file is
+    not deleted, as the browser may read it after hadoctor has ended."""
     try:
         descriptor, path = tempfile.mkstemp(prefix="hadoctor-", suffix=".html")
         with open(descriptor, "w", encoding="ascii") as stream:
@@ -293,16 +314,18 @@ def open_page(write: Callable[[TextIO], None]) -> None:
 
 
 class Console:
+    """Prints the messages of a command so that they do not mix with its JSON output."""
+
     def __init__(self, options: Options) -> None:
         self.human = options.format == "human"
         self._color = colored(options.color)
 
     def say(self, text: str) -> None:
-        """On standard output, or on standard error if that has JSON."""
+        """Prints a message on standard output, or on standard error if the format is JSON."""
         print(printable(text), file=sys.stdout if self.human else sys.stderr, flush=True)
 
     def show(self, lines: Iterator[list[Piece]]) -> None:
-        """Only for people."""
+        """Prints styled lines, but only in the human format."""
         from hadoctor.report.terminal import write_terminal
 
         if self.human:

@@ -118,8 +118,8 @@ def plan(
 ) -> None:
 
     paths = [change, *(against or ())]
-    named = stdin_name != PARSED_DEFAULTS.stdin_name
-    name_ineffective({"--stdin-name without - as a file": named and "-" not in paths})
+    has_stdin_name = stdin_name != PARSED_DEFAULTS.stdin_name
+    name_ineffective({"--stdin-name without - as a file": has_stdin_name and "-" not in paths})
     if format_ not in FORMATS:
         fail(f"--format takes {', '.join(FORMATS)}, not {format_!r}", Exit.USAGE)
     if load not in (None, *LOADS):
@@ -153,69 +153,82 @@ Difference = tuple[list[Reported], list[Reported]]
 def of_corosync(
     old: Source | None, new: Source | None, check: Check, targets: Targets
 ) -> Difference:
-    """Both without the files and the node around them."""
+    """Returns how the findings of two versions of a corosync.conf differ. Both are checked without related
+    files and without a node."""
     if old is None or new is None:
         return [], []
-    sides = (corosync.subject(one, targets.corosync) for one in (old, new))
-    return _difference(*map(check, sides))
+    versions = (corosync.subject(source, targets.corosync) for source in (old, new))
+    return _difference(*map(check, versions))
 
 
 def of_pacemaker(
     old: Element, new: Element, remarks: Sequence[Remark], check: Check, targets: Targets
 ) -> Difference:
-    """Both are checked as XML, so that their notations make no difference."""
+    """Returns how the findings of two Pacemaker configurations differ. Both are checked as XML, so that
+    their notations make no difference."""
     if old is new:
         return [], []
-    texts = [Source("", render(_bare(one), 0).encode("utf-8", "replace")) for one in (old, new)]
+    texts = [
+        Source("", render(_bare(element), 0).encode("utf-8", "replace")) for element in (old, new)
+    ]
     added, removed = _difference(*(check(pacemaker.subject(text, CIB, targets)) for text in texts))
-    kept = engine.apply(_placed(added, new), engine.find(remarks), None)[0]
-    return kept, _placed(removed, old)
+    unsuppressed = engine.apply(_placed(added, new), engine.find(remarks), None)[0]
+    return unsuppressed, _placed(removed, old)
 
 
 def _bare(configuration: Element) -> Element:
-    """Without comments, each line of the XML is a start tag or an end tag."""
+    """Returns a copy without comments, so that each line of its XML is a start tag or an end tag."""
     copy = deep(configuration)
-    for one in copy.walk():
-        one.comments = ()
+    for element in copy.walk():
+        element.comments = ()
     return copy
 
 
-def _placed(found: Sequence[Reported], configuration: Element) -> list[Reported]:
-    """At the elements in the user's texts."""
-    lines = found[0].finding.at.source.data.split(b"\n") if found else []
+def _placed(findings: Sequence[Reported], configuration: Element) -> list[Reported]:
+    """Moves findings from the rendered XML to the same elements in the user's files."""
+    lines = findings[0].finding.at.source.data.split(b"\n") if findings else []
     starts = (number for number, line in enumerate(lines, 1) if not line.startswith(b"</"))
     elements = dict(zip(starts, configuration.walk(), strict=False))
 
-    def moved(one: Reported) -> Reported:
-        at = origin(elements.get(one.finding.at.line, configuration).span)
-        return one._replace(finding=one.finding._replace(at=at, notes=(), fix=None))
+    def moved(reported: Reported) -> Reported:
+        at = origin(elements.get(reported.finding.at.line, configuration).span)
+        return reported._replace(finding=reported.finding._replace(at=at, notes=(), fix=None))
 
-    return list(map(moved, found))
+    return list(map(moved, findings))
 
 
 def _difference(old: Sequence[Reported], new: Sequence[Reported]) -> Difference:
-    """A finding is the same if its text is, or else if it is about the same things."""
+    """Returns the added and the removed findings. Two findings are the same if their texts are, or else if
+    they are about the same things."""
     added, removed = list(new), list(old)
     keys: tuple[Callable[[Reported], Hashable], ...] = (
         fingerprint,
-        lambda one: (one.code, one.severity, *subjects(one.finding)),
+        lambda reported: (reported.code, reported.severity, *subjects(reported.finding)),
     )
     for key in keys:
-        left: dict[Hashable, list[Reported]] = {}
-        for one in removed:
-            left.setdefault(key(one), []).append(one)
-        added = [one for one in added if not (left.get(key(one)) and left[key(one)].pop())]
-        removed = [one for alike in left.values() for one in alike]
+        unmatched: dict[Hashable, list[Reported]] = {}
+        for reported in removed:
+            unmatched.setdefault(key(reported), []).append(reported)
+        added = [
+            reported
+            for reported in added
+            if not (unmatched.get(key(reported)) and unmatched[key(reported)].pop())
+        ]
+        removed = [reported for alike in unmatched.values() for reported in alike]
     return _without_parts_of(added, removed), _without_parts_of(removed, added)
 
 
-def _without_parts_of(some: list[Reported], others: list[Reported]) -> list[Reported]:
-    """One finding can list several resources. If the list grows, the shorter one is not resolved."""
-    lists = [(one.code, set(subjects(one.finding))) for one in others]
+def _without_parts_of(findings: list[Reported], others: list[Reported]) -> list[Reported]:
+    """Returns the findings, except those about a subset of what one of `others` is about. One finding can
+    list several resources; if its list grows, the finding with the shorter list has not been resolved."""
+    lists = [(other.code, set(subjects(other.finding))) for other in others]
     return [
-        one
-        for one in some
-        if not any(code == one.code and set(subjects(one.finding)) < about for code, about in lists)
+        reported
+        for reported in findings
+        if not any(
+            code == reported.code and set(subjects(reported.finding)) < about
+            for code, about in lists
+        )
     ]
 
 
@@ -228,7 +241,8 @@ Predicted = tuple[Part, Difference]
 def run_plan(
     options: Options, against: Sequence[str], on: Sequence[str] | None, mode: Mode | None
 ) -> NoReturn:
-    """`on`: the values of --on, empty for --all."""
+    """Predicts the change, prints the prediction, and exits. `on` has the values of --on, and is empty for
+    --all."""
     forecast = _Planner(options, against, on).forecast(mode)
     if options.format == "human":
         color = colored(options.color)
@@ -239,6 +253,8 @@ def run_plan(
 
 
 class _Planner:
+    """Reads a change and the current configuration, and predicts the effect on corosync and Pacemaker."""
+
     def __init__(self, options: Options, against: Sequence[str], on: Sequence[str] | None) -> None:
         self.options, self.against, self.on = options, against, on
         names = [options.stdin_name if path == "-" else path for path in against]
@@ -248,8 +264,8 @@ class _Planner:
 
     def forecast(self, mode: Mode | None) -> Forecast:
         name = self.options.names[0]
-        data, found = self._read(self.options.paths[0])
-        subjects = _subjects(found)
+        data, inputs = self._read(self.options.paths[0])
+        subjects = _subjects(inputs)
         if any(subject.language == NODE for subject in subjects):
             fail(f"{name}: saved facts are not a change; pass them with --against", Exit.INPUT)
         scripts = [subject for subject in subjects if COROSYNC in programs(subject)]
@@ -258,15 +274,17 @@ class _Planner:
         source = Source(name, recognise(name, data).restored or data)
         change = read_change(source, texts, corosync=bool(confs))
         if change is None and not confs:
-            why = next((one.error for one in found if isinstance(one, Input)), "")
+            why = next((entry.error for entry in inputs if isinstance(entry, Input)), "")
             fail(f"{name}: {why or 'it has no configuration that can be read'}", Exit.INPUT)
         if confs[1:] or (change and not change.commands and texts[1:]):
             fail(f"{name}: it has several configurations; pass one of them", Exit.INPUT)
-        parts = {"corosync": self._corosync(confs[0])} if confs else {}
+        parts = {"corosync": self._predict_corosync(confs[0])} if confs else {}
         # Commands that only change corosync.conf can be compared with that file alone.
-        alone = bool(self._old) and all(one.language == COROSYNC for one in self._old)
-        if change and not (alone and scripts and _only_for_corosync(scripts[0], source)):
-            parts["pacemaker"] = self._pacemaker(change, mode, subjects)
+        only_corosync = bool(self._old_subjects) and all(
+            subject.language == COROSYNC for subject in self._old_subjects
+        )
+        if change and not (only_corosync and scripts and _only_for_corosync(scripts[0], source)):
+            parts["pacemaker"] = self._predict_pacemaker(change, mode, subjects)
         elif change and (notes := tuple(beyond_corosync(change.commands))):
             parts["pacemaker"] = Prediction(Mode.COMMANDS, unknown=notes), ([], [])
         differences = [difference for _, difference in parts.values()]
@@ -274,8 +292,8 @@ class _Planner:
             name,
             self.name,
             {program: part for program, (part, _) in parts.items()},
-            tuple(one for added, _ in differences for one in added),
-            tuple(one for _, removed in differences for one in removed),
+            tuple(reported for added, _ in differences for reported in added),
+            tuple(reported for _, removed in differences for reported in removed),
         )
 
     def _read(self, path: str) -> tuple[bytes, list[Subject | Input]]:
@@ -288,31 +306,31 @@ class _Planner:
         return data, list(read(name, data, self.targets))
 
     @cached_property
-    def _old(self) -> tuple[Subject, ...]:
-        """The configurations, if the inputs of --against are nothing else. A pipe can be read only
-        once, so it may also have saved facts."""
-        found = [one for path in self.against for one in self._read(path)[1]]
-        errors = [f"{one.path}: {one.error}" for one in found if isinstance(one, Input)]
-        stored = all(os.path.isfile(path) or os.path.isdir(path) for path in self.against)
-        if errors and not stored:
+    def _old_subjects(self) -> tuple[Subject, ...]:
+        """Returns the subjects of --against if they are all configurations, or else none. A pipe can be
+        read only once, so its subjects are returned even if they are saved facts."""
+        inputs = [entry for path in self.against for entry in self._read(path)[1]]
+        errors = [f"{entry.path}: {entry.error}" for entry in inputs if isinstance(entry, Input)]
+        on_disk = all(os.path.isfile(path) or os.path.isdir(path) for path in self.against)
+        if errors and not on_disk:
             fail(errors, Exit.INPUT)
-        subjects = _subjects(found)
+        subjects = _subjects(inputs)
         return (
             ()
-            if errors or (stored and any(subject.language == NODE for subject in subjects))
+            if errors or (on_disk and any(subject.language == NODE for subject in subjects))
             else subjects
         )
 
     def _check(self, subject: Subject | Input) -> Sequence[Reported]:
         return run([subject], self.rules, self.targets, self.settings).findings
 
-    def _corosync(self, new: Subject) -> Predicted:
-        current = Current(self.name, self._old)
-        if not self._old:
+    def _predict_corosync(self, new: Subject) -> Predicted:
+        current = Current(self.name, self._old_subjects)
+        if not self._old_subjects:
             from hadoctor.cli.observe import Looker
 
-            snapshots = Looker(self.options, self.on, self.against).look().snapshots
-            inputs = (one for member in snapshots.members for one in member.inputs)
+            snapshots = Looker(self.options, self.on, self.against).poll().snapshots
+            inputs = (entry for member in snapshots.members for entry in member.inputs)
             current = Current(self.name, _subjects(inputs), snapshots)
         part = predict_corosync(new, current, rejection)
         for old in (subject for subject in current.subjects if subject.language == COROSYNC):
@@ -320,9 +338,14 @@ class _Planner:
             return part, of_corosync(old.source, part.text, self._check, targets)
         return part, ([], [])
 
-    def _pacemaker(self, change: Change, mode: Mode | None, new: Sequence[Subject]) -> Predicted:
-        cluster = self._cluster()
-        conf = next((one.facts for one in self._old if one.language == COROSYNC), cluster.facts)
+    def _predict_pacemaker(
+        self, change: Change, mode: Mode | None, new: Sequence[Subject]
+    ) -> Predicted:
+        cluster = self._current_cluster()
+        conf = next(
+            (subject.facts for subject in self._old_subjects if subject.language == COROSYNC),
+            cluster.facts,
+        )
         corosync, template = conf.get(Corosync), isinstance(cluster.facts.get(Template), Template)
         old = Old(
             Text(cluster.pacemaker, cluster.file, template),
@@ -336,25 +359,27 @@ class _Planner:
                 prediction, before, after = predict(scheduler, change, old, mode)
         except SchedulerError as error:
             fail(str(error), Exit.INPUT)
-        remarks = [remark for one in new for remark in one.remarks]
+        remarks = [remark for subject in new for remark in subject.remarks]
         targets = cluster.file.targets
         return prediction, of_pacemaker(before, after, remarks, self._check, targets)
 
-    def _cluster(self) -> Cluster:
-        for one in self._old:
-            if text := text_of(one):
-                return Cluster(text.pacemaker, text.file, one.facts)
-        found = None if self._old else read_cluster(self.against, self.on, self.options.target)
-        if found is None or isinstance(found, Unknown):
-            why = found.why if found is not None else "it has no Pacemaker configuration"
+    def _current_cluster(self) -> Cluster:
+        for subject in self._old_subjects:
+            if text := text_of(subject):
+                return Cluster(text.pacemaker, text.file, subject.facts)
+        cluster = (
+            None if self._old_subjects else read_cluster(self.against, self.on, self.options.target)
+        )
+        if cluster is None or isinstance(cluster, Unknown):
+            why = cluster.why if cluster is not None else "it has no Pacemaker configuration"
             hint = "" if self.against or self.on else "; use --against FILE or --on NODE"
             fail(f"cannot compare with {self.name}: {why}{hint}", Exit.INPUT)
-        return found
+        return cluster
 
 
 def _only_for_corosync(script: Subject, source: Source) -> bool:
     return programs(script) == {COROSYNC} and not re.search(r"\b(?:crm|cibadmin)", source.text)
 
 
-def _subjects(found: Iterable[Subject | Input]) -> tuple[Subject, ...]:
-    return tuple(one for one in with_parts(found) if isinstance(one, Subject))
+def _subjects(inputs: Iterable[Subject | Input]) -> tuple[Subject, ...]:
+    return tuple(entry for entry in with_parts(inputs) if isinstance(entry, Subject))

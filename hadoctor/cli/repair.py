@@ -1,4 +1,4 @@
-"""`diagnose --fix` and `--fix-cluster`: the one loop of plan, question, change and verification."""
+"""`diagnose --fix` and `--fix-cluster`: the loop that plans, asks for, applies and verifies each repair."""
 
 from __future__ import annotations
 
@@ -37,24 +37,25 @@ from hadoctor.report.json import document
 def run_repairs(
     options: Options, scope: Scope, on: Sequence[str], consent: Consent, may_stop: str | None
 ) -> NoReturn:
-    """`may_stop`: the name of the cluster, if it may be stopped on all nodes at once."""
-    also = outputs(options)
+    """Runs the repairs and exits. `may_stop` is the name of the cluster, if it may be stopped on all nodes
+    at once."""
+    destinations = outputs(options)
     if options.format not in ("human", "json"):
         fail(f"--fix supports the formats human and json, not {options.format}", Exit.USAGE)
     loop = RepairLoop(options, scope, on, consent, may_stop)
     try:
         loop.run()
     except RefusedError as error:
-        what = "nothing more" if loop.results else "nothing"
-        fail(f"{what} was changed: {error}", Exit.UNDONE if scope is Scope.FILES else Exit.INPUT)
+        extent = "nothing more" if loop.results else "nothing"
+        fail(f"{extent} was changed: {error}", Exit.UNDONE if scope is Scope.FILES else Exit.INPUT)
     diagnosis = loop.planner.diagnosis
-    if also:
-        write_outputs(diagnosis, options, also)
+    if destinations:
+        write_outputs(diagnosis, options, destinations)
     sys.exit(Exit.UNDONE if loop.failed else exit_code(diagnosis.report, options))
 
 
 class RepairLoop(Console):
-    """What was planned, asked and done in one run."""
+    """One run of repairs. It records what was planned, shown and done."""
 
     def __init__(
         self,
@@ -66,7 +67,9 @@ class RepairLoop(Console):
     ) -> None:
         super().__init__(options)
         self.scope, self.consent = scope, consent
-        self.nodes = [] if scope is Scope.NODE else ["--on", ",".join(on)] if on else ["--all"]
+        self.node_options = (
+            [] if scope is Scope.NODE else ["--on", ",".join(on)] if on else ["--all"]
+        )
         self.planner = Planner(options, scope, on, self.say)
         members = self.planner.diagnosis.snapshots.members
         self.stop_consent = StopConsent({node.name: node.facts for node in members}, may_stop)
@@ -75,7 +78,7 @@ class RepairLoop(Console):
         self.results: list[JobResult] = []
         self.failed = False
         self._brief = scope is Scope.CLUSTER and not options.verbose
-        self._first: RepairPlan | None = None
+        self._first_plan: RepairPlan | None = None
         self._introduced = False
 
     def run(self) -> None:
@@ -89,39 +92,44 @@ class RepairLoop(Console):
                 self._plan(access)
             if self.scope is Scope.FILES:
                 visits = [
-                    visit for visit in visits if any(job.node == visit.name for job in self.shown)
+                    node for node in visits if any(job.node == node.name for job in self.shown)
                 ]
             if not why_not and (visits or self.scope is Scope.NODE):
                 with Sessions(visits, access if self.scope is Scope.NODE else None) as sessions:
-                    self._work(sessions, access if self.scope is Scope.FILES else sessions.access)
+                    self._run_jobs(
+                        sessions, access if self.scope is Scope.FILES else sessions.access
+                    )
             self._conclude(access)
             if why_not and self.shown:
                 self.say(f"nothing was changed: {why_not}")
             if self.scope is Scope.FILES and self._would_do_more(access):
-                self.say(sh("this repairs more: hadoctor diagnose {} --fix-cluster", self.nodes))
+                self.say(
+                    sh("this repairs more: hadoctor diagnose {} --fix-cluster", self.node_options)
+                )
 
     def _would_do_more(self, access: NodeAccess) -> bool:
+        """Returns whether --fix-cluster would carry out jobs that were not shown."""
         known = {job.key for job in self.shown}
         return any(job.key not in known for job in self.planner.plan(access, Scope.CLUSTER).jobs)
 
-    def _work(self, sessions: Sessions, access: NodeAccess) -> None:
-        """Plans again after each job, as it may reveal more."""
+    def _run_jobs(self, sessions: Sessions, access: NodeAccess) -> None:
+        """Carries out the jobs. It plans again after each one, as a job may reveal further problems."""
         if self._recover(sessions):
             self.planner.diagnose_again()
         elif self.scope is not Scope.CLUSTER and not self.shown:
             return
         if self.failed and self.scope is not Scope.NODE:
             return
-        if self._first is None or any(session.recovered for session in sessions.values()):
+        if self._first_plan is None or any(session.recovered for session in sessions.values()):
             self._plan(access)
         tried: set[object] = set()
         while job := next((job for job in self.planned.jobs if job.key not in tried), None):
             tried.add(job.key)
             if refusal := self._refusal(job, sessions, access):
-                self.say(f"- {self._name(job)}: {refusal}")
+                self.say(f"- {self._job_name(job)}: {refusal}")
                 continue
-            self.say(f"- {self._name(job)} …")
-            result = JobRun(job, sessions, self.planner, self._tell).carry_out(
+            self.say(f"- {self._job_name(job)} …")
+            result = JobRun(job, sessions, self.planner, self._say_indented).carry_out(
                 ask=not self.consent.yes
             )
             self._report(result)
@@ -129,8 +137,8 @@ class RepairLoop(Console):
             if not result.verified and (
                 result.worse or result.interrupted or self.scope is not Scope.NODE
             ):
-                for left in (left for left in self.planned.jobs if left.key not in tried):
-                    self.say(f"- {self._name(left)}: not tried")
+                for untried in (other for other in self.planned.jobs if other.key not in tried):
+                    self.say(f"- {self._job_name(untried)}: not tried")
                 return
             self._plan(access)
 
@@ -138,30 +146,31 @@ class RepairLoop(Console):
         """Plans for the cluster as it is now, and shows what is new."""
         planned = self.planned = self.planner.plan(access)
         self._introduce(brief=bool(planned.jobs))
-        new = [job for job in planned.jobs if not any(map(job.like, self.shown))]
+        new_jobs = [job for job in planned.jobs if not any(map(job.like, self.shown))]
         if self.scope is Scope.NODE:
-            (here,) = planned.by_node.values()
-            repairs = tuple(job.work for job in new if isinstance(job.work, Repair))
-            news = Plan(repairs, ()) if self._first else here._replace(repairs=repairs)
-            self.show(plan_report.plan_document(news))
+            (node_plan,) = planned.by_node.values()
+            repairs = tuple(job.work for job in new_jobs if isinstance(job.work, Repair))
+            to_show = Plan(repairs, ()) if self._first_plan else node_plan._replace(repairs=repairs)
+            self.show(plan_report.plan_document(to_show))
         elif self.scope is Scope.FILES:
-            for proposal in planned.proposals if new or not self._first else ():
+            for proposal in planned.proposals if new_jobs or not self._first_plan else ():
                 self.show(jobs.distribution_document(proposal))
         else:
-            self.show(jobs.choices(planned if not self._first else RepairPlan()))
-            self.show(jobs.jobs_document(new, len(self.shown) + 1))
-        self._first = self._first or planned
-        self.shown += new
+            self.show(jobs.choices(planned if not self._first_plan else RepairPlan()))
+            self.show(jobs.jobs_document(new_jobs, len(self.shown) + 1))
+        self._first_plan = self._first_plan or planned
+        self.shown += new_jobs
         return planned
 
     def _refusal(self, job: Job, sessions: Sessions, access: NodeAccess) -> str:
+        """Asks for a job if necessary. Returns why it is not applied, or an empty string."""
         if job.node and not sessions.reached([job.node]):
             why = sessions.unreachable.get(job.node, "it was not in the first plan")
             self.failed |= self.scope is not Scope.CLUSTER
             return f"not applied: {job.node} could not be locked: {why}"
-        first = next((other for other in self.planned.jobs if other.prepares), None)
-        if first and not job.node:
-            return f"not applied: this must come first: {self._name(first)}"
+        prerequisite = next((other for other in self.planned.jobs if other.prepares), None)
+        if prerequisite and not job.node:
+            return f"not applied: this must come first: {self._job_name(prerequisite)}"
         if refusal := self._unwanted(job):
             return refusal
         if not self.consent.yes:
@@ -172,17 +181,21 @@ class RepairLoop(Console):
         return ""
 
     def _unwanted(self, job: Job) -> str:
-        if refusal := self.consent.refusal(job, self._name(job)):
+        """Returns why the user does not allow a job, or an empty string."""
+        if refusal := self.consent.refusal(job, self._job_name(job)):
             return refusal
         refusal = self.stop_consent.refusal(yes=self.consent.yes) if job.stops_cluster else ""
         return f"not applied: {refusal}" if refusal else ""
 
-    # Interrupted runs come first: what else is needed is only clear after them.
+    # Interrupted runs come first: only after them is it clear what else is needed.
 
     def _recover(self, sessions: Sessions) -> bool:
-        """Deals with what an interrupted run has left. Returns whether there was anything."""
-        left = [(name, entry) for name, session in sessions.items() for entry in session.recovered]
-        for name, entry in left:
+        """Reports the repairs that were interrupted, and finishes interrupted rollouts. Returns whether
+        there were any."""
+        recovered = [
+            (name, entry) for name, session in sessions.items() for entry in session.recovered
+        ]
+        for name, entry in recovered:
             where = "" if self.scope is Scope.NODE else f" on {name}"
             if entry.state is EntryState.UNDONE:
                 self.say(f"rolled back, because it was interrupted{where}: {entry.title}")
@@ -200,22 +213,25 @@ class RepairLoop(Console):
                 self.failed = True
             else:
                 self.say(f"- {job.title} …")
-                self._report(JobRun(job, sessions, self.planner, self._tell).resume(run))
+                self._report(JobRun(job, sessions, self.planner, self._say_indented).resume(run))
             if self.failed:
                 break
-        return bool(left or unfinished)
+        return bool(recovered or unfinished)
 
     def _show_unfinished(self, access: NodeAccess) -> bool:
-        _, known, failures = stored(self.planner.diagnosis.snapshots.visits)
+        """Shows the interrupted rollouts without continuing them. Returns whether any job has been
+        shown."""
+        _, stored_runs, failures = stored(self.planner.diagnosis.snapshots.visits)
         for name, why in failures.items():
             self.say(f"not checked: whether a run was interrupted on {name} ({why})")
-        for run in (run for run in known if run.open):
+        for run in (run for run in stored_runs if run.open):
             self._show_rest(run, access)
             self.say(run.doubt or "unless that run is still at work, it is continued first")
             self._say_undo(run)
         return bool(self.shown)
 
     def _show_rest(self, run: Run, access: NodeAccess) -> Job:
+        """Shows the job that finishes an interrupted run, and returns it."""
         verb = "undo" if run.state is State.UNDOING else "finish"
         job = Job(f"{verb} what was interrupted: {run.title}", run.rollout)
         if not run.doubt:
@@ -227,17 +243,18 @@ class RepairLoop(Console):
         return job
 
     def _say_undo(self, run: Run) -> None:
-        self.say(sh("  to undo it: hadoctor undo {} {}", self.nodes, run.identity))
+        self.say(sh("  to undo it: hadoctor undo {} {}", self.node_options, run.identity))
 
     # Output
 
-    def _name(self, job: Job) -> str:
+    def _job_name(self, job: Job) -> str:
         return job.title if self.scope is Scope.NODE else jobs.name(job)
 
-    def _tell(self, text: str) -> None:
+    def _say_indented(self, text: str) -> None:
         self.say(f"  {text}")
 
     def _introduce(self, *, brief: bool) -> None:
+        """Shows the diagnosis before the first plan, once. With `brief`, a summary may replace it."""
         if not self._introduced and brief and self._brief:
             self.show(summary(self.planner.diagnosis))
         elif not self._introduced:
@@ -251,28 +268,33 @@ class RepairLoop(Console):
                 self.say("")
 
     def _identity(self, result: JobResult) -> str:
-        """IDs of repairs are unique only on their node."""
+        """Returns the ID of a result for `hadoctor undo`. With --fix-cluster it includes the node, as IDs
+        of repairs are unique only on their node."""
         qualified = self.scope is Scope.CLUSTER and result.job.node and result.identity
         return f"{result.job.node}:{result.identity}" if qualified else result.identity
 
     def _report(self, result: JobResult) -> None:
         self.results.append(result)
         self.failed |= not result.verified
-        work, undo = result.job.work, sh("hadoctor undo {} {}", self.nodes, self._identity(result))
+        work, undo = (
+            result.job.work,
+            sh("hadoctor undo {} {}", self.node_options, self._identity(result)),
+        )
         if self.scope is Scope.FILES:
             undo = sh("on {}: hadoctor undo {}", result.job.node, result.identity)
         for line in result.lines(undo):
-            self._tell(line)
+            self._say_indented(line)
         if isinstance(work, Transfer) and result.verified:
             self.planner.installed.append(work)
             if self.scope is Scope.FILES:
                 copy = ("cp", result.backup) if result.backup else ("rm",)
-                self._tell(sh("or without hadoctor: {} {}", copy, work.order.path))
+                self._say_indented(sh("or without hadoctor: {} {}", copy, work.order.path))
         elif isinstance(work, Transfer) and result.state is Status.NO_ROUTE:
             self.say("")
             self.show(jobs.by_hand(Manual(work, "hadoctor does not carry the key")))
 
     def _conclude(self, access: NodeAccess) -> None:
+        """Shows the final diagnosis and what is left to do, or prints the JSON document."""
         diagnosis = self.planner.diagnosis
         if self.results:
             self.say("")
@@ -281,23 +303,27 @@ class RepairLoop(Console):
             self._show_diagnosis(possible_repairs(diagnosis) if offers else None)
         problems = any(finding.severity > Severity.INFO for finding in diagnosis.report.findings)
         if self.scope is Scope.NODE:
-            more = self._conclude_here(access, problems=problems)
+            fields = self._conclude_here(access, problems=problems)
         elif self.scope is Scope.FILES:
-            more = self._conclude_files()
+            fields = self._conclude_files()
         else:
-            more = self._conclude_cluster(problems=problems)
+            fields = self._conclude_cluster(problems=problems)
         if not self.human:
-            print_json({**document(diagnosis.report), **more})
+            print_json({**document(diagnosis.report), **fields})
 
     def _conclude_here(self, access: NodeAccess, *, problems: bool) -> dict[str, Any]:
-        (left,) = self.planned.by_node.values()
+        (remaining_plan,) = self.planned.by_node.values()
         selected = self.consent.select
         problems = problems or bool(selected and self.planner.diagnosis.report.findings)
-        if self.human and problems and not (self.shown or left.procedures):
-            alone = self.planner.plan_here(self.planner.diagnosis, access) if selected else left
+        if self.human and problems and not (self.shown or remaining_plan.procedures):
+            selected_plan = (
+                self.planner.plan_here(self.planner.diagnosis, access)
+                if selected
+                else remaining_plan
+            )
             self.say(
                 "another problem must be fixed first: run this again without --select"
-                if alone.repairs or alone.procedures
+                if selected_plan.repairs or selected_plan.procedures
                 else "--fix has no repair for this: follow the 'fix' lines above"
             )
         repairs = tuple(job.work for job in self.shown if isinstance(job.work, Repair))
@@ -307,17 +333,22 @@ class RepairLoop(Console):
             for result in self.results
             if isinstance(result.state, Status)
         ]
-        return {"plan": plan_report.machine(left._replace(repairs=repairs)), "repaired": repaired}
+        return {
+            "plan": plan_report.machine(remaining_plan._replace(repairs=repairs)),
+            "repaired": repaired,
+        }
 
     def _conclude_files(self) -> dict[str, Any]:
-        files = self._first.proposals if self._first else ()
+        files = self._first_plan.proposals if self._first_plan else ()
         copies = [
-            copy for file in files for copy in (*file.transfers, *(m.transfer for m in file.manual))
+            copy
+            for file in files
+            for copy in (*file.transfers, *(manual.transfer for manual in file.manual))
         ]
         steps = list(remaining(copies, self.planner.hosts()))
         if steps:
-            done = {*self.planner.installed}.issuperset(copies)
-            title = "what is left to do" if done else "only after all files are installed"
+            all_installed = {*self.planner.installed}.issuperset(copies)
+            title = "what is left to do" if all_installed else "only after all files are installed"
             self.show(jobs.still_to_do(title, steps))
         others = self.planned.by_node
         self.show(jobs.elsewhere(others))
@@ -336,14 +367,16 @@ class RepairLoop(Console):
         }
 
     def _conclude_cluster(self, *, problems: bool) -> dict[str, Any]:
-        left = {} if self.failed else self.planned.by_hand
-        self.show(jobs.elsewhere(left))
+        manual_plans = {} if self.failed else self.planned.by_hand
+        self.show(jobs.elsewhere(manual_plans))
         advice = (
-            self.shown or self.planned.proposals or any(plan.procedures for plan in left.values())
+            self.shown
+            or self.planned.proposals
+            or any(plan.procedures for plan in manual_plans.values())
         )
         if problems and not advice:
             self.say(jobs.nothing_planned(self.planned))
-        elif left and (codes := jobs.postponed(self.planned)):
+        elif manual_plans and (codes := jobs.postponed(self.planned)):
             self.say(f"not planned, because it can wait: add --select {codes}")
         return {
             "cluster_repair": {
@@ -351,12 +384,14 @@ class RepairLoop(Console):
                 "steps": [jobs.jobs_machine(job) for job in self.shown],
                 "results": [self._machine(result) for result in self.results],
                 "by_hand": {
-                    name: plan_report.machine(plan)["protocols"] for name, plan in left.items()
+                    name: plan_report.machine(plan)["protocols"]
+                    for name, plan in manual_plans.items()
                 },
             }
         }
 
     def _machine(self, result: JobResult) -> dict[str, Any]:
+        """Returns a result as a JSON object."""
         return {
             "title": result.job.title,
             "node": result.job.node or None,

@@ -1,4 +1,4 @@
-"""Carries out one job of a repair plan, and judges it by its outcome."""
+"""Carries out one job of a repair plan and verifies its outcome. It also asks for the user's consent."""
 
 from __future__ import annotations
 
@@ -52,21 +52,24 @@ _FAILED: dict[Status | State, str] = {
 }
 _OPEN = "INTERRUPTED; run this again to finish it, or 'hadoctor undo' with --all or --on"
 _STAYS = (LossKind.MOVE, LossKind.REPLICA, LossKind.UNCHECKED)
-"""A rollback would not make up for these, but only disrupt the services again."""
+"""The losses that do not cause a rollback: it would not make up for them, but only disrupt the services
+again."""
 
 
 class JobResult(NamedTuple):
+    """The outcome of one job."""
+
     job: Job
     identity: str
     state: Status | State
     why: str = ""
-    """Why it was not verified."""
+    """Why the job was not verified."""
     worse: tuple[str, ...] = ()
     """How the cluster differs from before, beyond what the user has accepted."""
     backup: str = ""
     interrupted: bool = False
     resumed: bool = False
-    """Whether it is the rest of an interrupted run, and has reached its end."""
+    """Whether the job has continued an interrupted run, and has reached its end."""
 
     @property
     def verified(self) -> bool:
@@ -74,18 +77,18 @@ class JobResult(NamedTuple):
         return (kept or self.resumed) and not self.worse
 
     def lines(self, undo: str) -> Iterator[str]:
-        """Yields the result for people. `undo`: the command for that."""
+        """Yields the lines that describe the result. `undo` is the command that undoes the job."""
         work, worse = self.job.work, "; ".join(self.worse)
-        final = isinstance(work, Repair) and not of_repair(work).open
-        way_back = "cannot be undone" if final else f"undo: {undo}"
+        irreversible = isinstance(work, Repair) and not of_repair(work).open
+        undo_note = "cannot be undone" if irreversible else f"undo: {undo}"
         if self.resumed:
             # Not "verified": the record does not say which findings it was for.
             yield self.state.value
         elif self.state in (Status.KEPT, State.DONE) and not self.why:
-            yield f"done; {way_back}" if worse else f"done and verified; {way_back}"
+            yield f"done; {undo_note}" if worse else f"done and verified; {undo_note}"
         elif self.state in (Status.UNDONE, State.UNDONE) and worse:
             yield f"FAILED, and its steps were undone: {self.why}"
-        elif final and self.state is Status.STUCK:
+        elif irreversible and self.state is Status.STUCK:
             yield f"FAILED and cannot be undone: {self.why}"
         else:
             yield f"{_FAILED.get(self.state, _OPEN)}: {self.why}"
@@ -95,7 +98,8 @@ class JobResult(NamedTuple):
 
 
 class JobRun:
-    """Records the state of the cluster when it is created, and leaves the planner with a new diagnosis."""
+    """The execution of one job. It records the state of the cluster when it is created, and leaves the
+    planner with a new diagnosis."""
 
     def __init__(self, job: Job, sessions: Sessions, planner: Planner, tell: Tell) -> None:
         self._job, self._sessions, self._planner = job, sessions, planner
@@ -109,11 +113,14 @@ class JobRun:
         self._during = Accepted(job.disruption, job.prediction.losses)
 
     def carry_out(self, *, ask: bool) -> JobResult:
-        """`ask`: whether somebody can confirm that a repair has not cut the connection."""
+        """Applies the job and verifies it. `ask` says whether a user can confirm that a repair has not cut
+        the connection."""
         job = self._job
         if isinstance(job.work, Rollout):
-            how = self._sessions, self._during, self._tell, self._objection
-            return self._judged(JobResult(job, *rollouts.carry_out(job.title, job.work, *how)))
+            arguments = self._sessions, self._during, self._tell, self._objection
+            return self._judged(
+                JobResult(job, *rollouts.carry_out(job.title, job.work, *arguments))
+            )
         with working("  applying and verifying"):
             return self._judged(self._on_node(job.work, ask=ask))
 
@@ -126,6 +133,7 @@ class JobRun:
         return result._replace(resumed=result.state is goal, worse=tuple(worse))
 
     def _on_node(self, work: Repair | Transfer, *, ask: bool) -> JobResult:
+        """Applies a repair or a file transfer on its node, and keeps it or rolls it back."""
         session, failed, interrupted = self._sessions[self._job.node], False, False
         with DeferSignals() as signals:
             try:
@@ -161,7 +169,7 @@ class JobRun:
         )
 
     def _objection(self) -> str:
-        """Returns why the change must not stay, or nothing."""
+        """Returns why the change must be rolled back, or an empty string."""
         work = self._job.work
         if isinstance(work, Transfer):
             self._planner.diagnose_again()
@@ -169,7 +177,7 @@ class JobRun:
         limit = work.settle if isinstance(work, Repair) else SETTLE
         try:
             why = unresolved(
-                self._job.cures, self._before, self._report, limit, self._reacting, self._tell
+                self._job.cures, self._before, self._fresh_report, limit, self._reacting, self._tell
             )
         except RefusedError as error:
             return str(error)
@@ -178,8 +186,8 @@ class JobRun:
             return why
         return "; ".join(described(loss for loss in self._unaccepted() if loss.kind not in _STAYS))
 
-    def _report(self) -> Report:
-        """Diagnoses again. Errors that the job has only revealed are left out."""
+    def _fresh_report(self) -> Report:
+        """Diagnoses again and returns the report, without the errors that the job has only revealed."""
         self._planner.diagnose_again()
         answering = {node.name for node in self._planner.diagnosis.snapshots.members}
         for name in set(self._nodes) - answering:
@@ -194,6 +202,7 @@ class JobRun:
         return report._replace(findings=tuple(findings))
 
     def _reacting(self) -> bool:
+        """Returns whether the cluster or the node is still reacting to the change."""
         access, work, name = self._sessions.access, self._job.work, self._job.node
         if not isinstance(work, Repair):
             return poll(access, self._nodes).in_transition
@@ -201,6 +210,7 @@ class JobRun:
         return unsettled(work, node.facts, access.world(name))
 
     def _against_rollback(self, work: Repair | Transfer) -> str:
+        """Returns the harm that a rollback would do, or an empty string."""
         if isinstance(work, Transfer):
             return ""
         commands = [step.undo for step in reversed(work.steps) if isinstance(step, Command)]
@@ -210,12 +220,14 @@ class JobRun:
         return "; ".join(prediction.objections)
 
     def _unaccepted(self) -> list[Loss]:
+        """Returns the losses beyond those that the user has accepted. They are measured only once."""
         if self._losses is None and self._baseline:
             lasting = frozenset(self._job.prediction.lasting)
             self._losses = self._baseline.losses(Accepted(self._job.disruption, lasting))
         return self._losses or []
 
     def _judged(self, result: JobResult) -> JobResult:
+        """Returns the result with the ways in which the cluster is now worse than before."""
         if result.state in (Status.KEPT, State.DONE):
             return result._replace(worse=tuple(described(self._unaccepted())))
         unchanged = result.state in (Status.UNCHANGED, Status.NO_ROUTE, State.REFUSED)
@@ -223,7 +235,7 @@ class JobRun:
             described(self._baseline.losses(Accepted())) if self._baseline and not unchanged else []
         )
         try:
-            worse += added_errors(self._before, self._report()) if not unchanged else ()
+            worse += added_errors(self._before, self._fresh_report()) if not unchanged else ()
         except RefusedError as error:
             worse.append(str(error))
         return result._replace(worse=tuple(worse))
@@ -233,13 +245,15 @@ class JobRun:
 
 
 class Consent(NamedTuple):
+    """The options --dry-run, --yes, --allow and --select, which say what may be repaired."""
+
     dry_run: bool
     yes: bool
     allowed: Disruption
     select: tuple[str, ...] = ()
 
     def why_not(self, *, root: bool) -> str:
-        """Returns why nothing may be changed."""
+        """Returns why nothing may be changed, or an empty string."""
         if self.dry_run:
             return "this is a dry run"
         if not root:
@@ -266,33 +280,35 @@ class Consent(NamedTuple):
         return "" if self.yes or yes_or_no(printable(question)) else "skipped"
 
     def _selects(self, job: Job) -> bool:
-        """A prefix such as PCM does not select this very repair."""
+        """Returns whether --select names a rule of the job, or its group. A prefix such as PCM is not
+        specific enough."""
         rules = filter(None, (rule_of(symptom.code) for symptom in job.cures))
         return any({rule.code, rule.group} & {*split_codes(self.select)} for rule in rules)
 
 
 class StopConsent:
-    """The confirmation for a stop of all nodes at once: the name of the cluster.
+    """The consent to stop all nodes at once, which the user gives with the name of the cluster.
 
-    `nodes`: their facts by name. `given`: the value of --stop-cluster; a wrong one ends the program."""
+    `nodes` has the facts of each node by name. `cluster_name` is the value of --stop-cluster; a wrong one
+    ends the program."""
 
-    def __init__(self, nodes: Mapping[str, Facts], given: str | None) -> None:
+    def __init__(self, nodes: Mapping[str, Facts], cluster_name: str | None) -> None:
         confs = (facts.get(CorosyncFile) for facts in nodes.values())
-        named = (
+        names = (
             conf.text("totem.cluster_name") for conf in confs if isinstance(conf, CorosyncFile)
         )
-        # A cluster without a name goes by those of its nodes.
-        self._names = list(dict.fromkeys(filter(None, named))) or list(nodes)
-        self._given = given is not None
-        if given is not None and given not in self._names:
+        # If the cluster has no name, the name of any of its nodes is accepted.
+        self._names = list(dict.fromkeys(filter(None, names))) or list(nodes)
+        self._confirmed_by_option = cluster_name is not None
+        if cluster_name is not None and cluster_name not in self._names:
             known = " or ".join(map(repr, self._names))
-            fail(f"--stop-cluster names {given!r}, but this cluster is {known}", Exit.USAGE)
+            fail(f"--stop-cluster names {cluster_name!r}, but this cluster is {known}", Exit.USAGE)
 
     @paused()
     def refusal(self, *, yes: bool) -> str:
         """Returns why the cluster must not be stopped; empty if it may be. With `yes`, nobody is asked."""
         name = self._names[0]
-        if self._given:
+        if self._confirmed_by_option:
             return ""
         if yes:
             return sh("it stops all nodes, which needs --stop-cluster {}", name)

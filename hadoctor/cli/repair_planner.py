@@ -46,6 +46,9 @@ class Scope(Enum):
 
 
 class Planner:
+    """Diagnoses and plans. `diagnosis` has the findings of the selected rules; a second diagnosis has those
+    of all rules."""
+
     def __init__(
         self, options: Options, scope: Scope, on: Sequence[str], say: Callable[[str], None]
     ) -> None:
@@ -57,26 +60,26 @@ class Planner:
         self._all_rules = Looker(options._replace(select=())) if options.select else self.looker
         self._selected = {code for kind in SCOPES for code, _ in self.looker.rules.names(kind)}
         self.installed: list[Transfer] = []
-        self._accept(self.looker.look(progress=True))
+        self._set_diagnosis(self.looker.poll(progress=True))
         snapshots = self.diagnosis.snapshots
         if scope is Scope.CLUSTER and (
-            more := running_nodes(snapshots.visits, snapshots.unreachable)
+            running := running_nodes(snapshots.visits, snapshots.unreachable)
         ):
-            self.looker.on = more
+            self.looker.on = running
             self.diagnose_again()
 
     def diagnose_again(self) -> None:
         local = self.scope is Scope.NODE
-        self._accept(self.looker.look() if local else self.looker.again(self.diagnosis))
+        self._set_diagnosis(self.looker.poll() if local else self.looker.poll_again(self.diagnosis))
 
-    def _accept(self, diagnosis: Diagnosis) -> None:
-        self.diagnosis = self.whole = diagnosis
+    def _set_diagnosis(self, diagnosis: Diagnosis) -> None:
+        self.diagnosis = self.full_diagnosis = diagnosis
         if self._all_rules is not self.looker:
-            self.whole = self._all_rules.diagnose(diagnosis.snapshots)
+            self.full_diagnosis = self._all_rules.diagnose(diagnosis.snapshots)
 
     @contextmanager
     def access(self) -> Iterator[NodeAccess]:
-        """Gives a way to read from the nodes that needs no lock."""
+        """Yields read access to the nodes, which needs no lock."""
         if self.scope is Scope.NODE:
             (node,) = self.diagnosis.snapshots.members
             yield this_machine(node.name, node.targets)
@@ -85,7 +88,7 @@ class Planner:
                 yield access
 
     def hosts(self) -> list[Host]:
-        pythons = {visit.name: visit.python for visit in self.diagnosis.snapshots.visits}
+        pythons = {result.name: result.python for result in self.diagnosis.snapshots.visits}
         members = (node for node in self.diagnosis.snapshots.members if node.name in pythons)
         return [
             Host(member.name, member.facts, member.targets.corosync, pythons[member.name])
@@ -96,17 +99,19 @@ class Planner:
         """Returns the report by which a job on this node is judged; without a node, that of the
         cluster. Raises RefusedError."""
         if not node or self.scope is Scope.NODE:
-            return self.whole.report
-        snapshots, looker = self.diagnosis.snapshots, self._all_rules
-        for member, visit in zip(snapshots.members, snapshots.visits, strict=True):
-            if visit.name == node:
-                alone = diagnose(
-                    this_node(visit.node, member.targets), looker.rules, looker.settings
+            return self.full_diagnosis.report
+        snapshots, collector = self.diagnosis.snapshots, self._all_rules
+        for member, result in zip(snapshots.members, snapshots.visits, strict=True):
+            if result.name == node:
+                node_diagnosis = diagnose(
+                    this_node(result.node, member.targets), collector.rules, collector.settings
                 )
-                future = parse(looker.options.target)
-                if not future.distribution:
-                    return alone.report
-                return with_upgrade(alone.report, future, looker.rules, looker.settings)
+                upgrade_targets = parse(collector.options.target)
+                if not upgrade_targets.distribution:
+                    return node_diagnosis.report
+                return with_upgrade(
+                    node_diagnosis.report, upgrade_targets, collector.rules, collector.settings
+                )
         raise RefusedError(f"{node} no longer answers")
 
     def plan(self, access: NodeAccess, scope: Scope | None = None) -> RepairPlan:
@@ -119,9 +124,11 @@ class Planner:
         with working("planning repairs"):
             if scope is Scope.NODE:
                 (name,) = facts
-                alike = cache(partial(seen_from, access, name, facts[name].get(RunningMap)))
-                plans = {name: self.plan_here(self.whole, access)}
-                planned = repair_plan((), (), plans, facts, gate, lambda r: alike().printed(r))
+                node_view = cache(partial(seen_from, access, name, facts[name].get(RunningMap)))
+                plans = {name: self.plan_here(self.full_diagnosis, access)}
+                planned = repair_plan(
+                    (), (), plans, facts, gate, lambda rollout: node_view().printed(rollout)
+                )
                 repairs = planned.by_node[name].repairs
                 return planned._replace(
                     jobs=tuple(job for job in planned.jobs if job.work in repairs)
@@ -136,11 +143,11 @@ class Planner:
             }
             findings = [
                 reported
-                for reported in self.whole.report.findings
+                for reported in self.full_diagnosis.report.findings
                 if (reported.code, reported.finding.about) not in opened
             ]
-            joint = wanted.procedures(copies, self.hosts(), findings, self._selected)
-            planned = repair_plan(files, joint, plans, facts, gate, cache(gate.rollout))
+            procedures = wanted.procedures(copies, self.hosts(), findings, self._selected)
+            planned = repair_plan(files, procedures, plans, facts, gate, cache(gate.rollout))
         if scope is Scope.FILES:
             return planned._replace(
                 jobs=tuple(job for job in planned.jobs if isinstance(job.work, Transfer))
@@ -166,14 +173,18 @@ class Planner:
             shown += (finding for finding in report.findings if finding.severity is Severity.INFO)
         codes: dict[str, set[str]] = {}
         for cause in filter(self._wants, shown):
-            for name in cause.on or [visit.name for visit in self.diagnosis.snapshots.visits]:
+            for name in cause.on or [result.name for result in self.diagnosis.snapshots.visits]:
                 codes.setdefault(name, set()).add(cause.code)
         return codes
 
     def _wants(self, finding: Reported) -> bool:
+        """Returns whether the rule of a finding is selected, together with any rule that its fix
+        requires."""
         fix = finding.finding.fix
-        also = SELECTED_WITH.get(finding.code, finding.code) if fix and fix.edits else finding.code
-        return self._selected >= {finding.code, also}
+        required = (
+            SELECTED_WITH.get(finding.code, finding.code) if fix and fix.edits else finding.code
+        )
+        return self._selected >= {finding.code, required}
 
     def _wait_until_idle(self, access: NodeAccess) -> None:
         polls = []
@@ -187,24 +198,27 @@ class Planner:
             self.diagnose_again()
 
     def _node_plans(self, files: Collection[Proposal]) -> dict[str, Plan]:
-        """A node with a file in doubt might give the opposite advice on its own. With the wrong
-        corosync.conf it gets no plan, and with the wrong key only what is harmless."""
-        looker, snapshots, causes = self._all_rules, self.diagnosis.snapshots, self.causes()
-        doubts = {name: file.file for file in files for name in file.doubtful}
+        """Returns the plan of each node. A node that may have a wrong file could give the opposite advice
+        on its own. So a node with the wrong corosync.conf gets no plan, and one with the wrong key only
+        harmless repairs."""
+        collector, snapshots, causes = self._all_rules, self.diagnosis.snapshots, self.causes()
+        suspect_files = {name: file.file for file in files for name in file.doubtful}
         # Loading is not safe in several threads at once.
-        looker.rules.load(peers=False)
+        collector.rules.load(peers=False)
         upgrade = self.diagnosis.report.upgrade if self.scope is Scope.CLUSTER else None
-        early = {finding.code for finding in upgrade.preparations} if upgrade else set()
-        future = parse(looker.options.target) if early else None
-        for_node = partial(plan_on, selected=bool(self.looker.options.select), future=future)
+        preparations = {finding.code for finding in upgrade.preparations} if upgrade else set()
+        upgrade_targets = parse(collector.options.target) if preparations else None
+        for_node = partial(
+            plan_on, selected=bool(self.looker.options.select), future=upgrade_targets
+        )
         with ThreadPoolExecutor() as pool:
             futures = {
                 node.name: pool.submit(
-                    for_node, visit, node.targets, codes, looker.rules, looker.settings
+                    for_node, result, node.targets, codes, collector.rules, collector.settings
                 )
-                for node, visit in zip(snapshots.members, snapshots.visits, strict=True)
-                if (codes := causes.get(node.name, set()) | early)
-                and doubts.get(node.name, "authkey") == "authkey"
+                for node, result in zip(snapshots.members, snapshots.visits, strict=True)
+                if (codes := causes.get(node.name, set()) | preparations)
+                and suspect_files.get(node.name, "authkey") == "authkey"
             }
         plans = {}
         for name, future_plan in futures.items():
@@ -213,7 +227,7 @@ class Planner:
                     f"{name} no longer answers; for its repairs, run 'hadoctor diagnose --fix' there"
                 )
             else:
-                plans[name] = _harmless(planned) if name in doubts else planned
+                plans[name] = _harmless(planned) if name in suspect_files else planned
         return plans
 
 

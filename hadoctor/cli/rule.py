@@ -1,4 +1,4 @@
-"""`hadoctor rule CODE`: the page of a rule; `--all`: every rule in a line."""
+"""`hadoctor rule`: shows the page of a rule, lists all rules, and tests or trusts site rules."""
 
 from __future__ import annotations
 
@@ -35,41 +35,41 @@ def rule(
         typer.Argument(metavar="[PATH]", help="With test: a folder. With trust: a settings file."),
     ] = None,
     config: ConfigFile = None,
-    every: Annotated[bool, typer.Option("--all", help="List all rules.")] = False,
+    all_: Annotated[bool, typer.Option("--all", help="List all rules.")] = False,
 ) -> None:
     from hadoctor.cli.exit import name_ineffective
     from hadoctor.engine.registry import all_rules, find, find_group
     from hadoctor.phrase import did_you_mean
     from hadoctor.source import suggest
 
-    name_ineffective({"CODE with --all": every and code is not None})
+    name_ineffective({"CODE with --all": all_ and code is not None})
     if code == "test":
         run_tests(path, config)
     if code == "trust":
         run_trust(path or config)
     if path is not None:
         fail(f"rule takes one code, not also {path!r}", Exit.USAGE)
-    if every or code is None:
+    if all_ or code is None:
         _print_rules((*all_rules(), *site_rules(config)))
         return
-    found, group = find(code), find_group(code)
-    if found is None and group is not None:
+    built_in, group = find(code), find_group(code)
+    if built_in is None and group is not None:
         _print(group[0].page)
         print()
-        for one in group[1]:
-            print(f"{one.code}  {one.name}")
+        for member in group[1]:
+            print(f"{member.code}  {member.name}")
         return
-    if found is None:
-        for own in site_rules(config):
-            if code.upper() == own.code or code.lower() == own.name:
-                _print(own.page)
-                print(f"\nseverity: {own.severity.word}, a site rule")
+    if built_in is None:
+        for site_rule in site_rules(config):
+            if code.upper() == site_rule.code or code.lower() == site_rule.name:
+                _print(site_rule.page)
+                print(f"\nseverity: {site_rule.severity.word}, a site rule")
                 return
-        names = [text for r in all_rules() for text in (r.code, r.name)]
+        names = [text for known in all_rules() for text in (known.code, known.name)]
         near = suggest(code.upper(), names) or suggest(code.lower(), names)
         fail(f"unknown rule {code!r}{did_you_mean(near)}", Exit.USAGE)
-    _print(found.page)
-    print(f"\nseverity: {found.severity.word}, since hadoctor {found.since}")
+    _print(built_in.page)
+    print(f"\nseverity: {built_in.severity.word}, since hadoctor {built_in.since}")
 
 
 def _print_rules(rules: Sequence[Rule]) -> None:
@@ -109,32 +109,35 @@ def _print(page: str) -> None:
 
 
 def site_rules(settings: str | None) -> list[Rule]:
-    """Broken settings must not keep anybody from reading the built-in rules."""
+    """Returns the site rules. Errors are only printed: broken settings must not keep anybody from reading
+    the built-in rules."""
     try:
         config = _config(settings)
     except ConfigError as error:
         say(str(error))
         return []
-    found = []
-    for one in of_config(config) if config.rules else ():
-        if isinstance(one, Input):
-            say(f"{one.path}: {one.error}")
+    rules = []
+    for loaded in of_config(config) if config.rules else ():
+        if isinstance(loaded, Input):
+            say(f"{loaded.path}: {loaded.error}")
         else:
-            found.append(one.rule)
-    return found
+            rules.append(loaded.rule)
+    return rules
 
 
 def run_tests(folder: str | None, settings: str | None) -> NoReturn:
     from hadoctor.engine.site_rules import failures
 
-    found = in_folders([folder]) if folder else of_config(_with_rules(settings))
+    rules = in_folders([folder]) if folder else of_config(_with_rules(settings))
     failed = 0
-    for one in found:
-        reasons = [one.error] if isinstance(one, Input) else list(failures(one))
+    for loaded in rules:
+        reasons = [loaded.error] if isinstance(loaded, Input) else list(failures(loaded))
         failed += bool(reasons)
-        for line in [f"FAILED {one.path}: {why}" for why in reasons] or [f"ok     {one.path}"]:
+        for line in [f"FAILED {loaded.path}: {why}" for why in reasons] or [
+            f"ok     {loaded.path}"
+        ]:
             print(printable(line))
-    print(f"{len(found) - failed} passed, {failed} failed")
+    print(f"{len(rules) - failed} passed, {failed} failed")
     sys.exit(Exit.FINDINGS if failed else Exit.CLEAN)
 
 
@@ -155,6 +158,7 @@ def _config(settings: str | None) -> Config:
 
 
 def _with_rules(settings: str | None) -> Config:
+    """Returns the settings. Ends the program if they name no site rules."""
     try:
         config = _config(settings)
     except ConfigError as error:

@@ -1,4 +1,5 @@
-"""`hadoctor show`: the state of nodes, to be checked on another machine; the settings; their schema."""
+"""`hadoctor show`: prints the state of nodes for a check on another machine, the settings in effect, or
+their schema."""
 
 from __future__ import annotations
 
@@ -134,27 +135,27 @@ def _save_all(on: list[str], folder: str) -> None:
 
     if os.path.exists(folder) and not os.path.isdir(folder):
         fail(f"-o takes a folder, and {folder} is a file", Exit.USAGE)
-    found = ask_all(on, look=partial(all_probes, thorough=True))
-    paths = {visit.name: os.path.join(folder, f"{visit.name}.json") for visit in found.visits}
+    survey = ask_all(on, poll=partial(all_probes, thorough=True))
+    paths = {result.name: os.path.join(folder, f"{result.name}.json") for result in survey.visits}
     try:
         os.makedirs(folder, 0o700, exist_ok=True)
-        for visit in found.visits:
-            _write_whole(paths[visit.name], dump(visit.node) + "\n")
+        for result in survey.visits:
+            _write_whole(paths[result.name], dump(result.node) + "\n")
     except OSError as error:
         fail(f"cannot write to {folder}: {(error.strerror or str(error)).lower()}", Exit.USAGE)
     print(*paths.values(), sep="\n")
-    say_unreachable(found.unreachable)
-    for one in found.unreachable:
-        if os.path.exists(old := os.path.join(folder, f"{one.name}.json")):
+    say_unreachable(survey.unreachable)
+    for unreachable in survey.unreachable:
+        if os.path.exists(old := os.path.join(folder, f"{unreachable.name}.json")):
             say(f"{old} is from an earlier run")
-    sys.exit(Exit.INPUT if found.unreachable else Exit.CLEAN)
+    sys.exit(Exit.INPUT if survey.unreachable else Exit.CLEAN)
 
 
 def _write_whole(path: str, text: str) -> None:
-    """The file gets its name when it is complete."""
+    """Writes a file under a temporary name, and renames it when it is complete."""
     from hadoctor.util.files import put, undisturbed
 
-    part = f"{path}.{os.urandom(4).hex()}.part"
+    temporary = f"{path}.{os.urandom(4).hex()}.part"
     with undisturbed():
-        put(part, text.encode())
-        os.replace(part, path)
+        put(temporary, text.encode())
+        os.replace(temporary, path)

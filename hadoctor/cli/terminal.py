@@ -224,10 +224,11 @@ def still_there() -> bool:
 def ask_all(
     on: Sequence[str],
     meanwhile: Callable[[], object] = lambda: None,
-    look: Look | None = None,
+    poll: Look | None = None,
     earlier: Sequence[Visit] = (),
 ) -> Survey:
-    """`on`: the values of --on. Ends the program if no node answers."""
+    """Polls all nodes over ssh. `on` has the values of --on, and is empty for --all. Ends the program if no
+    node answers."""
     destinations = [word.strip() for words in on for word in words.split(",")]
     for destination in destinations:
         if not is_destination(destination):
@@ -238,11 +239,11 @@ def ask_all(
     if not destinations and not any(map(os.path.exists, ("/etc/corosync", "/usr/sbin/corosync"))):
         fail("this computer is not a cluster node: name one with --on NODE", Exit.USAGE)
     with working("waiting for the nodes"), counting_progress() as advance:
-        found = survey(destinations, _password, advance, meanwhile, look, earlier)
-    if not found.visits:
-        say_unreachable(found.unreachable)
+        results = survey(destinations, _password, advance, meanwhile, poll, earlier)
+    if not results.visits:
+        say_unreachable(results.unreachable)
         sys.exit(Exit.INPUT)
-    return found
+    return results
 
 
 def say_unreachable(nodes: Sequence[Unreachable]) -> None:
@@ -255,7 +256,7 @@ def say_unreachable(nodes: Sequence[Unreachable]) -> None:
 @cache
 @paused()
 def _password() -> str | None:
-    """Asked once per run, and only on a terminal."""
+    """Asks for the sudo password, once per run and only on a terminal."""
     from getpass import getpass
 
     if not sys.stdin.isatty():

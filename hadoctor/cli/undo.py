@@ -1,4 +1,4 @@
-"""`hadoctor undo`: undoes a repair."""
+"""`hadoctor undo`: lists and undoes repairs."""
 
 from __future__ import annotations
 
@@ -91,25 +91,28 @@ def undo(
 
 
 class Item(NamedTuple):
+    """A repair of one node, or a change of the whole cluster."""
+
     identity: str
     title: str
     state: str
     node: str = ""
-    """Empty for this node, and for the whole cluster."""
+    """The node of the repair. It is empty for this node, and for the whole cluster."""
     notes: str = ""
     in_effect: bool = True
     lasting: str = ""
-    """What stays, if nothing of it can be undone."""
+    """The effects that remain, if no part of the repair can be undone."""
     unreadable: bool = False
     cures: tuple[Symptom, ...] = ()
 
     @property
     def name(self) -> str:
-        """IDs are unique only on their node."""
+        """Returns the ID with its node, as IDs are unique only on their node."""
         return f"{self.node}:{self.identity}" if self.node else self.identity
 
     @property
-    def what(self) -> str:
+    def description(self) -> str:
+        """Returns the title with the node."""
         place = f" on {self.node}" * bool(self.node)
         return self.title.removesuffix(place) + place
 
@@ -117,60 +120,67 @@ class Item(NamedTuple):
         return f"{self.name}  {self.state:<8}  {self.title}" + f" ({self.notes})" * bool(self.notes)
 
 
-def of_journal(one: Listed | Unreadable, node: str = "") -> Item:
-    if isinstance(one, Unreadable):
-        return Item(one.identity, f"cannot be read: {one.why}", "unknown", node, unreadable=True)
-    entry, way = one.entry, one.way
-    closed = not entry.state.open and not way.open
-    # An older release marked repairs as undone that cannot be undone.
-    state = State.KEPT if closed and entry.state is State.UNDONE else entry.state
+def of_journal(record: Listed | Unreadable, node: str = "") -> Item:
+    if isinstance(record, Unreadable):
+        return Item(
+            record.identity, f"cannot be read: {record.why}", "unknown", node, unreadable=True
+        )
+    entry, reversibility = record.entry, record.way
+    irreversible = not entry.state.open and not reversibility.open
+    # A journal of an older release may list a repair as undone although it cannot be undone.
+    state = State.KEPT if irreversible and entry.state is State.UNDONE else entry.state
     return Item(
         entry.identity,
         entry.title,
         state.value,
         node,
-        "; ".join(filter(None, ("cannot be undone" if closed else "", entry.why))),
+        "; ".join(filter(None, ("cannot be undone" if irreversible else "", entry.why))),
         entry.state in (State.KEPT, State.STUCK),
-        "" if way.open else "; ".join(way.lasting),
+        "" if reversibility.open else "; ".join(reversibility.lasting),
         cures=entry.cures,
     )
 
 
 def chosen(items: Sequence[Item], identity: str | None, how_to_list: str) -> tuple[Item, bool]:
-    """What to undo, and whether newer ones were skipped because they cannot be undone. `items`: oldest
-    first."""
+    """Returns the item to undo, and whether newer ones were skipped because they cannot be undone. `items`
+    are sorted oldest first. Ends the program if there is none."""
     if identity is None:
-        wanted = [one for one in items if one.in_effect]
-        if not wanted:
+        candidates = [item for item in items if item.in_effect]
+        if not candidates:
             fail("there is no repair to undo", Exit.USAGE)
     else:
-        wanted = [one for one in items if identity in (one.name, one.identity)]
-        if not wanted:
+        candidates = [item for item in items if identity in (item.name, item.identity)]
+        if not candidates:
             fail(f"unknown repair {identity!r}; to list all repairs: {how_to_list}", Exit.USAGE)
-        if wanted[1:]:
-            names = " or ".join(one.name for one in wanted)
+        if candidates[1:]:
+            names = " or ".join(item.name for item in candidates)
             fail(f"several nodes have a repair with this ID: use {printable(names)}", Exit.USAGE)
-    for number, one in enumerate(reversed(wanted)):
-        if one.unreadable:
+    for number, item in enumerate(reversed(candidates)):
+        if item.unreadable:
             # The user means this repair: undoing an older one instead would be a surprise.
-            fail(f"nothing was undone: {printable(f'{one.name} {one.title}')}", Exit.UNDONE)
-        if not one.lasting:
-            return one, number > 0
-        text = f"cannot be undone: {one.what} ({one.lasting})"
+            fail(f"nothing was undone: {printable(f'{item.name} {item.title}')}", Exit.UNDONE)
+        if not item.lasting:
+            return item, number > 0
+        text = f"cannot be undone: {item.description} ({item.lasting})"
         print(printable(text), file=sys.stderr, flush=True)
     sys.exit(Exit.UNDONE)
 
 
-def conclude(item: Item, why: str, worse: Sequence[str], *, undone: bool, passed: bool) -> None:
-    """`why`: what was not undone. `worse`: losses that were not predicted. `passed`: as from `chosen`."""
+def conclude(item: Item, why: str, worse: Sequence[str], *, undone: bool, skipped: bool) -> None:
+    """Prints the outcome of an undo, and exits with an error if it is incomplete. `why` says what was not
+    undone. `worse` has the losses that were not predicted. `skipped` says whether newer repairs were
+    skipped."""
     if worse:
         say(printable(f"the cluster is not as before: {'; '.join(worse)}; run 'hadoctor diagnose'"))
     if not undone:
         fail(f"could not be undone: {printable(why)}", Exit.UNDONE)
     if why:
-        fail(f"partly undone: {printable(item.what)}; not undone: {printable(why)}", Exit.UNDONE)
-    tell(f"undone: {item.what}")
-    if passed or worse:
+        fail(
+            f"partly undone: {printable(item.description)}; not undone: {printable(why)}",
+            Exit.UNDONE,
+        )
+    tell(f"undone: {item.description}")
+    if skipped or worse:
         sys.exit(Exit.UNDONE)
 
 
@@ -181,17 +191,18 @@ def tell(text: str) -> None:
 # Lists and undoes the repairs of this node or of all nodes, and the changes of the whole cluster.
 
 _STAMP = len("20250101T000000Z")
-"""All IDs begin with their time."""
+"""The length of the timestamp with which all IDs begin."""
 
 
 def list_repairs(on: Sequence[str] | None) -> None:
-    """`on`: the values of --on; empty for --all, and None for this node alone."""
+    """Prints all repairs. `on` has the values of --on; it is empty for --all, and None for this node
+    alone."""
     if on is None:
         _mention_runs()
         for item in _items({"": journal_undo.listed(Journal())}, ()):
             tell(str(item))
         return
-    survey = ask_all(on, look=configurations)
+    survey = ask_all(on, poll=configurations)
     with working("reading the journals"):
         journals, changes, failures = stored(survey.visits)
     for item in _items(journals, changes):
@@ -206,30 +217,32 @@ def list_repairs(on: Sequence[str] | None) -> None:
 def undo_repair(
     on: Sequence[str] | None, identity: str | None, stop: str | None, *, yes: bool
 ) -> None:
-    """`stop`: the name of the cluster, if it may be stopped on all nodes at once. Raises RefusedError."""
+    """Undoes a repair, or raises RefusedError. `stop` is the name of the cluster, if it may be stopped on
+    all nodes at once."""
     if on is None:
         _mention_runs()
-        here = this_machine(os.uname().nodename, with_installed(DEFAULTS))
-        with Sessions(here=here) as sessions:
+        local_access = this_machine(os.uname().nodename, with_installed(DEFAULTS))
+        with Sessions(here=local_access) as sessions:
             refuse(sessions.unreachable.values())
-            _Undo(sessions, [], ask=not yes and sys.stdin.isatty()).latest(identity, ())
+            _Undo(sessions, [], ask=not yes and sys.stdin.isatty()).undo(identity, ())
         return
     if not yes and not sys.stdin.isatty():
         fail("nothing was undone: there is no terminal to ask; use --yes", Exit.USAGE)
-    survey = ask_all(on, look=configurations)
+    survey = ask_all(on, poll=configurations)
     say_unreachable(survey.unreachable)
-    consent = StopConsent({visit.name: _facts(visit) for visit in survey.visits}, stop)
+    consent = StopConsent({result.name: _facts(result) for result in survey.visits}, stop)
     with working("locking the nodes"):
         sessions = Sessions(survey.visits)
     with sessions:
-        undo = _Undo(
+        undo_run = _Undo(
             sessions, ["--on", ",".join(on)] if on else ["--all"], ask=not yes, consent=consent
         )
-        undo.latest(identity, [node.name for node in survey.unreachable])
+        undo_run.undo(identity, [node.name for node in survey.unreachable])
 
 
 class _Undo:
-    """`options`: those that name the nodes; none for this node alone, which cannot undo a rollout."""
+    """One run of `hadoctor undo`. `options` are the words of the command line that name the nodes. They are
+    empty for this node alone, which cannot undo a rollout."""
 
     def __init__(
         self,
@@ -241,7 +254,7 @@ class _Undo:
     ) -> None:
         self._sessions, self._options, self._ask, self._consent = sessions, options, ask, consent
 
-    def latest(self, identity: str | None, unreachable: Sequence[str]) -> None:
+    def undo(self, identity: str | None, unreachable: Sequence[str]) -> None:
         """Undoes the change with this ID; without one, an unfinished run or else the latest change."""
         sessions, how_to_list = self._sessions, sh("hadoctor undo {} --list", self._options)
         journals = {}
@@ -249,33 +262,34 @@ class _Undo:
             where = f" on {name}" * bool(self._options)
             for entry in session.recovered:
                 tell(f"interrupted{where}, now {entry.state.value}: {entry.title}")
-            # It then counts as unreachable.
+            # A node whose connection is lost counts as unreachable.
             with suppress(LostError):
                 journals[name * bool(self._options)] = listing(session.connection)
-        known = {run.identity: run for run in runs(sessions)} if self._options else {}
+        runs_by_id = {run.identity: run for run in runs(sessions)} if self._options else {}
         for name, why in sessions.unreachable.items():
             say(printable(f"{name}: {why}"))
-        # Whatever came later, an unfinished run is what keeps the cluster from being changed.
-        identity = identity or next((run.identity for run in known.values() if run.open), None)
+        # An unfinished run comes first even if it is not the latest, as it blocks all changes to the
+        # cluster.
+        identity = identity or next((run.identity for run in runs_by_id.values() if run.open), None)
         if identity is None and (missing := [*unreachable, *sessions.unreachable]):
             why = f"the latest repair may be on {listed(missing)}, so name one: {how_to_list}"
             raise RefusedError(why)
-        item, passed = chosen(_items(journals, known.values()), identity, how_to_list)
+        item, skipped = chosen(_items(journals, runs_by_id.values()), identity, how_to_list)
         if item.state == ActionsState.UNDONE.value:
-            tell(f"already undone: {item.what}")
-        elif item.identity in known:
-            self._run(item, known[item.identity], passed=passed)
+            tell(f"already undone: {item.description}")
+        elif item.identity in runs_by_id:
+            self._undo_rollout(item, runs_by_id[item.identity], skipped=skipped)
         else:
-            self._repair(item, passed=passed)
+            self._repair(item, skipped=skipped)
 
-    def _repair(self, item: Item, *, passed: bool) -> None:
+    def _repair(self, item: Item, *, skipped: bool) -> None:
         access, node = self._sessions.access, item.node or next(iter(self._sessions))
         try:
             commands = self._sessions[node].undo_commands(item.identity)
         except LostError as error:
             raise RefusedError(f"{node}: {error}") from error
         prediction = Gate(access, access.routes).undo(node, item.cures, commands)
-        self._confirm(item.what, prediction)
+        self._confirm(item.description, prediction)
         if self._ask:  # The answer may have taken any time.
             refuse(Gate(access, access.routes).undo(node, item.cures, commands).objections)
         baseline = Baseline(access, _step)
@@ -287,15 +301,15 @@ class _Undo:
             why = printable(f"{node}: {result.why}")
             fail(f"{why}; the node finishes an undo that it has begun", Exit.UNDONE)
         worse = described(baseline.losses(Accepted(prediction.disruption, prediction.losses)))
-        conclude(item, result.why, worse, undone=result.status is Status.UNDONE, passed=passed)
+        conclude(item, result.why, worse, undone=result.status is Status.UNDONE, skipped=skipped)
 
-    def _run(self, item: Item, run: Run, *, passed: bool) -> None:
+    def _undo_rollout(self, item: Item, run: Run, *, skipped: bool) -> None:
         prediction, disruption = predict_undo(run, self._sessions), run.rollout.disruption
         if prediction.disruption > disruption and not (self._ask or run.open):
             why = f"it disrupts more than the repair did, so it needs a confirmation: {prediction.lines[-1]}"
             refuse((*prediction.objections, why))
         disruption = max(disruption, prediction.disruption)
-        self._confirm(f"{item.what} (disruption: {disruption.word})", prediction)
+        self._confirm(f"{item.description} (disruption: {disruption.word})", prediction)
         if self._consent and stops_cluster(run.rollout):
             refuse(filter(None, [self._consent.refusal(yes=not self._ask)]))
         baseline = Baseline(self._sessions.access, _step)
@@ -304,16 +318,16 @@ class _Undo:
             raise RefusedError(outcome.why)
         worse = described(baseline.losses(Accepted(disruption, frozenset(prediction.lasting))))
         conclude(
-            item, outcome.why, worse, undone=outcome.state is ActionsState.UNDONE, passed=passed
+            item, outcome.why, worse, undone=outcome.state is ActionsState.UNDONE, skipped=skipped
         )
 
-    def _confirm(self, what: str, prediction: Prediction) -> None:
+    def _confirm(self, description: str, prediction: Prediction) -> None:
         refuse(prediction.objections)
         for line in (
             (PREDICTS, *(f"  {line}" for line in prediction.lines)) if prediction.lines else ()
         ):
             tell(line)
-        if self._ask and not yes_or_no(f"undo: {printable(what)}?"):
+        if self._ask and not yes_or_no(f"undo: {printable(description)}?"):
             sys.exit(Exit.FINDINGS)
 
 
@@ -323,6 +337,7 @@ def _step(text: str) -> None:
 
 
 def _mention_runs() -> None:
+    """Warns about each change of the whole cluster that this node has recorded as unfinished."""
     with suppress(RefusedError):
         for run in agreed({"": Store().records()}):
             if run.open:
@@ -333,7 +348,8 @@ def _mention_runs() -> None:
 def _items(
     journals: Mapping[str, Sequence[Listed | Unreadable]], changes: Iterable[Run]
 ) -> list[Item]:
-    """Returns them oldest first, as far as the clocks agree."""
+    """Returns the repairs and the changes of the cluster, oldest first as far as the clocks of the nodes
+    agree."""
     items = [of_journal(entry, name) for name in sorted(journals) for entry in journals[name]]
     for run in changes:
         state = "unfinished" if run.open else run.state.value
@@ -342,7 +358,7 @@ def _items(
     return sorted(items, key=lambda item: item.identity[:_STAMP])
 
 
-def _facts(visit: Visit) -> Facts:
-    *_, whole = subjects(visit.node, DEFAULTS)
-    assert isinstance(whole, Subject)
-    return whole.facts
+def _facts(result: Visit) -> Facts:
+    *_, node_subject = subjects(result.node, DEFAULTS)
+    assert isinstance(node_subject, Subject)
+    return node_subject.facts

@@ -84,14 +84,14 @@ def why(
     run_why(Asked(name, not_on, inputs or (), nodes, target or ()), format_, color)
 
 
-# Finds the resource or node that the user means, asks the scheduler and the logs, and prints it.
-
 SECONDS = 60.0
 _NO_STATUS = "the input does not have the status of the CIB"
 _DOWN = "Pacemaker does not answer, so the state of the cluster is unknown; run: hadoctor diagnose"
 
 
 class Asked(NamedTuple):
+    """The arguments of `hadoctor why`."""
+
     name: str
     not_on: str
     inputs: Sequence[str]
@@ -99,82 +99,95 @@ class Asked(NamedTuple):
     target: Sequence[str]
 
 
-def run_why(asked: Asked, format_: str, color: str) -> NoReturn:
-    """The answer is printed before the logs are read, which can take a while."""
-    if "-" in asked.inputs:
+def run_why(query: Asked, format_: str, color: str) -> NoReturn:
+    """Answers the question and exits. The answer is printed before the logs are read, which can take a
+    while."""
+    if "-" in query.inputs:
         _keep_stdin()
-    cluster = read_cluster(asked.inputs, asked.on, asked.target)
-    answer = cluster if isinstance(cluster, Unknown) else _answer(cluster, asked)
+    cluster = read_cluster(query.inputs, query.on, query.target)
+    answer = cluster if isinstance(cluster, Unknown) else _answer(cluster, query)
     known = answer if isinstance(answer, Answer) else None
     if known and isinstance(cluster, Cluster) and not (cluster.live or cluster.only_file):
         known = known._replace(notes=(*known.notes, _origin(cluster)))
     if known and format_ == "human":
         write_terminal(report.lines(known), sys.stdout, color=colored(color))
         sys.stdout.flush()
-    history = None if isinstance(cluster, Cluster) and cluster.only_file else _history(asked)
-    past = history and _past(history, known.name if known else asked.name, cluster)
+    history = None if isinstance(cluster, Cluster) and cluster.only_file else _history(query)
+    past = history and _past(history, known.name if known else query.name, cluster)
     if isinstance(answer, Unknown) and not (past and (past.incident or past.named)):
-        _give_up(answer, cluster, history, asked)
-    if isinstance(answer, Unknown) and not asked.inputs:
+        _give_up(answer, cluster, history, query)
+    if isinstance(answer, Unknown) and not query.inputs:
         say(answer.why)
     if format_ == "json":
-        report.as_json(asked.name, known, past, sys.stdout)
+        report.as_json(query.name, known, past, sys.stdout)
     elif past:
         write_terminal(report.past_lines(past, alone=not known), sys.stdout, color=colored(color))
-    if known is None and not asked.inputs:
+    if known is None and not query.inputs:
         sys.exit(Exit.INPUT)
-    well = known.well if known else not (past and past.incident)
-    sys.exit(Exit.CLEAN if well else Exit.FINDINGS)
+    healthy = known.well if known else not (past and past.incident)
+    sys.exit(Exit.CLEAN if healthy else Exit.FINDINGS)
 
 
 def _origin(cluster: Cluster) -> str:
-    """The input may have several CIBs, none of them current."""
+    """Returns a note on the time or the file of the state. The input may have several CIBs, none of them
+    current."""
     if cluster.taken:
         return f"this was the state at {time.strftime('%Y-%m-%d %H:%M:%S UTC', time.gmtime(cluster.taken))}"
     return f"this is the state in {cluster.file.source.name}"
 
 
 def _keep_stdin() -> None:
-    """It is read twice: for the configuration, and for the logs."""
+    """Copies standard input to a file, as it is read twice: for the configuration, and for the logs."""
     from shutil import copyfileobj
     from tempfile import TemporaryFile
 
     if sys.stdin.isatty():
         say("paste, then Ctrl-D")
-    kept = TemporaryFile("w+")  # noqa: SIM115 - open to the end
-    copyfileobj(sys.stdin.buffer, kept.buffer)
-    kept.seek(0)
-    sys.stdin = kept
+    copy = TemporaryFile("w+")  # noqa: SIM115 - open to the end
+    copyfileobj(sys.stdin.buffer, copy.buffer)
+    copy.seek(0)
+    sys.stdin = copy
 
 
-# The present
+# The present state, from the scheduler.
 
 
 def _names(cluster: Cluster) -> tuple[list[str], list[str]]:
-    """The nodes and the resources."""
+    """Returns the names of the nodes and of the resources."""
     nodes = NodeNames(cluster.pacemaker)
     return [*nodes.members.values(), *nodes.remote.values()], [*cluster.pacemaker.resources]
 
 
 def _meant(name: str, known: Sequence[str]) -> str:
-    """Also with the number of an instance, in another case, or with or without a domain."""
-    forms: tuple[Callable[[str], str], ...] = str, plain, lambda one: one.lower().partition(".")[0]
-    matches = ({one for one in known if form(one) == form(name)} for form in forms)
-    return next((same.pop() for same in matches if len(same) == 1), "")
+    """Returns the known name that `name` means, or an empty string. `name` may have the number of a clone
+    instance, another case, or an added or missing domain."""
+    forms: tuple[Callable[[str], str], ...] = (
+        str,
+        plain,
+        lambda text: text.lower().partition(".")[0],
+    )
+    matches = (
+        {candidate for candidate in known if form(candidate) == form(name)} for form in forms
+    )
+    return next((group.pop() for group in matches if len(group) == 1), "")
 
 
-def _unknown(name: str, known: Sequence[str], what: str) -> NoReturn:
-    near = suggest(name, list(known)) or next((one for one in known if name in one), None)
+def _unknown(name: str, known: Sequence[str], kind: str) -> NoReturn:
+    near = suggest(name, list(known)) or next(
+        (candidate for candidate in known if name in candidate), None
+    )
     others = f"; the input has {listed(dict.fromkeys(known), 12)}" if known else ""
-    fail(f"unknown {what} {name!r}{did_you_mean(near) or others}", Exit.USAGE)
+    fail(f"unknown {kind} {name!r}{did_you_mean(near) or others}", Exit.USAGE)
 
 
-def _answer(cluster: Cluster, asked: Asked) -> Answer | Unknown:
+def _answer(cluster: Cluster, query: Asked) -> Answer | Unknown:
+    """Asks the scheduler, or else reads the status. The `Unknown` has no reason if the name is not in the
+    cluster."""
     nodes, resources = _names(cluster)
-    name = _meant(asked.name, resources if asked.not_on else [*nodes, *resources])
+    name = _meant(query.name, resources if query.not_on else [*nodes, *resources])
     if not name:
         return Unknown("")
-    not_on = asked.not_on and (_meant(asked.not_on, nodes) or _unknown(asked.not_on, nodes, "node"))
+    not_on = query.not_on and (_meant(query.not_on, nodes) or _unknown(query.not_on, nodes, "node"))
     is_node = name in nodes and not not_on
     try:
         if not has_status(cluster.file) and cluster.live:
@@ -199,7 +212,7 @@ def _answer(cluster: Cluster, asked: Asked) -> Answer | Unknown:
 
 
 def _state(cluster: Cluster) -> ClusterState | None:
-    """What crm_mon printed, or else hadoctor's own reading of the status."""
+    """Returns the state that crm_mon printed, or else hadoctor's own reading of the status in the CIB."""
     if isinstance(state := cluster.facts.get(ClusterState), ClusterState):
         return state if state.nodes and state.resources else None
     if not has_status(cluster.file):
@@ -212,30 +225,30 @@ def _state(cluster: Cluster) -> ClusterState | None:
 
 
 def _give_up(
-    answer: Unknown, cluster: Cluster | Unknown, history: History | None, asked: Asked
+    answer: Unknown, cluster: Cluster | Unknown, history: History | None, query: Asked
 ) -> NoReturn:
     if isinstance(cluster, Cluster) and not answer.why:
         nodes, resources = _names(cluster)
-        if asked.not_on:
-            _unknown(asked.name, resources, "resource")
-        _unknown(asked.name, [*nodes, *resources], "resource or node")
-    if history and asked.inputs and isinstance(cluster, Unknown):
+        if query.not_on:
+            _unknown(query.name, resources, "resource")
+        _unknown(query.name, [*nodes, *resources], "resource or node")
+    if history and query.inputs and isinstance(cluster, Unknown):
         named = (name for incident in history.incidents for name in incident.resources)
-        _unknown(asked.name, [*history.nodes, *named], "resource or node")
-    fail(f"cannot explain {asked.name!r}: {answer.why}", Exit.INPUT)
+        _unknown(query.name, [*history.nodes, *named], "resource or node")
+    fail(f"cannot explain {query.name!r}: {answer.why}", Exit.INPUT)
 
 
-# The past
+# Past incidents, from the logs.
 
 
-def _history(asked: Asked) -> History | None:
+def _history(query: Asked) -> History | None:
     from hadoctor.cli.history import period_of, read_logs
     from hadoctor.diagnosis.history.run import OutsideError, selected
 
-    if "-" in asked.inputs:
+    if "-" in query.inputs:
         sys.stdin.seek(0)
-    period = period_of(None, None, live=not asked.inputs)
-    logs = read_logs(asked.inputs, asked.on, period)
+    period = period_of(None, None, live=not query.inputs)
+    logs = read_logs(query.inputs, query.on, period)
     try:
         with working("looking for incidents"):
             return selected(logs, period, time.time()) if logs.nodes else None
@@ -244,8 +257,9 @@ def _history(asked: Asked) -> History | None:
 
 
 def _past(history: History, name: str, cluster: Cluster | Unknown) -> report.Past:
+    """Returns the latest incident that concerns a resource or node."""
     resource = cluster.pacemaker.resources.get(name) if isinstance(cluster, Cluster) else None
-    names = {one.id for one in resource.walk()} if resource else {plain(name)}
+    names = {member.id for member in resource.walk()} if resource else {plain(name)}
     for incident in reversed(history.incidents):
         resources = {*incident.resources, *(outage.resource for outage in incident.outages)}
         if names & resources or _meant(name, [incident.node or "", *incident.fenced]):

@@ -87,7 +87,7 @@ def test_the_own_file_is_converted_only_after_the_upgrade(cli, sles, monkeypatch
 
 def test_a_live_node_is_diagnosed_and_repaired_for_its_own_releases(monkeypatch):
     monkeypatch.setattr(machine, "Machine", lambda **_: Constructed("sles"))
-    today, asked = (Looker(Options(no_config=True, target=t)).look() for t in ((), ("sles16",)))
+    today, asked = (Looker(Options(no_config=True, target=t)).poll() for t in ((), ("sles16",)))
     assert list(map(str, asked.report.findings)) == list(map(str, today.report.findings))
     assert asked.snapshots.members[0].targets == today.snapshots.members[0].targets
     upgrade = asked.report.upgrade

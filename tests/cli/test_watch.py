@@ -21,12 +21,12 @@ from tests.cli.test_check import BAD, GOOD
 def test_a_pipe_gets_only_changes(capsys, monkeypatch):
     events = iter([GOOD, BAD, BAD, SystemExit(3), GOOD, KeyboardInterrupt()])
 
-    def look(looker, progress):
+    def poll(collector, progress):
         if isinstance(event := next(events), BaseException):
             raise event
         return SimpleNamespace(report=hadoctor.check(str(event), settings={"select": ["COR006"]}))
 
-    monkeypatch.setattr("hadoctor.cli.diagnose.Looker.look", look)
+    monkeypatch.setattr("hadoctor.cli.diagnose.Looker.poll", poll)
     monkeypatch.setattr("hadoctor.cli.diagnose.write", lambda *_: print("board"))
     monkeypatch.setattr("hadoctor.cli.diagnose.write_outputs", lambda *_: None)
     with pytest.raises(SystemExit) as ended:

@@ -74,8 +74,10 @@ def test_one_line_unless_something_is_wrong_now(state, options, told, monkeypatc
         nodes = {name: load(json.dumps(one).encode()) for name, one in recorded(state).items()}
         nodes["n1"].facts[Log] = Log(events=events, now=NIGHT)
         found = Snapshots(tuple(member(*one, DEFAULTS) for one in nodes.items()))
-        monkeypatch.setattr(Looker, "_all_nodes", lambda *_: found)
-        monkeypatch.setattr(Looker, "_this_node", lambda *_: this_node(nodes["n1"], DEFAULTS))
+        monkeypatch.setattr(Looker, "_snapshot_all_nodes", lambda *_: found)
+        monkeypatch.setattr(
+            Looker, "_snapshot_this_node", lambda *_: this_node(nodes["n1"], DEFAULTS)
+        )
         with pytest.raises(SystemExit) as ended:
             main(["diagnose", "--no-config", *options.split()])
         return ended.value.code, capsys.readouterr().out
@@ -117,7 +119,7 @@ def test_a_pasted_symptom_is_not_an_incident(line, tmp_path, capsys):
 
 @pytest.mark.parametrize("name", ["fenced-crmsh4", "differs-crmsh4"])
 def test_pictures_come_before_info_findings(name, monkeypatch):
-    monkeypatch.setattr("hadoctor.cli.output.verdicts", lambda files: ())
+    monkeypatch.setattr("hadoctor.scheduler.verdict.survive.verdicts", lambda files: ())
     page = html("diagnose", FIXTURES / "bundles" / f"{name}.tar.xz")
     pictures = page.index('class="lanes"'), page.index('id="pictures"')
     assert max(pictures) < page.index("For information")

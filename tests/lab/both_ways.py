@@ -46,7 +46,7 @@ def described(repair):
 def main(code: str, python: str) -> None:
     route.PYTHONS = python
     looker = Looker(Options())
-    here = looker.look()
+    here = looker.poll()
     (node,) = here.snapshots.members
     with reached(Route()) as world:
         there = diagnose(this_node(ask(world).node, node.targets), looker.rules, looker.settings)

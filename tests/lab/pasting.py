@@ -99,6 +99,6 @@ def wrong(fault: str, text: str, confirmed: Collection[str]) -> list[str]:
 def causes(text: str) -> list[Reported]:
     with TemporaryDirectory() as folder:
         (path := Path(folder, "pasted.txt")).write_text(text)
-        report = Looker(Options(paths=(), no_config=True), None, [str(path)]).look().report
+        report = Looker(Options(paths=(), no_config=True), None, [str(path)]).poll().report
     assert not report.broken
     return [one.finding for one in report.causes]

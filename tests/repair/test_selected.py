@@ -19,10 +19,10 @@ def test_an_error_of_another_rule_counts(monkeypatch) -> None:
     looker = Looker(Options(select=("RUN001",), no_config=True))
     looked = alone(node, looker.rules)
     assert [one.within(("RUN001",)) for one in looked.report.findings] == [True]
-    monkeypatch.setattr(Looker, "look", lambda *_, **__: looked)
+    monkeypatch.setattr(Looker, "poll", lambda *_, **__: looked)
     planner = Planner(looker.options, Scope.NODE, (), print)
     with planner.access() as access:
-        made = planner.plan_here(planner.whole, access)
+        made = planner.plan_here(planner.full_diagnosis, access)
     assert made.repairs == ()
     (procedure,) = made.procedures
     assert procedure.why.startswith("QUO004")

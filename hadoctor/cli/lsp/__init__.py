@@ -1,4 +1,7 @@
-"""`hadoctor lsp`: the language server, on standard input and output."""
+"""`hadoctor lsp`: the language server, on standard input and output.
+
+This module has the session, hovers, completions and the background checks. `document` has the protocol and
+the diagnostics, and `cursor` finds what can be typed at the cursor."""
 
 from __future__ import annotations
 
@@ -79,6 +82,8 @@ class Deferred(NamedTuple):
 
 
 class Server:
+    """A session with one editor."""
+
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self._checker = Checker(self._publish)
@@ -136,11 +141,11 @@ class Server:
             entry = {"type": LOG_ERROR, "message": f"{message['method']}: {error}"}
             self._connection.send(method="window/logMessage", params=entry)
 
-    def _publish(self, document: Document, found: list[Diagnostic]) -> None:
+    def _publish(self, document: Document, diagnostics: list[Diagnostic]) -> None:
         params = {
             "uri": document.uri,
             "version": document.version,
-            "diagnostics": [one.json for one in found],
+            "diagnostics": [diagnostic.json for diagnostic in diagnostics],
         }
         self._connection.send(method="textDocument/publishDiagnostics", params=params)
 
@@ -170,7 +175,7 @@ class Server:
         self._checker.submit(Document(uri, field(params, "textDocument.version", int), text))
 
     def _check_all(self, _params: object) -> None:
-        """The settings or a related file may have changed."""
+        """Checks all open documents again, as the settings or a related file may have changed."""
         for job in list(self._checker.jobs.values()):
             if job.result.done():
                 self._checker.submit(job.document)
@@ -215,18 +220,22 @@ _FINDERS = {CONF: cursor.corosync_slot_at, CRM: cursor.crm_slot_at, CIB: cursor.
 
 
 def hover(
-    document: Document, offset: int, found: list[Diagnostic], *, markdown: bool
+    document: Document, offset: int, diagnostics: list[Diagnostic], *, markdown: bool
 ) -> Json | None:
-    """The page of the word at an offset, and what the rules that report it have to say."""
+    """Returns the page of the word at an offset, and the explanations of the rules that report it."""
     parts = []
     slot = _slot(document, offset)
     if slot and slot.page:
         text = slot.page.rstrip()
         parts.append(f"```text\n{text}\n```" if markdown else text)
-    codes = {one.reported.code for one in found if one.reported and one.start <= offset <= one.end}
+    codes = {
+        entry.reported.code
+        for entry in diagnostics
+        if entry.reported and entry.start <= offset <= entry.end
+    }
     for rule in filter(None, map(rule_of, sorted(codes))):
-        title, lead, sections = registry.parse(rule.page)
-        parts += [f"**{title}**" if markdown else title, lead, sections.get("Why", "")]
+        title, summary, sections = registry.parse(rule.page)
+        parts += [f"**{title}**" if markdown else title, summary, sections.get("Why", "")]
     if not parts:
         return None
     kind = "markdown" if markdown else "plaintext"
@@ -234,13 +243,13 @@ def hover(
 
 
 def completions(document: Document, offset: int) -> list[Json]:
-    """Everything that can stand at an offset. The editor filters it by what was typed."""
+    """Returns everything that is valid at an offset. The editor filters it by what was typed."""
     slot = _slot(document, offset)
     if slot is None:
         return []
     replaced = document.range(slot.start, slot.end)
-    rest = document.data[slot.end : document.line_start(document.line_of(slot.end) + 1)]
-    separated = rest.lstrip().startswith((b":", b"=", b"{"))
+    line_end = document.data[slot.end : document.line_start(document.line_of(slot.end) + 1)]
+    separated = line_end.lstrip().startswith((b":", b"=", b"{"))
     return [
         {
             "label": choice.word,
@@ -273,22 +282,28 @@ def _slot(document: Document, offset: int) -> Slot | None:
 QUICK = 0.05
 """A check that takes fewer CPU seconds than this runs after every change."""
 PAUSE = 0.25
-"""A slower one waits for a pause in typing: otherwise its result would be outdated when it is ready."""
+"""The seconds without typing that a slower check waits for. Otherwise its result would be outdated when it
+is ready."""
 
 
 class Job(NamedTuple):
+    """The check of one version of a document. It starts at the monotonic time `due`."""
+
     document: Document
     due: float
     result: Future[list[Diagnostic]]
-    """Empty if the document was changed or closed before the check finished."""
+    """The diagnostics, which are empty if the document was changed or closed before the check finished."""
 
 
 class Checker:
+    """Runs the checks in a background thread, and publishes their diagnostics."""
+
     def __init__(self, publish: Callable[[Document, list[Diagnostic]], None]) -> None:
         self.jobs: dict[str, Job] = {}
         """The open documents by URI. Only the main thread changes this."""
         self._publish = publish
-        # The last two, as one slow check means little: the first one loads the rules.
+        # The CPU seconds of the last two checks by URI. One slow check means little, as the first one loads
+        # the rules.
         self._costs: dict[str, tuple[float, float]] = {}
         self._changed = Condition()
         Thread(target=self._work, daemon=True).start()
@@ -312,7 +327,7 @@ class Checker:
         if job and not job.result.done():
             job.result.set_result([])
 
-    def _next(self) -> Job:
+    def _wait_for_job(self) -> Job:
         with self._changed:
             while True:
                 waiting = (job for job in self.jobs.values() if not job.result.done())
@@ -323,16 +338,18 @@ class Checker:
 
     def _work(self) -> None:
         while True:
-            document, _, result = self._next()
+            document, _, result = self._wait_for_job()
             start = time.thread_time()
             try:
-                found = diagnose(document)
+                diagnostics = diagnose(document)
             except Exception as error:
-                found = [notice(document, f"internal error; please report it: {describe(error)}")]
+                diagnostics = [
+                    notice(document, f"internal error; please report it: {describe(error)}")
+                ]
             with self._changed:
                 if costs := self._costs.get(document.uri):
                     self._costs[document.uri] = (costs[1], time.thread_time() - start)
                 if not result.done():
                     # In this order: the editor may ask about a finding as soon as it has it.
-                    result.set_result(found)
-                    self._publish(document, found)
+                    result.set_result(diagnostics)
+                    self._publish(document, diagnostics)

@@ -1,7 +1,6 @@
-"""What stands at the cursor, and what could stand there: a `slot_at` for each language.
+"""Finds the word at the cursor and its completions, with one `…_slot_at` function for each language.
 
-The text is usually incomplete at the cursor, so these modules work on its syntax, not on the model.
-"""
+The text is usually incomplete at the cursor, so these functions work on its syntax, not on the model."""
 
 from __future__ import annotations
 
@@ -30,8 +29,6 @@ from hadoctor.syntax.crm import parse as parse_crm
 from hadoctor.syntax.tree import Section
 from hadoctor.target import Target, Targets
 
-# A place for one word.
-
 _LETTERS = string.ascii_letters + string.digits + "_-."
 
 
@@ -47,6 +44,8 @@ class Kind(IntEnum):
 
 
 class Choice(NamedTuple):
+    """A word that the editor can offer as a completion."""
+
     word: str
     kind: Kind
     detail: str = ""
@@ -55,22 +54,25 @@ class Choice(NamedTuple):
 
 
 class Slot(NamedTuple):
+    """The place of one word in a text, with its completions and its explanation."""
+
     start: int
     end: int
     word: str
-    """What stands there now; may be empty."""
+    """The word that is there now, which may be empty."""
     choices: Sequence[Choice] = ()
     page: str = ""
     """The explanation of the word; for a value, that of its option."""
 
     def offering(self, choices: Iterable[Choice], page: str = "") -> Slot:
+        """Returns this slot with further completions, and with `page` if that is not empty."""
         return self._replace(choices=(*self.choices, *choices), page=page or self.page)
 
 
-def word_at(text: str, offset: int, also: str = "") -> Slot:
-    """`also`: further characters that belong to a word."""
-    start = len(text[:offset].rstrip(_LETTERS + also))
-    end = len(text) - len(text[offset:].lstrip(_LETTERS + also))
+def word_at(text: str, offset: int, extra: str = "") -> Slot:
+    """Returns the slot of the word at an offset. `extra` has further characters that belong to a word."""
+    start = len(text[:offset].rstrip(_LETTERS + extra))
+    end = len(text) - len(text[offset:].lstrip(_LETTERS + extra))
     return Slot(start, end, text[start:end])
 
 
@@ -96,7 +98,7 @@ def corosync_slot_at(source: Source, offset: int, targets: Targets) -> Slot | No
 
 
 def _sections(section: Section, line_start: int) -> Iterator[str]:
-    """The names of the sections around a line, from the outside in."""
+    """Yields the names of the sections around a line, from the outside in."""
     while above := [child for child in section.children if child.start < line_start]:
         last = above[-1]
         if not isinstance(last, Section) or (last.closed and last.close_start < line_start):
@@ -112,18 +114,22 @@ def _page(section: str, name: str) -> str:
     return explain.corosync_text(explain.find_corosync(path)) or "".join(explain.sections(path))
 
 
-def _names(known: Schema, section: str) -> Iterator[Choice]:
-    for option in known.options.values():
+def _names(options_schema: Schema, section: str) -> Iterator[Choice]:
+    for option in options_schema.options.values():
         if option.section != section or option.dead:
             continue
         keys = [option.key]
         if option.key == "ringX_addr":
-            keys = [f"ring{link}_addr" for link in range(8 if known.target.since("3.0") else 2)]
+            keys = [
+                f"ring{link}_addr" for link in range(8 if options_schema.target.since("3.0") else 2)
+            ]
         yield from (Choice(key, Kind.OPTION, option.meaning, ": ") for key in keys)
-    effective = [option.path for option in known.options.values() if not option.dead]
-    for path in sorted(known.sections):
+    effective = [option.path for option in options_schema.options.values() if not option.dead]
+    for path in sorted(options_schema.sections):
         parent, _, name = path.rpartition(".")
-        if parent == section and any(one.startswith(f"{path}.") for one in effective):
+        if parent == section and any(
+            option_path.startswith(f"{path}.") for option_path in effective
+        ):
             yield Choice(name, Kind.SECTION, separator=" {")
 
 
@@ -155,17 +161,20 @@ _OTHER_ACTIONS = (
 
 
 class Vocabulary(NamedTuple):
-    """What a list of pairs can hold: Pacemaker's options of a place, and the parameters of an agent."""
+    """The names that a list of name-value pairs can have: Pacemaker's options for a place, and the
+    parameters of an agent."""
 
     release: Target
     place: Place | None = None
     agent: Agent | None = None
 
     def name(self, slot: Slot, separator: str = "") -> Slot:
+        """Returns the slot with the names as completions."""
         names = (Choice(name, Kind.OPTION, detail, separator) for name, detail in self._names())
         return slot.offering(names, self.page(slot.word))
 
     def value(self, slot: Slot, name: str) -> Slot:
+        """Returns the slot with the values of the option or parameter `name` as completions."""
         words: tuple[str, ...] = ()
         if self.agent and (parameter := self.agent.parameters.get(name)):
             words = BOOLEANS if parameter.type == "boolean" else parameter.words
@@ -173,9 +182,10 @@ class Vocabulary(NamedTuple):
             words = BOOLEANS if option.type is Type.BOOLEAN else option.words
         return slot.offering(choices(words), self.page(name))
 
-    def within(self, slot: Slot, begun: str) -> Slot | None:
-        """`begun`: the part of NAME=VALUE before the slot."""
-        name, equals, value = begun.partition("=")
+    def offer_after_equals(self, slot: Slot, prefix: str) -> Slot | None:
+        """Returns the slot for the value in NAME=VALUE. `prefix` is the part of that word before the
+        slot."""
+        name, equals, value = prefix.partition("=")
         if not equals:
             return None
         return slot.offering((), self.page(name)) if value else self.value(slot, name)
@@ -193,7 +203,9 @@ class Vocabulary(NamedTuple):
 
     def _names(self) -> Iterator[tuple[str, str]]:
         declared = self.agent.parameters if self.agent else {}
-        for parameter in sorted(declared.values(), key=lambda one: not one.required):
+        for parameter in sorted(
+            declared.values(), key=lambda declaration: not declaration.required
+        ):
             if not parameter.deprecated:
                 yield parameter.name, explain_agents.summary(parameter)
         names = options.names(self.place, self.release) if self.place else ()
@@ -211,7 +223,8 @@ def agent_page(agent: Agent | None) -> str:
 
 
 def action(slot: Slot, agent: Agent | None) -> Slot:
-    """The name of an operation. The agent's page has the recommended times."""
+    """Returns the slot with the names of operations as completions. Its page is that of the agent, which
+    has the recommended times."""
     others = (name for name in _OTHER_ACTIONS if agent and agent.advice(name))
     return slot.offering(choices((*_BASIC_ACTIONS, *others)), agent_page(agent))
 
@@ -260,9 +273,9 @@ def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     words = _crm_words_before(source, slot.start)
     if not words:
         return None
-    *before, begun = words
+    *before, prefix = words
     if not before:
-        return None if begun else slot.offering(choices(_TAGS, Kind.KEYWORD))
+        return None if prefix else slot.offering(choices(_TAGS, Kind.KEYWORD))
     tag = _TAGS.get(before[0], before[0])
     if len(before) == 1 and before[0] not in _CRM_PLACES:
         return None  # The user chooses the id.
@@ -275,18 +288,18 @@ def crm_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     parts = _CRM_PARTS.get(tag, ())
     part = next((word for word in reversed(before[2:]) if word in parts), before[0])
     vocabulary = _crm_vocabulary(text, before, part, targets.pacemaker)
-    if begun:
-        return vocabulary.within(slot, begun)
+    if prefix:
+        return vocabulary.offer_after_equals(slot, prefix)
     if tag in CONTAINERS | CONSTRAINTS and part in (before[0], "primitive"):
         pattern = _NODE if tag == "rsc_location" and len(before) > 2 else _RESOURCE
-        ids = (one for one in re.findall(pattern, text, re.ASCII) if one not in before)
+        ids = (name for name in re.findall(pattern, text, re.ASCII) if name not in before)
         slot = slot.offering(choices(ids, Kind.REFERENCE))
     return vocabulary.name(slot, "=").offering(choices(parts, Kind.KEYWORD))
 
 
 def _crm_words_before(source: Source, offset: int) -> list[str]:
-    """The words of a statement up to an offset; the last is the beginning of the word there, and may be
-    empty. No words in a comment."""
+    """Returns the words of a statement up to an offset, or none in a comment. The last one is the beginning
+    of the word at the offset, and may be empty."""
     line = source.line_number(offset)
     while line > 1 and source.line_bytes(line - 1).rstrip().endswith(b"\\"):
         line -= 1
@@ -313,14 +326,14 @@ def _crm_vocabulary(text: str, before: list[str], part: str, release: Target) ->
 
 
 def _crm_agent_name(text: str, word: str) -> tuple[str, str, str]:
-    """Class, provider and type of `[CLASS:[PROVIDER:]]TYPE` or `@TEMPLATE`."""
+    """Returns the class, provider and type of `[CLASS:[PROVIDER:]]TYPE` or `@TEMPLATE`."""
     if word.startswith("@"):
         template = rf"(?m)^[ \t]*rsc_template[ \t]+{re.escape(word[1:])}[\s\\]+([\w:.-]+)"
         word = match[1] if (match := re.search(template, text)) else ""
-    *given, name = word.split(":", 2)
-    if len(given) == 2:
-        return given[0], given[1], name
-    agent_class = given[0] if given else "stonith" if name.startswith("fence_") else "ocf"
+    *qualifiers, name = word.split(":", 2)
+    if len(qualifiers) == 2:
+        return qualifiers[0], qualifiers[1], name
+    agent_class = qualifiers[0] if qualifiers else "stonith" if name.startswith("fence_") else "ocf"
     return agent_class, provider(name) if agent_class == "ocf" else "", name
 
 
@@ -339,37 +352,41 @@ _PCS_PARTS = {
 
 def pcs_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
     slot = word_at(source.text, offset)
-    *before, begun = _pcs_words_before(source, slot.start)
+    *before, prefix = _pcs_words_before(source, slot.start)
     topic, verb = (*before, "", "")[:2]
     if not before or slot.word.startswith("-"):
         return None
     if (topic, verb, len(before)) == ("stonith", "create", 3):
-        names = (one.removeprefix("stonith:") for one in agents.names() if _is_device(one))
+        names = (
+            agent_name.removeprefix("stonith:")
+            for agent_name in agents.names()
+            if _is_device(agent_name)
+        )
         page = agent_page(_agent(topic, slot.word))
         return slot.offering(choices(names, Kind.AGENT), page)
     if (topic, verb, len(before)) == ("resource", "create", 3):
         slot = word_at(source.text, offset, ":@")
-        names = (one for one in agents.names() if not _is_device(one))
+        names = (agent_name for agent_name in agents.names() if not _is_device(agent_name))
         page = agent_page(_agent(topic, slot.word))
         return slot.offering(choices(names, Kind.AGENT), page)
     vocabulary = Vocabulary(targets.pacemaker, _place(before))
     keywords: tuple[str, ...] = ()
     if topic in ("resource", "stonith") and verb in ("create", "update") and len(before) > 2:
-        rest = before[4:] if verb == "create" else before[3:]
+        arguments = before[4:] if verb == "create" else before[3:]
         name = before[3] if verb == "create" else _created(source.text, before[2])
         agent = _agent(topic, name)
-        if rest[-1:] == ["op"]:
+        if arguments[-1:] == ["op"]:
             return action(slot, agent)
-        vocabulary = _of_resource(topic, rest, agent, targets.pacemaker)
+        vocabulary = _of_resource(topic, arguments, agent, targets.pacemaker)
         keywords = tuple(_PCS_PARTS) if (topic, verb) == ("resource", "create") else ("op", "meta")
-    if begun:
-        return vocabulary.within(slot, begun)
+    if prefix:
+        return vocabulary.offer_after_equals(slot, prefix)
     return vocabulary.name(slot, "=").offering(choices(keywords, Kind.KEYWORD))
 
 
 def _pcs_words_before(source: Source, offset: int) -> list[str]:
-    """The arguments of pcs up to an offset, without options; the last is the beginning of the word
-    there, and may be empty. It is the only one outside a pcs command."""
+    """Returns the arguments of pcs up to an offset, without options. The last one is the beginning of the
+    word at the offset, and may be empty. Outside a pcs command, the result is one empty word."""
     typed = re.sub(r"\\\r?\n", "", source.text[max(0, offset - _LONGEST) : offset])
     command = re.split(r"(?<![\w.-])pcs[ \t]", typed.rpartition("\n")[2])[1:]
     # The x stands in for the rest of the word, which may be in quotes.
@@ -379,15 +396,18 @@ def _pcs_words_before(source: Source, offset: int) -> list[str]:
             if any(re.search(r"\A[#&|]|[;`]\Z", word) for word in words):
                 break
             pairs = zip(("", *words), (*words, last[:-1]), strict=True)
-            kept = [word for after, word in pairs if after not in _WITH_VALUE]
+            arguments = [word for previous, word in pairs if previous not in _WITH_VALUE]
             if words and words[-1] not in _WITH_VALUE:
-                return [*(word for word in kept[:-1] if not word.startswith("-")), kept[-1]]
+                return [
+                    *(word for word in arguments[:-1] if not word.startswith("-")),
+                    arguments[-1],
+                ]
             break
     return [""]
 
 
 def _place(words: list[str]) -> Place | None:
-    """The options in a command that needs no agent."""
+    """Returns which of Pacemaker's options a pcs command takes, if that does not depend on an agent."""
     match words:
         case ["property", "set" | "unset", *_]:
             return Place.PROPERTY
@@ -410,17 +430,17 @@ def _of_resource(
 
 
 def _created(text: str, resource: str) -> str:
-    """The agent in the command that creates a resource."""
-    found = re.search(rf" create[ \t]+{re.escape(resource)}[\s\\]+([\w:.-]+)", text)
-    return found[1] if found else ""
+    """Returns the agent in the command that creates a resource."""
+    match = re.search(rf" create[ \t]+{re.escape(resource)}[\s\\]+([\w:.-]+)", text)
+    return match[1] if match else ""
 
 
 def _agent(topic: str, word: str) -> agents.Agent | None:
     if topic == "stonith":
         return agents.agent(topic, "", word)
-    *given, name = word.split(":", 2)
-    if given:
-        return agents.agent(given[0], "".join(given[1:]), name)
+    *qualifiers, name = word.split(":", 2)
+    if qualifiers:
+        return agents.agent(qualifiers[0], "".join(qualifiers[1:]), name)
     return agents.agent("ocf", *ocf_agent(name))
 
 
@@ -456,7 +476,7 @@ class _Tag(NamedTuple):
     """The offset of the body."""
 
     def get(self, attribute: str) -> str:
-        values = (one[2][1:] for one in _ATTRIBUTE.finditer(self.body) if one[1] == attribute)
+        values = (match[2][1:] for match in _ATTRIBUTE.finditer(self.body) if match[1] == attribute)
         return next(values, "")
 
 
@@ -479,14 +499,15 @@ def cib_slot_at(source: Source, offset: int, targets: Targets) -> Slot | None:
 
 
 def _tags(text: str) -> Iterator[tuple[_Tag, bool]]:
-    """Each tag, and whether it is an end tag."""
+    """Yields each tag, and whether it is an end tag."""
     for match in _TAG.finditer(text):
         if match["name"] is not None:
             yield _Tag(match["name"], match["body"], match.end("name")), bool(match["closing"])
 
 
 def _path(text: str, offset: int) -> list[_Tag]:
-    """The start tag at an offset, after those of its ancestors; empty outside a start tag."""
+    """Returns the start tag at an offset, after those of its ancestors. Outside a start tag, the list is
+    empty."""
     path: list[_Tag] = []
     for tag, closing in _tags(text):
         if offset <= tag.start + len(tag.body):
@@ -500,7 +521,7 @@ def _path(text: str, offset: int) -> list[_Tag]:
 
 
 def _form(path: list[_Tag], release: Target) -> Form | None:
-    """What the CIB's schema allows in the last element of a path."""
+    """Returns what the schema of the CIB allows in the last element of a path."""
     if not path:
         return None
     declared = path[0].get("validate-with")
@@ -514,6 +535,7 @@ def _form(path: list[_Tag], release: Target) -> Form | None:
 
 
 def _value(text: str, slot: Slot, path: list[_Tag], attribute: str, release: Target) -> Slot:
+    """Returns the slot with the completions for the value of an XML attribute."""
     tag = path[-1]
     if tag.name == "nvpair" and attribute in ("name", "value"):
         pairs = _cib_vocabulary(text, path, release)
@@ -547,18 +569,20 @@ def _cib_vocabulary(text: str, path: list[_Tag], release: Target) -> Vocabulary:
 
 def _cib_agent_name(text: str, path: list[_Tag]) -> tuple[str, str, str]:
     resource = next((tag for tag in reversed(path) if tag.name in _WITH_AGENT), path[-1])
-    if wanted := resource.get("template"):
+    if template_id := resource.get("template"):
         templates = (tag for tag, _ in _tags(text) if tag.name == "template")
-        resource = next((tag for tag in templates if tag.get("id") == wanted), resource)
+        resource = next((tag for tag in templates if tag.get("id") == template_id), resource)
     return resource.get("class"), resource.get("provider"), resource.get("type")
 
 
-def _agent_parts(given: tuple[str, ...]) -> Iterator[str]:
-    """What can follow the given parts of class, provider and type."""
+def _agent_parts(leading: tuple[str, ...]) -> Iterator[str]:
+    """Yields the parts that can follow the `leading` parts of an agent's class, provider and type."""
     for name in agents.names():
         agent_class, *provider, agent_type = name.split(":")
         parts = (agent_class, "".join(provider), agent_type)
-        if parts[len(given)] and all(one in ("", parts[n]) for n, one in enumerate(given)):
-            yield parts[len(given)]
-    if not given:
+        if parts[len(leading)] and all(
+            part in ("", parts[index]) for index, part in enumerate(leading)
+        ):
+            yield parts[len(leading)]
+    if not leading:
         yield from ("systemd", "service", "lsb")

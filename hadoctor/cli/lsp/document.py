@@ -1,4 +1,4 @@
-"""One version of an open file. hadoctor counts bytes; editors count lines and UTF-16 code units."""
+"""The data of the language server: open documents, JSON-RPC messages, diagnostics and quick fixes."""
 
 from __future__ import annotations
 
@@ -22,19 +22,23 @@ from hadoctor.source import Source, Span
 
 
 class Document:
+    """One version of an open file. It converts positions: hadoctor counts bytes, but editors count lines
+    and UTF-16 code units."""
+
     def __init__(self, uri: str, version: int, text: str) -> None:
         self.uri = uri
         self.version = version
         parts = urlsplit(uri)
         self.path = unquote(parts.path, errors="surrogateescape")
         self.local = parts.scheme == "file" and os.path.isabs(self.path)
-        """Whether it has a folder on this machine, with settings and related files."""
+        """Whether the file has a folder on this machine, with settings and related files."""
         self.data = _encoded(re.sub("[\ud800-\udc7f\udd00-\udfff]", "\ufffd", text))
         self.source = Source(self.path, self.data)
 
     @cached_property
     def language(self) -> str:
-        """Empty for other files. The name decides while there is too little text."""
+        """Returns the language of the text, or an empty string if hadoctor does not check it. The file name
+        decides while there is too little text."""
         kind, name = recognise(self.path, self.data).kind, os.path.basename(self.path)
         named = by_name(name) or (CIB if name.endswith("cib.xml") else "")
         return kind if kind in NOTATIONS else named
@@ -46,7 +50,7 @@ class Document:
         return [0, *(match.end() for match in re.finditer(line_end, self.data))]
 
     def line_of(self, offset: int) -> int:
-        """The first line is 0."""
+        """Returns the number of the line with an offset, counted from 0."""
         return bisect_right(self._starts, offset) - 1
 
     def line_start(self, line: int) -> int:
@@ -56,7 +60,8 @@ class Document:
         return self.data[self.line_start(line) : self.line_start(line + 1)].rstrip(b"\r\n")
 
     def offset(self, position: Json) -> int:
-        """A position beyond the end of a line means its end."""
+        """Returns the byte offset of an editor's position. A position beyond the end of a line means its
+        end."""
         line, units = field(position, "line", int), field(position, "character", int)
         before = []
         for character in _decoded(self._line(line)):
@@ -75,7 +80,7 @@ class Document:
         return {"line": line, "character": _units(_decoded(before))}
 
     def locate(self, span: Span) -> tuple[int, int]:
-        """The offsets of a span, without a line end at its end."""
+        """Returns the offsets of a span in this document, without a trailing line end."""
         marked = span.source.data[span.start : span.end].rstrip(b"\r\n")
         if span.source.data == self.data:
             return span.start, span.start + len(marked)
@@ -111,7 +116,7 @@ INTERNAL_ERROR = -32603
 NOT_INITIALIZED = -32002
 
 MESSAGE_MAX = 2 * SIZE_MAX
-"""Room for the largest input with JSON's escapes."""
+"""The largest size of a message in bytes. It has room for the largest input with JSON's escapes."""
 HEADER_MAX = 1024
 
 
@@ -126,7 +131,8 @@ class RequestError(Exception):
 
 
 def field(message: object, path: str, kind: type) -> Any:
-    """The value at a path such as `textDocument.uri`. Raises RequestError if it has another type."""
+    """Returns the value at a path such as `textDocument.uri`. Raises RequestError if it has another
+    type."""
     value = optional(message, path)
     if not isinstance(value, kind):
         raise RequestError(INVALID_PARAMS, f"{path} is missing or has the wrong type")
@@ -134,13 +140,14 @@ def field(message: object, path: str, kind: type) -> Any:
 
 
 def optional(message: object, path: str) -> Any:
+    """Returns the value at a dotted path, or None if it is missing."""
     for key in path.split("."):
         message = message.get(key) if isinstance(message, dict) else None
     return message
 
 
 class Connection:
-    """One thread reads; any thread may send."""
+    """The JSON-RPC connection to the editor. One thread reads, and any thread may send."""
 
     def __init__(self, incoming: BinaryIO, outgoing: BinaryIO) -> None:
         self._incoming = incoming
@@ -148,7 +155,7 @@ class Connection:
         self._sending = Lock()
 
     def read(self) -> Json | None:
-        """The next valid message; None at the end of the input."""
+        """Returns the next valid message, or None at the end of the input."""
         while (body := self._body()) is not None:
             try:
                 # Neovim passes on bytes that are not UTF-8.
@@ -195,6 +202,8 @@ UNSAFE = "Unsafe (changes what the cluster does): "
 
 
 class Diagnostic(NamedTuple):
+    """A diagnostic of the protocol, with its byte offsets and the finding that it comes from."""
+
     start: int
     end: int
     json: Json
@@ -202,7 +211,8 @@ class Diagnostic(NamedTuple):
 
 
 def diagnose(document: Document) -> list[Diagnostic]:
-    """Nothing for other kinds of files: editors send all XML files, for example."""
+    """Checks a document. Other kinds of files get no diagnostics: editors send all XML files, for
+    example."""
     if not document.language or not document.data.strip():
         return []
     setup, problem = setup_of(document)
@@ -214,7 +224,8 @@ def diagnose(document: Document) -> list[Diagnostic]:
 
 
 def setup_of(document: Document) -> tuple[buffer.Setup, str]:
-    """With the reason why the user's settings are not used, if any."""
+    """Returns the rules and settings for a document, and the reason why the user's settings are not used,
+    if any."""
     path = document.path if document.local else None
     try:
         setup = buffer.setup_for(path)
@@ -224,7 +235,7 @@ def setup_of(document: Document) -> tuple[buffer.Setup, str]:
 
 
 def notice(document: Document, text: str) -> Diagnostic:
-    """A warning about the check itself, at the top of the file."""
+    """Returns a warning about the check itself, placed at the top of the file."""
     return _diagnostic(document, (0, 0), Severity.WARNING, [text])
 
 
@@ -252,31 +263,31 @@ def _from_finding(document: Document, reported: Reported) -> Diagnostic:
     if finding.fix:
         lines.append(f"fix: {finding.fix.title}")
     plain = _diagnostic(document, document.locate(finding.at), reported.severity, lines)
-    json = {**plain.json, "code": reported.code, "relatedInformation": related}
-    return plain._replace(json=json, reported=reported)
+    payload = {**plain.json, "code": reported.code, "relatedInformation": related}
+    return plain._replace(json=payload, reported=reported)
 
 
 def _diagnostic(
     document: Document, offsets: tuple[int, int], severity: Severity, lines: list[str]
 ) -> Diagnostic:
-    json = {
+    payload = {
         "range": document.range(*offsets),
         "severity": SEVERITIES[severity],
         "source": "hadoctor",
         "message": "\n".join(printable(line) for line in lines if line),
     }
-    return Diagnostic(*offsets, json)
+    return Diagnostic(*offsets, payload)
 
 
 def quick_fixes(
-    document: Document, found: list[Diagnostic], first: int, last: int, *, versioned: bool
+    document: Document, diagnostics: list[Diagnostic], first: int, last: int, *, versioned: bool
 ) -> list[Json]:
-    """The fixes for the lines from `first` to `last`, safe ones first. `versioned`: the editor can
-    refuse an edit that was made for an older text."""
+    """Returns the fixes for the lines from `first` to `last`, safe ones first. `versioned` says whether the
+    editor can refuse an edit that was made for an older text."""
     if document.data.count(b"\r") != document.data.count(b"\r\n"):
         return []  # Editors disagree on whether a lone CR ends a line, so an edit could miss.
     actions: list[Json] = []
-    for start, end, json, reported in found:
+    for start, end, payload, reported in diagnostics:
         if not reported or document.line_of(end) < first or document.line_of(start) > last:
             continue
         fix = reported.finding.fix
@@ -288,7 +299,7 @@ def quick_fixes(
             {
                 "title": f"{'' if safe else UNSAFE}{printable(fix.title)} ({reported.code})",
                 "kind": "quickfix",
-                "diagnostics": [json],
+                "diagnostics": [payload],
                 "isPreferred": safe,
                 "edit": {"documentChanges": [{"textDocument": target, "edits": [edit]}]}
                 if versioned
@@ -299,7 +310,7 @@ def quick_fixes(
 
 
 def _text_edit(document: Document, fix: Fix) -> Json | None:
-    """One replacement of whole lines, as the edits of a fix may split a character or a CRLF."""
+    """Returns a fix as one replacement of whole lines, as its edits may split a character or a CRLF."""
     before, spans = document.data, [edit.span for edit in fix.edits]
     if not spans or fix.applicability is Applicability.GUIDED:
         return None
